@@ -17,6 +17,7 @@ import { nodesFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
+import { powerFeature } from "@pi-controller/power";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { trustIntroduction } from "@pi-controller/trust";
 import { upgradesFeature } from "@pi-controller/upgrades";
@@ -66,13 +67,14 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     parts: () => features.flatMap(({ backupParts = [] }) => backupParts),
   });
   const address = meshAddressFeature(context(manifests.meshAddress));
+  const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
     createIdentity(member, context, pins),
     { procedures: operationProcedures(member.operations) },
     logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
-    machineFeature(context(manifests.machine)),
+    machineFeature(context(manifests.machine), { restart: power.restartNow }),
     interfacesFeature(context(manifests.machine), pins.local),
     createDoctor(member, context),
     releases,
@@ -90,6 +92,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       runningVersion: productVersion(),
       watchPackages: watchDpkg,
     }),
+    power,
     address,
     firewallFeature(context(manifests.firewall), {
       ownPorts: () => peerPorts(config, member.ports()),
@@ -101,6 +104,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       nodes: member.nodes,
       events: member.eventLog,
       wear: member.wear,
+      activityOf: power.activityOf,
     }),
     {
       procedures: securityProcedures({

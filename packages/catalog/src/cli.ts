@@ -11,6 +11,7 @@ import { cli as meshAddress } from "@pi-controller/mesh-address/cli";
 import { cli as nodes } from "@pi-controller/nodes/cli";
 import { cli as operations } from "@pi-controller/operations/cli";
 import { cli as pins } from "@pi-controller/pins/cli";
+import { cli as power } from "@pi-controller/power/cli";
 import { cli as provisioning } from "@pi-controller/provisioning/cli";
 import { cli as upgrades } from "@pi-controller/upgrades/cli";
 
@@ -27,6 +28,7 @@ export const cli = {
   nodes,
   operations,
   pins,
+  power,
   provisioning,
   upgrades,
 } as const;

@@ -11,6 +11,7 @@ import * as meshAddress from "@pi-controller/mesh-address/contract";
 import * as nodes from "@pi-controller/nodes/contract";
 import * as operations from "@pi-controller/operations/contract";
 import * as pins from "@pi-controller/pins/contract";
+import * as power from "@pi-controller/power/contract";
 import * as provisioning from "@pi-controller/provisioning/contract";
 import * as upgrades from "@pi-controller/upgrades/contract";
 
@@ -27,6 +28,7 @@ export const contracts = {
   nodes,
   operations,
   pins,
+  power,
   provisioning,
   upgrades,
 } as const;

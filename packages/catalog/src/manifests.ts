@@ -9,6 +9,7 @@ import { manifest as machine } from "@pi-controller/machine/manifest";
 import { manifest as meshAddress } from "@pi-controller/mesh-address/manifest";
 import { manifest as operations } from "@pi-controller/operations/manifest";
 import { manifest as pins } from "@pi-controller/pins/manifest";
+import { manifest as power } from "@pi-controller/power/manifest";
 import { manifest as provisioning } from "@pi-controller/provisioning/manifest";
 import { manifest as roster } from "@pi-controller/roster/manifest";
 import { manifest as upgrades } from "@pi-controller/upgrades/manifest";
@@ -24,6 +25,7 @@ export const manifests = {
   meshAddress,
   operations,
   pins,
+  power,
   provisioning,
   roster,
   upgrades,

@@ -3,6 +3,7 @@ import { firewallActions } from "@pi-controller/firewall/root";
 import { hostActions, type RootActionSet } from "@pi-controller/hosts";
 import { machineActions } from "@pi-controller/machine/root";
 import { addressActions } from "@pi-controller/mesh-address/root";
+import { powerActions } from "@pi-controller/power/root";
 import { provisioningActions } from "@pi-controller/provisioning/root";
 import { upgradeActions } from "@pi-controller/upgrades/root";
 
@@ -15,4 +16,5 @@ export const allowList: readonly RootActionSet[] = [
   machineActions,
   upgradeActions,
   k3sActions,
+  powerActions,
 ];

@@ -1,0 +1,40 @@
+import type { KnownNodes } from "@pi-controller/feature";
+import type { BackupPart, Difference } from "@pi-controller/feature/backup";
+import { nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { protectNode } from "./contract/index.ts";
+import type { Protections } from "./protections.ts";
+
+const savedSchema = z.array(z.object({ node: nodeIdSchema, name: z.string(), reason: z.string() }));
+
+/** Saves which nodes are protected. There is no `restore`, because a protection needs the signature of a user who is logged in. */
+export function protectionsBackupPart(
+  protections: Pick<Protections, "all">,
+  nodes: Pick<KnownNodes, "all" | "nameOf">,
+): BackupPart<z.infer<typeof savedSchema>> {
+  return {
+    name: "power",
+    description: "Nodes that are protected from restarts and shutdowns",
+    schema: savedSchema,
+
+    async save() {
+      const saved = [...(await protections.all())]
+        .filter(([node]) => nodes.all().includes(node))
+        .map(([node, reason]) => ({ node, name: nodes.nameOf(node), reason }));
+      return saved.length === 0 ? undefined : saved;
+    },
+
+    async compare(saved, { calls, context }) {
+      const current = await protections.all();
+      const differences = saved.flatMap(({ name, node: id, reason }): Difference[] => {
+        // A node that was set up again has a new id, but usually its old name.
+        const node = nodes.all().includes(id) ? id : nodes.all().find((each) => nodes.nameOf(each) === name);
+        const change = "Protect it from restarts and shutdowns";
+        if (node === undefined) return [{ name, change, problem: "It is no longer in the mesh" }];
+        if (current.has(node)) return [];
+        return [{ name, change, apply: () => calls.call(protectNode, { node, reason }, context) }];
+      });
+      return { names: saved.map(({ name }) => name), differences };
+    },
+  };
+}

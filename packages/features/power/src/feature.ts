@@ -1,0 +1,102 @@
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { type CallContext, implement } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import { protectionsBackupPart } from "./backup-part.ts";
+import {
+  listPower,
+  type NodePower,
+  type NodeSelection,
+  type PowerAction,
+  type PowerState,
+  planPower,
+  protectNode,
+  restartNodes,
+  shutDownNodes,
+  unprotectNode,
+} from "./contract/index.ts";
+import { implementInspect } from "./inspect.ts";
+import { LocalMachine } from "./local-machine.ts";
+import type { manifest } from "./manifest.ts";
+import { createPlan, type Plan, toOperation } from "./plan.ts";
+import type { PowerPorts } from "./ports.ts";
+import { downtimeCollection, powerState } from "./power-state.ts";
+import { Protections, protectionsCollection } from "./protections.ts";
+import { powerActions } from "./root/index.ts";
+import { powerSteps } from "./steps.ts";
+import { surveyNodes } from "./survey.ts";
+
+export interface PowerFeature extends Feature {
+  /** @returns `restarting` or `shutting down` while a node is doing that */
+  readonly activityOf: (node: NodeId) => string | undefined;
+  /** Restarts this node at once, without a plan, and shows it as restarting. */
+  readonly restartNow: () => Promise<void>;
+}
+
+/** Restarts and shuts down several nodes in one operation. */
+export function powerFeature(context: FeatureContext<typeof manifest>, ports: PowerPorts): PowerFeature {
+  const { confirm, documents, nodes, now, operations, roster, signatures } = context;
+  const { clusters } = ports;
+  const root = context.rootClient(powerActions);
+  const machine = new LocalMachine({
+    ...context,
+    ...ports,
+    root,
+    records: documents.own.collection(downtimeCollection),
+  });
+  const protections = new Protections({
+    ...context,
+    records: documents.mesh.collection(protectionsCollection),
+    isSigned: signatures.accepted({ verb: "update", resource: "power" }),
+  });
+
+  function stateOf(node: NodeId): PowerState {
+    if (!nodes.all().includes(node)) return "offline";
+    return powerState(
+      documents.node(node).collection(downtimeCollection).get(node),
+      nodes.isAlive(node),
+      now(),
+    );
+  }
+
+  async function list(): Promise<NodePower[]> {
+    const reasons = await protections.all();
+    return roster.all().map(({ id, name }) => {
+      const reason = reasons.get(id);
+      const protection = reason === undefined ? null : { reason };
+      return { id, name, state: stateOf(id), cluster: clusters.clusterOf(id) ?? null, protection };
+    });
+  }
+
+  async function plan(action: PowerAction, selection: NodeSelection, call: CallContext): Promise<Plan> {
+    const survey = await surveyNodes({ ...context, protections }, selection, call);
+    return createPlan({ ...survey, action, clusters, self: nodes.self });
+  }
+
+  const start =
+    (action: PowerAction) => async (input: NodeSelection & { password: string }, call: CallContext) => {
+      await confirm(input.password, call);
+      return operations.start(toOperation(await plan(action, input, call)), call);
+    };
+
+  return {
+    procedures: [
+      implement(listPower, async () => ({ items: await list() })),
+      implement(planPower, (input, call) => plan(input.action, input, call)),
+      implement(restartNodes, start("restart")),
+      implement(shutDownNodes, start("shutdown")),
+      implement(protectNode, ({ node, reason }, call) =>
+        protections.add(roster.get(node).value.id, reason, call),
+      ),
+      implement(unprotectNode, ({ node }) => protections.delete(node)),
+      implementInspect({ ...context, ...ports, bootId: root.bootId }),
+    ],
+    actions: powerSteps({ machine, bootId: root.bootId, nodeName: () => nodes.nameOf(nodes.self) }),
+    services: [machine, protections],
+    backupParts: [protectionsBackupPart(protections, nodes)],
+    activityOf(node) {
+      const state = stateOf(node);
+      return state === "restarting" || state === "shutting down" ? state : undefined;
+    },
+    restartNow: () => machine.goDown("restart"),
+  };
+}

@@ -1,0 +1,2 @@
+export { type PowerFeature, powerFeature } from "./feature.ts";
+export type { PowerPorts } from "./ports.ts";

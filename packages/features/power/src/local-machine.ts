@@ -1,0 +1,110 @@
+import type { Collection } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
+import type { RootClient } from "@pi-controller/hosts";
+import { repeat, type Service, type Timer } from "@pi-controller/runtime";
+import type { PowerAction } from "./contract/index.ts";
+import type { manifest } from "./manifest.ts";
+import type { PinsPort } from "./ports.ts";
+import type { Downtime } from "./power-state.ts";
+import type { powerActions } from "./root/index.ts";
+
+export interface LocalMachineComponents
+  extends Pick<FeatureContext<typeof manifest>, "clock" | "logger" | "now"> {
+  readonly nodes: Pick<FeatureContext["nodes"], "self">;
+  /** The `downtimeCollection` of this node's document. */
+  readonly records: Pick<Collection<Downtime>, "delete" | "get" | "put">;
+  readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;
+  readonly host: Pick<FeatureContext["host"], "reboot">;
+  readonly root: RootClient<typeof powerActions>;
+  readonly pins: Pick<PinsPort, "pause" | "resume">;
+}
+
+/** systemd gives each unit 90 seconds to stop, so a machine that still runs after this is not going down. */
+export const DOWN_WITHIN_MS = 5 * 60_000;
+const POLL_INTERVAL_MS = 1_000;
+
+/** Takes this node's machine down, and tells the mesh about it. */
+export class LocalMachine implements Service {
+  readonly name = "power";
+  readonly #components: LocalMachineComponents;
+  #watch: Timer | undefined;
+
+  constructor(components: LocalMachineComponents) {
+    this.#components = components;
+  }
+
+  /** True from `goDown` until this process ends, or finds that it has outlived the restart or shutdown. */
+  get isGoingDown(): boolean {
+    return this.#watch !== undefined;
+  }
+
+  start(): Promise<void> {
+    return this.#announce(undefined);
+  }
+
+  async stop(): Promise<void> {
+    this.#watch?.cancel();
+  }
+
+  /**
+   * Makes the outputs safe, then begins the restart or shutdown. Resolves once systemd has accepted it.
+   *
+   * @throws MeshError if a pin does not obey or systemd refuses; the node then carries on
+   */
+  async goDownSafely(action: PowerAction): Promise<void> {
+    const { pins } = this.#components;
+    try {
+      await pins.pause(`This node is ${action === "restart" ? "restarting" : "shutting down"}`);
+      await this.goDown(action);
+    } catch (error) {
+      pins.resume();
+      throw error;
+    }
+  }
+
+  /** Like `goDownSafely`, but leaves the outputs to the peer's own shutdown, so that no pin can prevent it. */
+  async goDown(action: PowerAction): Promise<void> {
+    const { events, host, nodes, now, root } = this.#components;
+    const bootId = await root.bootId();
+    await this.#announce({ action, since: new Date(now()).toISOString() });
+    events.emit(action === "restart" ? "power.node.restarting" : "power.node.shutting-down", {
+      node: nodes.self,
+      data: {},
+    });
+    try {
+      await (action === "restart" ? host.reboot() : root.powerOff());
+    } catch (error) {
+      await this.#announce(undefined);
+      throw error;
+    }
+    this.#recoverIfStillRunning(bootId);
+  }
+
+  /** This process normally ends now. It survives if the machine is simulated, or does not go down after all. */
+  #recoverIfStillRunning(bootId: string | null): void {
+    const { clock, logger, pins, root } = this.#components;
+    const deadlineMs = clock.monotonic() + DOWN_WITHIN_MS;
+    const check = async () => {
+      if (clock.monotonic() < deadlineMs && (await root.bootId()) === bootId) return;
+      pins.resume();
+      await this.#announce(undefined);
+      this.#watch?.cancel();
+      this.#watch = undefined;
+    };
+    this.#watch?.cancel();
+    this.#watch = repeat(clock, POLL_INTERVAL_MS, check, (error) =>
+      logger.warn({ error }, "Could not read the boot id"),
+    );
+  }
+
+  /** Never throws: a full disk must not prevent a restart. */
+  async #announce(downtime: Downtime | undefined): Promise<void> {
+    const { logger, nodes, records } = this.#components;
+    try {
+      if (downtime !== undefined) await records.put(nodes.self, downtime);
+      else if (records.get(nodes.self) !== undefined) await records.delete(nodes.self);
+    } catch (error) {
+      logger.warn({ error }, "Could not tell the other nodes about this node's power state");
+    }
+  }
+}

@@ -1,0 +1,10 @@
+import { defineManifest, eventText, meshEvent, readableByAll } from "@pi-controller/schema";
+
+export const manifest = defineManifest({
+  name: "power",
+  resources: { power: readableByAll },
+  events: {
+    "power.node.restarting": meshEvent({}, () => eventText.info("is restarting")),
+    "power.node.shutting-down": meshEvent({}, () => eventText.warning("is shutting down")),
+  },
+});

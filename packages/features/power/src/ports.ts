@@ -1,0 +1,37 @@
+// What this feature needs from other features. The peer connects them in `peer/src/features.ts`.
+import type { PlannedStep } from "@pi-controller/operations";
+import type { NodeId } from "@pi-controller/schema";
+
+export interface PowerPorts {
+  readonly pins: PinsPort;
+  readonly clusters: ClustersPort;
+}
+
+/** This node's pins. */
+export interface PinsPort {
+  countReserved(): number;
+  /** Puts outputs into their safe states, and refuses writes with `reason`. @throws MeshError if a pin does not obey */
+  pause(reason: string): Promise<void>;
+  resume(): void;
+}
+
+export interface ClustersPort {
+  /** @returns the id of the node's cluster; undefined if it is in none */
+  clusterOf(node: NodeId): string | undefined;
+  /** Counts the pods on this node. @throws if Kubernetes does not answer */
+  countOwnPods(): Promise<number>;
+  /** @returns undefined for a node that is in no cluster */
+  planRestart(node: NodeId): ClusterSteps | undefined;
+  /** @param goingOff all nodes that the same operation shuts down */
+  planShutdown(node: NodeId, goingOff: ReadonlySet<NodeId>): ClusterSteps | undefined;
+}
+
+/** What a cluster needs before and after one of its nodes goes down. */
+export interface ClusterSteps {
+  readonly before: readonly Step[];
+  readonly after: readonly Step[];
+  readonly remarks: readonly string[];
+}
+
+/** A step whose place in the plan is not decided yet. */
+export type Step = Omit<PlannedStep, "after">;

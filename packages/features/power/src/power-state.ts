@@ -1,0 +1,20 @@
+import { defineCollection } from "@pi-controller/document";
+import { timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { type PowerState, powerActionSchema } from "./contract/index.ts";
+
+const downtimeSchema = z.object({ action: powerActionSchema, since: timestampSchema });
+export type Downtime = z.infer<typeof downtimeSchema>;
+
+/** In a node's own document, under its id: written before it goes down, and deleted when it is back. */
+export const downtimeCollection = defineCollection({ name: "power-downtime", schema: downtimeSchema });
+
+/** As long as an operation waits for a node. */
+const RESTART_WITHIN_MS = 10 * 60_000;
+
+/** Derives a node's state from the downtime that it has announced, and from whether it responds. */
+export function powerState(downtime: Downtime | undefined, isAlive: boolean, nowMs: number): PowerState {
+  if (downtime?.action === "shutdown") return isAlive ? "shutting down" : "off";
+  if (downtime !== undefined && nowMs - Date.parse(downtime.since) < RESTART_WITHIN_MS) return "restarting";
+  return isAlive ? "on" : "offline";
+}

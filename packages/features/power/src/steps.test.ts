@@ -1,0 +1,139 @@
+import type { StepContext } from "@pi-controller/operations";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it, vi } from "vitest";
+import { DOWN_WITHIN_MS, LocalMachine } from "./local-machine.ts";
+import type { Downtime } from "./power-state.ts";
+import { powerSteps } from "./steps.ts";
+import { memoryCollection } from "./testing/memory-collection.ts";
+
+/** A node in its boot `first`, with everything that is done to it in `calls`. */
+function createNode() {
+  const clock = new VirtualClock();
+  const calls: string[] = [];
+  const spy = (name: string) => vi.fn(async () => void calls.push(name));
+  const root = { bootId: vi.fn(async (): Promise<string | null> => "first"), powerOff: spy("power off") };
+  const host = { reboot: spy("reboot") };
+  const pins = { pause: spy("pause pins"), resume: () => void calls.push("resume pins") };
+  const records = memoryCollection<Downtime>();
+  const events = { emit: (type: string) => void calls.push(type) };
+  const common = { clock, logger: silentLogger };
+  const machine = new LocalMachine({
+    ...common,
+    events,
+    host,
+    nodes: { self: "pi-a" },
+    now: () => clock.now(),
+    pins,
+    records,
+    root,
+  });
+  const stop = new AbortController();
+  const context: StepContext = {
+    ...common,
+    operation: "1",
+    step: "1",
+    signal: stop.signal,
+    report() {},
+    ask: vi.fn(),
+  };
+  const actions = powerSteps({ machine, bootId: root.bootId, nodeName: () => "pi-a" });
+  /** Runs a step as an operation does. @returns `done`, or the message of its failure */
+  const run = async (name: string): Promise<string> => {
+    const action = actions.find((each) => each.name === name);
+    if (action === undefined) throw new Error(`No action ${name}`);
+    const input = { bootId: "first" };
+    if (await action.isDone?.(input, context)) return "done";
+    return action.run(input, context).then(
+      () => "done",
+      (error: Error) => error.message,
+    );
+  };
+  return { calls, clock, host, machine, pins, records, root, run, stop };
+}
+
+describe("the restart step", () => {
+  it("makes the pins safe and tells the mesh before it reboots, and is done with the next boot", async () => {
+    const { calls, clock, records, root, run } = createNode();
+    const result = run("power.restart");
+    await clock.advance(30_000);
+    expect(calls).toEqual(["pause pins", "power.node.restarting", "reboot"]);
+    expect(records.all()).toMatchObject([{ action: "restart" }]);
+
+    root.bootId.mockResolvedValue("second");
+    await clock.advance(2_000);
+    expect(await result).toBe("done");
+    expect(calls.at(-1)).toBe("resume pins");
+    expect(records.all()).toEqual([]);
+  });
+
+  it("keeps the pins safe and the node shown as restarting while the peer stops", async () => {
+    const { calls, clock, machine, records, run, stop } = createNode();
+    const result = run("power.restart");
+    await clock.advance(1_000);
+    await machine.stop();
+    await clock.advance(2 * DOWN_WITHIN_MS);
+    stop.abort(new Error("interrupted"));
+    expect(await result).toBe("interrupted");
+    expect(calls).not.toContain("resume pins");
+    expect(records.all()).toHaveLength(1);
+
+    await machine.start();
+    expect(records.all()).toEqual([]);
+  });
+
+  it("does not restart a node twice", async () => {
+    const { calls, root, run } = createNode();
+    root.bootId.mockResolvedValue("second");
+    expect(await run("power.restart")).toBe("done");
+    expect(calls).toEqual([]);
+  });
+
+  it("fails, and gives the pins back, if the machine keeps running", async () => {
+    const { calls, clock, run } = createNode();
+    const result = run("power.restart");
+    await clock.advance(DOWN_WITHIN_MS + 2_000);
+    expect(await result).toBe("pi-a did not restart within 5 minutes");
+    expect(calls.at(-1)).toBe("resume pins");
+  });
+
+  it("does not reboot if a pin cannot be made safe", async () => {
+    const { calls, pins, run } = createNode();
+    pins.pause.mockRejectedValue(new MeshError("FAILED_PRECONDITION", "GPIO17 is stuck"));
+    expect(await run("power.restart")).toBe("pi-a stays on. GPIO17 is stuck");
+    expect(calls).toEqual(["resume pins"]);
+  });
+
+  it("reboots although the disk is full", async () => {
+    const { calls, clock, records, run } = createNode();
+    vi.spyOn(records, "put").mockRejectedValue(new MeshError("RESOURCE_EXHAUSTED", "The disk is full"));
+    void run("power.restart");
+    await clock.advance(1_000);
+    expect(calls).toContain("reboot");
+  });
+});
+
+describe("the shutdown step", () => {
+  it("is done as soon as the shutdown is scheduled, with the pins safe", async () => {
+    const { calls, records, run } = createNode();
+    expect(await run("power.shutdown")).toBe("done");
+    expect(calls).toEqual(["pause pins", "power.node.shutting-down", "power off"]);
+    expect(records.all()).toMatchObject([{ action: "shutdown" }]);
+  });
+
+  it("never shuts down a node that was plugged in again", async () => {
+    const { calls, root, run } = createNode();
+    root.bootId.mockResolvedValue("second");
+    expect(await run("power.shutdown")).toContain("so it stays on");
+    expect(calls).toEqual([]);
+  });
+
+  it("leaves the node as it was if systemd refuses", async () => {
+    const { calls, records, root, run } = createNode();
+    root.powerOff.mockRejectedValue(new MeshError("FAILED_PRECONDITION", "Access denied"));
+    expect(await run("power.shutdown")).toBe("pi-a stays on. Access denied");
+    expect(calls.at(-1)).toBe("resume pins");
+    expect(records.all()).toEqual([]);
+  });
+});

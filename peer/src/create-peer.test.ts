@@ -6,6 +6,9 @@ import { silentLogger } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { loadConfig } from "./config/config.ts";
 import { createPeer } from "./create-peer.ts";
+// The peer loads its stages on demand. Compiling them takes long on a busy machine, so do it before the test's time runs.
+import "./member/stage.ts";
+import "./unclaimed/stage.ts";
 
 let directory: string;
 beforeEach(() => {

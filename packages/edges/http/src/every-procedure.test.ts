@@ -95,9 +95,9 @@ describe.each([
   { edge: "websocket", send: webSocket, definitions: standIns.filter(isStream), takesStrangers: true },
   { edge: "restore", send: restore, definitions: requests.filter(isProcedure), takesStrangers: false },
 ])("every procedure via $edge", ({ definitions, edge, send, takesStrangers }) => {
-  const record = (actor: string, outcome: AuditEntry["outcome"]) => [
-    { actor, outcome, detail: expect.stringMatching(`via ${edge}$`) },
-  ];
+  // Over HTTP, the status stands in for the edge's name.
+  const detail = expect.stringMatching(edge === "restore" ? /^via restore\b/ : /^\d{3}\b/);
+  const record = (actor: string, outcome: AuditEntry["outcome"]) => [{ actor, outcome, detail }];
 
   if (takesStrangers) {
     it("refuses a stranger, and audits that once", async () => {

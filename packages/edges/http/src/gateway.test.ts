@@ -22,7 +22,7 @@ describe("the gateway", () => {
     const headers = { "content-type": "application/json" };
     await fetch(`${url}/api/v1/things/jar`, { method: "PUT", headers, body: '{"size":1}' });
     expect(security.records).toMatchObject([
-      { actor: "ada", address: "127.0.0.1", action: "things.make", target: "jar", detail: "201 via http" },
+      { actor: "ada", address: "127.0.0.1", action: "things.make", target: "jar", detail: "201" },
     ]);
   });
 
@@ -32,7 +32,7 @@ describe("the gateway", () => {
       .callsFor("restore")
       .call(makeThing, { id: "pic_S3CRET", size: 1 }, await adminContext(api));
     await expect(call).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
-    expect(api.security.records).toMatchObject([{ target: "", detail: "INVALID_ARGUMENT via restore" }]);
+    expect(api.security.records).toMatchObject([{ target: "", detail: "via restore INVALID_ARGUMENT" }]);
   });
 
   it("has one rate limit for a user on all edges", async () => {

@@ -25,10 +25,10 @@ describe("AuditTrail", () => {
     const recorded = records.length;
     expect(recorded).toBeLessThanOrEqual(200);
     trail.record(stranger("10.0.0.2"));
-    expect(records.at(-1)).toMatchObject({ address: "10.0.0.2", detail: "401 UNAUTHENTICATED via http" });
+    expect(records.at(-1)).toMatchObject({ address: "10.0.0.2", detail: "401 UNAUTHENTICATED" });
     await clock.advance(60_000);
     trail.record(stranger("10.0.0.1"));
-    const more = `401 UNAUTHENTICATED via http, and ${1_000 - recorded} more in vain before it`;
+    const more = `401 UNAUTHENTICATED, and ${1_000 - recorded} more in vain before it`;
     expect(records.at(-1)).toMatchObject({ address: "10.0.0.1", detail: more });
   });
 

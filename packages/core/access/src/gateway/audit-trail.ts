@@ -20,7 +20,7 @@ export interface AuditedRequest {
   readonly origin: Pick<RequestOrigin, "address" | "correlationId">;
   /** Undefined on success. */
   readonly code: ErrorCode | undefined;
-  /** The HTTP status. It comes first in the record's detail, where released programs look for it. */
+  /** The HTTP status. It stands in for the edge's name, because released programs read it from the record's detail. */
   readonly status?: number;
   /** Record a read even though it was allowed, as for a login that a link leads to. */
   readonly always?: boolean;
@@ -100,6 +100,7 @@ function needsRecord({ always, code, endpoint }: AuditedRequest): boolean {
 }
 
 function entryOf({ actor, code, edge, endpoint, origin, status, target }: AuditedRequest): AuditEntry {
+  const how = status === undefined ? `via ${edge}` : String(status);
   return {
     actor: actor?.userName ?? "anonymous",
     userId: actor?.userId ?? null,
@@ -109,7 +110,7 @@ function entryOf({ actor, code, edge, endpoint, origin, status, target }: Audite
     target,
     outcome: REFUSALS.includes(code) ? "denied" : code === undefined ? "allowed" : "failed",
     // Not the error's message, which may quote what was sent.
-    detail: [status, code, `via ${edge}`].filter((part) => part !== undefined).join(" "),
+    detail: code === undefined ? how : `${how} ${code}`,
     correlationId: origin.correlationId,
   };
 }

@@ -52,7 +52,7 @@ describe("the audit log", () => {
         action: "revoke nodes",
         target: nodeId(4),
         outcome: "allowed",
-        detail: "204 via http",
+        detail: "204",
         correlationId: "id-1",
       },
       expect.objectContaining({
@@ -60,7 +60,7 @@ describe("the audit log", () => {
         action: "update roles",
         target: "gardener",
         outcome: "denied",
-        detail: "403 PERMISSION_DENIED via http",
+        detail: "403 PERMISSION_DENIED",
       }),
     ]);
   });
@@ -112,7 +112,7 @@ describe("the audit log", () => {
     await vi.waitUntil(() => security.records.length === 2);
     expect(security.records).toMatchObject([
       { action: "delete nodes", target: nodeId(4), outcome: "denied" },
-      { action: "watch events", outcome: "denied", detail: "401 UNAUTHENTICATED via websocket" },
+      { action: "watch events", outcome: "denied", detail: "401 UNAUTHENTICATED" },
     ]);
   });
 });

@@ -215,7 +215,7 @@ describe("a login through a provider", () => {
     expect(await follow("?code=bad", cookieOf(begun))).toBe("/#oidc-error=UNAUTHENTICATED");
     expect(await follow("?code=good", "")).toBe("/#oidc-error=FAILED_PRECONDITION");
     expect(security.records).toMatchObject([
-      { action: "login", outcome: "denied", detail: "302 UNAUTHENTICATED via http" },
+      { action: "login", outcome: "denied", detail: "302 UNAUTHENTICATED" },
       { action: "login", outcome: "failed" },
     ]);
     expect(JSON.stringify(security.records)).not.toContain(SECRET);

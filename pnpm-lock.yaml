@@ -58,83 +58,7 @@ importers:
         specifier: 24.21.0
         version: 24.21.0
 
-  packages/cli:
-    dependencies:
-      '@pi-controller/access':
-        specifier: workspace:*
-        version: link:../core/access
-      '@pi-controller/backups':
-        specifier: workspace:*
-        version: link:../features/backups
-      '@pi-controller/client':
-        specifier: workspace:*
-        version: link:../client
-      '@pi-controller/clusters':
-        specifier: workspace:*
-        version: link:../features/clusters
-      '@pi-controller/firewall':
-        specifier: workspace:*
-        version: link:../features/firewall
-      '@pi-controller/kubernetes':
-        specifier: workspace:*
-        version: link:../features/kubernetes
-      '@pi-controller/logs':
-        specifier: workspace:*
-        version: link:../features/logs
-      '@pi-controller/machine':
-        specifier: workspace:*
-        version: link:../features/machine
-      '@pi-controller/mesh':
-        specifier: workspace:*
-        version: link:../core/mesh
-      '@pi-controller/mesh-address':
-        specifier: workspace:*
-        version: link:../features/mesh-address
-      '@pi-controller/nodes':
-        specifier: workspace:*
-        version: link:../features/nodes
-      '@pi-controller/operations':
-        specifier: workspace:*
-        version: link:../core/operations
-      '@pi-controller/pins':
-        specifier: workspace:*
-        version: link:../features/pins
-      '@pi-controller/procedures':
-        specifier: workspace:*
-        version: link:../core/procedures
-      '@pi-controller/runtime':
-        specifier: workspace:*
-        version: link:../core/runtime
-      '@pi-controller/schema':
-        specifier: workspace:*
-        version: link:../core/schema
-      '@pi-controller/trust':
-        specifier: workspace:*
-        version: link:../core/trust
-      '@pi-controller/upgrades':
-        specifier: workspace:*
-        version: link:../features/upgrades
-      cli-truncate:
-        specifier: 6.2.0
-        version: 6.2.0
-      string-width:
-        specifier: 9.0.0
-        version: 9.0.0
-      ws:
-        specifier: 8.23.0
-        version: 8.23.0
-      yaml:
-        specifier: 2.9.1
-        version: 2.9.1
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
-    devDependencies:
-      '@types/ws':
-        specifier: 8.18.2
-        version: 8.18.2
-
-  packages/client:
+  packages/catalog:
     dependencies:
       '@pi-controller/access':
         specifier: workspace:*
@@ -172,27 +96,121 @@ importers:
       '@pi-controller/pins':
         specifier: workspace:*
         version: link:../features/pins
-      '@pi-controller/procedures':
+      '@pi-controller/power':
         specifier: workspace:*
-        version: link:../core/procedures
+        version: link:../features/power
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../features/provisioning
-      '@pi-controller/schema':
+      '@pi-controller/roster':
         specifier: workspace:*
-        version: link:../core/schema
+        version: link:../core/roster
       '@pi-controller/upgrades':
         specifier: workspace:*
         version: link:../features/upgrades
+
+  packages/cli:
+    dependencies:
+      '@pi-controller/access':
+        specifier: workspace:*
+        version: link:../core/access
+      '@pi-controller/backups':
+        specifier: workspace:*
+        version: link:../features/backups
+      '@pi-controller/catalog':
+        specifier: workspace:*
+        version: link:../catalog
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../core/cli-kit
+      '@pi-controller/client':
+        specifier: workspace:*
+        version: link:../client
+      '@pi-controller/clusters':
+        specifier: workspace:*
+        version: link:../features/clusters
+      '@pi-controller/kubernetes':
+        specifier: workspace:*
+        version: link:../features/kubernetes
+      '@pi-controller/machine':
+        specifier: workspace:*
+        version: link:../features/machine
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../core/mesh
+      '@pi-controller/nodes':
+        specifier: workspace:*
+        version: link:../features/nodes
+      '@pi-controller/operations':
+        specifier: workspace:*
+        version: link:../core/operations
+      '@pi-controller/pins':
+        specifier: workspace:*
+        version: link:../features/pins
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../core/trust
+      ws:
+        specifier: 8.23.0
+        version: 8.23.0
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@types/ws':
+        specifier: 8.18.2
+        version: 8.18.2
+
+  packages/client:
+    dependencies:
+      '@pi-controller/access':
+        specifier: workspace:*
+        version: link:../core/access
+      '@pi-controller/catalog':
+        specifier: workspace:*
+        version: link:../catalog
+      '@pi-controller/nodes':
+        specifier: workspace:*
+        version: link:../features/nodes
+      '@pi-controller/operations':
+        specifier: workspace:*
+        version: link:../core/operations
+      '@pi-controller/pins':
+        specifier: workspace:*
+        version: link:../features/pins
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../core/procedures
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../core/schema
       zod:
         specifier: 4.6.7
         version: 4.6.7
 
   packages/core/access:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../cli-kit
       '@pi-controller/database':
         specifier: workspace:*
         version: link:../database
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../feature
       '@pi-controller/mesh':
         specifier: workspace:*
         version: link:../mesh
@@ -224,6 +242,27 @@ importers:
       oidc-provider:
         specifier: 9.13.3
         version: 9.13.3(supports-color@10.2.2)
+
+  packages/core/cli-kit:
+    dependencies:
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../procedures
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../schema
+      cli-truncate:
+        specifier: 6.2.0
+        version: 6.2.0
+      string-width:
+        specifier: 9.0.0
+        version: 9.0.0
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/core/database:
     dependencies:
@@ -263,6 +302,9 @@ importers:
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../files
+      '@pi-controller/hardware':
+        specifier: workspace:*
+        version: link:../hardware
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../hosts
@@ -275,12 +317,24 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
+      '@pi-controller/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../trust
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/core/files:
     dependencies:
@@ -311,6 +365,9 @@ importers:
       systeminformation:
         specifier: 5.33.23
         version: 5.33.23
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
     optionalDependencies:
       i2c-bus:
         specifier: 5.2.3
@@ -404,6 +461,9 @@ importers:
 
   packages/core/operations:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../document
@@ -437,6 +497,27 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
+  packages/core/roster:
+    dependencies:
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../document
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../mesh
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../schema
+      '@pi-controller/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -516,18 +597,21 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../../core/access
-      '@pi-controller/kubernetes':
+      '@pi-controller/catalog':
         specifier: workspace:*
-        version: link:../../features/kubernetes
-      '@pi-controller/nodes':
+        version: link:../../catalog
+      '@pi-controller/feature':
         specifier: workspace:*
-        version: link:../../features/nodes
+        version: link:../../core/feature
       '@pi-controller/pins':
         specifier: workspace:*
         version: link:../../features/pins
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
@@ -553,6 +637,9 @@ importers:
       '@pi-controller/client':
         specifier: workspace:*
         version: link:../../client
+      '@pi-controller/nodes':
+        specifier: workspace:*
+        version: link:../../features/nodes
       '@seriousme/openapi-schema-validator':
         specifier: 2.11.0
         version: 2.11.0
@@ -569,8 +656,38 @@ importers:
         specifier: 3.0.1
         version: 3.0.1(ajv@8.20.0)
 
+  packages/edges/pod-socket:
+    dependencies:
+      '@pi-controller/access':
+        specifier: workspace:*
+        version: link:../../core/access
+      '@pi-controller/http':
+        specifier: workspace:*
+        version: link:../http
+      '@pi-controller/kubernetes':
+        specifier: workspace:*
+        version: link:../../features/kubernetes
+      '@pi-controller/pins':
+        specifier: workspace:*
+        version: link:../../features/pins
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+
   packages/features/backups:
     dependencies:
+      '@pi-controller/access':
+        specifier: workspace:*
+        version: link:../../core/access
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
@@ -592,6 +709,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
       age-encryption:
         specifier: 0.3.1
         version: 0.3.1
@@ -604,6 +724,9 @@ importers:
 
   packages/features/clusters:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
@@ -640,6 +763,9 @@ importers:
 
   packages/features/firewall:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
@@ -664,9 +790,15 @@ importers:
 
   packages/features/identity:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/mesh':
         specifier: workspace:*
         version: link:../../core/mesh
@@ -679,6 +811,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -688,12 +823,18 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
+      '@pi-controller/hardware':
+        specifier: workspace:*
+        version: link:../../core/hardware
       '@pi-controller/kube':
         specifier: workspace:*
         version: link:../../core/kube
@@ -715,6 +856,9 @@ importers:
 
   packages/features/logs:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
@@ -733,15 +877,24 @@ importers:
 
   packages/features/machine:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
+      '@pi-controller/hardware':
+        specifier: workspace:*
+        version: link:../../core/hardware
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
@@ -751,6 +904,9 @@ importers:
 
   packages/features/mesh-address:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
@@ -775,15 +931,18 @@ importers:
 
   packages/features/nodes:
     dependencies:
-      '@pi-controller/document':
+      '@pi-controller/cli-kit':
         specifier: workspace:*
-        version: link:../../core/document
-      '@pi-controller/mesh':
+        version: link:../../core/cli-kit
+      '@pi-controller/feature':
         specifier: workspace:*
-        version: link:../../core/mesh
+        version: link:../../core/feature
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
@@ -799,9 +958,15 @@ importers:
 
   packages/features/pins:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hardware':
         specifier: workspace:*
         version: link:../../core/hardware
@@ -817,12 +982,21 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
       zod:
         specifier: 4.6.7
         version: 4.6.7
 
-  packages/features/provisioning:
+  packages/features/power:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
@@ -845,8 +1019,44 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/features/provisioning:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/hosts':
+        specifier: workspace:*
+        version: link:../../core/hosts
+      '@pi-controller/operations':
+        specifier: workspace:*
+        version: link:../../core/operations
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/features/upgrades:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
@@ -883,6 +1093,9 @@ importers:
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../packages/features/backups
+      '@pi-controller/catalog':
+        specifier: workspace:*
+        version: link:../packages/catalog
       '@pi-controller/clusters':
         specifier: workspace:*
         version: link:../packages/features/clusters
@@ -934,12 +1147,21 @@ importers:
       '@pi-controller/pins':
         specifier: workspace:*
         version: link:../packages/features/pins
+      '@pi-controller/pod-socket':
+        specifier: workspace:*
+        version: link:../packages/edges/pod-socket
+      '@pi-controller/power':
+        specifier: workspace:*
+        version: link:../packages/features/power
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../packages/core/procedures
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../packages/features/provisioning
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../packages/core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../packages/core/runtime
@@ -997,9 +1219,15 @@ importers:
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../packages/features/backups
+      '@pi-controller/catalog':
+        specifier: workspace:*
+        version: link:../packages/catalog
       '@pi-controller/cli':
         specifier: workspace:*
         version: link:../packages/cli
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../packages/core/cli-kit
       '@pi-controller/client':
         specifier: workspace:*
         version: link:../packages/client
@@ -1051,6 +1279,9 @@ importers:
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../packages/features/provisioning
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../packages/core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../packages/core/runtime
@@ -1079,6 +1310,12 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
     devDependencies:
+      '@pi-controller/http':
+        specifier: workspace:*
+        version: link:../packages/edges/http
+      '@pi-controller/peer':
+        specifier: workspace:*
+        version: link:../peer
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
@@ -1097,6 +1334,9 @@ importers:
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../packages/features/backups
+      '@pi-controller/catalog':
+        specifier: workspace:*
+        version: link:../packages/catalog
       '@pi-controller/client':
         specifier: workspace:*
         version: link:../packages/client
@@ -1130,6 +1370,9 @@ importers:
       '@pi-controller/pins':
         specifier: workspace:*
         version: link:../packages/features/pins
+      '@pi-controller/power':
+        specifier: workspace:*
+        version: link:../packages/features/power
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../packages/features/provisioning

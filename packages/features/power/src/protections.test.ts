@@ -6,7 +6,7 @@ import { protectNode } from "./contract/index.ts";
 import { type Protection, Protections } from "./protections.ts";
 import { memoryCollection } from "./testing/memory-collection.ts";
 
-const user = { signIntent: async (digest: string) => `signed ${digest}` } as CallContext;
+const user = { signIntent: async (digest: string, _validForMs: number) => `signed ${digest}` } as CallContext;
 
 function createProtections() {
   const records = memoryCollection<Protection>();

@@ -1,4 +1,3 @@
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Gateway } from "@pi-controller/access";
 import type { FeatureContext } from "@pi-controller/feature";
@@ -13,7 +12,7 @@ import { isSimulated } from "../machine/board.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
-import { ACCEPTED, FEATURE_DATA, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
+import { ACCEPTED, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
 import type { FeatureParts } from "./core.ts";
 import type { Hardware } from "./hardware.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -61,11 +60,6 @@ export function openShared(member: Member) {
     ...member.meshContext(manifest),
     settings: settingsOf(manifest, config),
     files,
-    async dataDirectory() {
-      const path = join(config.dataDir, FEATURE_DATA, manifest.name);
-      await mkdir(path, { recursive: true, mode: 0o700 });
-      return path;
-    },
     signatures: userSignatures(security.useCases, accepted),
     confirm: (password, call) => security.confirm(password, call),
     host: host.host,

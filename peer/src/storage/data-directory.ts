@@ -39,8 +39,6 @@ export const CLUSTER_DATA = "cluster-data";
 export const ACCEPTED = "accepted-signatures";
 /** The data directory of the temporary peer that test-restores a backup. */
 export const TRIAL = "backup-trial";
-/** Contains a directory for each feature that asks for one. */
-export const FEATURE_DATA = "feature-data";
 /** Files that users put there by hand. The peer does not own them. */
 export const IMPORT = "import";
 
@@ -70,7 +68,6 @@ export const KEPT = [
   CLUSTER_DATA,
   ACCEPTED,
   TRIAL,
-  FEATURE_DATA,
 ];
 /**
  * Suffixes that those names can have: temporary files left by a power cut, numbered or not; damaged files that were set

@@ -121,8 +121,6 @@ export interface FeatureContext<Declared extends Manifest = Manifest> extends Me
   readonly settings: SettingsOf<Declared>;
   /** Large files, which nodes fetch from each other. */
   readonly files: FileStore;
-  /** Creates this feature's private directory if necessary, and returns its path. It is wiped when the node leaves its mesh. */
-  readonly dataDirectory: () => Promise<string>;
 
   readonly signatures: UserSignatures;
   /** Checks the calling user's password. @throws MeshError UNAUTHENTICATED */

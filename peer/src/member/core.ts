@@ -132,8 +132,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     evidence,
     nodes: meshNodes,
     events: {
-      emit: (type, data, correlationId) =>
-        void operationEvents.emit(type, { node: self, data, correlationId }),
+      emit: (type, data, correlationId) => operationEvents.emit(type, { node: self, data, correlationId }),
     },
     now: () => trust.now(),
     action: (name) => actions.get(name),
@@ -171,7 +170,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
       events.emit(type, { node: self, data });
     },
     alarmsBefore: async () =>
-      (await Promise.all(features.map(({ alarmsBefore }) => alarmsBefore?.() ?? []))).flat(),
+      (await Promise.all(features.map(async ({ alarmsBefore }) => alarmsBefore?.() ?? []))).flat(),
     expectRestart() {
       for (const feature of features) feature.expectRestart?.();
     },

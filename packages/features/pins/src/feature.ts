@@ -22,8 +22,7 @@ export function pinsFeature(context: MeshContext<typeof manifest>, ports: PinsPo
       procedures: calls,
       nodes: membership,
       events: {
-        emit: (type, data, correlationId) =>
-          void events.emit(type, { node: network.self, data, correlationId }),
+        emit: (type, data, correlationId) => events.emit(type, { node: network.self, data, correlationId }),
       },
       isMember: (id) => trust.view.members.has(id),
       knowsUser(userName) {

@@ -46,7 +46,7 @@ function compareRole(
 ): Difference | undefined {
   const current = roles.find((role) => role.name === name);
   if (deleted || (current !== undefined && isDeepStrictEqual(current.rules, rules))) return undefined;
-  const role = { name, description, rules: rules as RoleView["rules"] };
+  const role = { name, description, rules };
   return {
     name,
     change: current === undefined ? "Add the role again" : "Give the role the rights that it had",

@@ -31,7 +31,7 @@ export type EventDefinitions = Readonly<Record<string, EventDefinition>>;
 /** Maps each event type of a manifest to the type of its `data`. */
 export type EventsOf<Declared> = Declared extends { readonly events: infer Events extends EventDefinitions }
   ? { [Type in keyof Events]: z.output<Events[Type]["data"]> }
-  : Record<never, never>;
+  : object;
 
 type DataOf<Shape extends z.ZodRawShape> = z.output<z.ZodObject<Shape>>;
 

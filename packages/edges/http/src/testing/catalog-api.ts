@@ -27,7 +27,9 @@ export const standIns: readonly Definition[] = definitions.map((definition) => {
   const input = z.object(Object.fromEntries(fields));
   if (!isProcedure(definition) || definition.http === undefined) return { ...definition, input };
   const route = { method: definition.http.method, path: definition.http.path };
-  const { at: _, ...local } = definition;
+  const local = { ...definition };
+  // No stand-in is forwarded to another node.
+  delete local.at;
   return {
     ...local,
     input: local.yields ? input.extend(pollSchema.shape) : input,

@@ -70,7 +70,7 @@ async function startServer() {
   const maker = new ClusterBackupMaker(
     {
       ...{ ...common, clusterDirectory, clusters, files, nodes, own: documents.own },
-      events: { emit: (_, { data }) => void failed.push("problem" in data ? String(data.problem) : "") },
+      events: { emit: (_, { data }) => void failed.push("problem" in data ? data.problem : "") },
       sign: (bytes) => bytes.subarray(0, 9),
       newId: () => `01JC${String(++ids).padStart(22, "0")}`,
       now: () => Date.now(),

@@ -27,7 +27,13 @@ export const simulation: Simulation = {
     },
   },
   install: ({ files }) => installProtection(files),
-  boot: ({ files, root }) => startSystem(files, root).finally(() => startInterfaces(files)),
+  async boot({ files, root }) {
+    try {
+      await startSystem(files, root);
+    } finally {
+      await startInterfaces(files);
+    }
+  },
 };
 
 async function installProtection(files: Files): Promise<void> {

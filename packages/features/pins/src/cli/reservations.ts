@@ -13,7 +13,7 @@ export type Reservation = Pick<GpioView, "id" | "token"> & Partial<Pick<GpioView
 interface ReservationsComponents {
   readonly mesh: Pick<Mesh, "call" | "userName"> & { readonly names: Pick<NameLookup, "id"> };
   readonly terminal: Pick<Terminal, "note">;
-  /** Whether a pin means the user's own place in its queue, rather than somebody else's reservation of it. */
+  /** Whether a pin refers to the user's own queued request, rather than another user's reservation of it. */
   readonly prefersQueue?: boolean;
 }
 

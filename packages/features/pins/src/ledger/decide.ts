@@ -12,22 +12,21 @@ import {
 import { heldUpBy, limitsOnce } from "./limits.ts";
 import { waitersAhead } from "./waiting-line.ts";
 
-/** Granted and waiting together: the header has 28 pins, buses some devices; all else is a line of those who wait. */
+/** Granted plus queued. The header has 28 pins and the buses a few devices; the rest is room for the queue. */
 export const MOST_RESERVATIONS = 256;
 export const MOST_WAITING_FOR_ONE = 64;
 
-/** A reservation that is asked for, and what it would do to get it. */
+/** A requested reservation, and whether it may preempt or wait. */
 export interface Asked extends Pick<Entry, "record" | "claims"> {
   readonly preempt: boolean;
   readonly mayWait: boolean;
 }
 
 /**
- * What becomes of a new reservation (its record as it would be, `waiting`), among those that there are. Its id has to be
- * higher than those of all that were asked for before, since that is the order in line. What it takes from others is all
- * that is in the way, or nothing.
+ * Decides whether a new reservation (passed as a `waiting` record) is granted, queued or refused. Its id must be higher
+ * than all earlier ones, because ids order the queue. It preempts either all conflicting holders or none.
  *
- * @param at lets a refusal say when the lease that is in the way ends
+ * @param at lets a refusal say when the conflicting lease ends
  */
 export function decide(ledger: Ledger, asked: Asked, limitsNow: Limits, at?: Instant): Decision {
   const limits = limitsOnce(limitsNow);
@@ -52,8 +51,8 @@ function yields({ record }: Entry, asked: Asked): boolean {
 }
 
 /**
- * Bounds of what a node keeps. A tenant gets no more of either than is left for others, so that none can fill them
- * alone: half when there is nobody else, half of the rest when one other has its half.
+ * Enforces the node's capacity limits. A tenant gets no more of either than remains free for others, so none can
+ * exhaust them: half if it is alone, half of the rest if another tenant already has its half.
  */
 function outOfRoom(
   ledger: Ledger,
@@ -76,7 +75,7 @@ function outOfRoom(
   return new MeshError("RESOURCE_EXHAUSTED", `The queue for ${resource} is full${fullLine}`);
 }
 
-/** @returns the end of a refusal, which says whose limit is reached; undefined when there is room for one more */
+/** @returns the end of the error message, naming the limit that was reached; undefined if one more fits */
 function noRoom(limit: number, present: readonly ReservationRecord[], namespace: string): string | undefined {
   const used = present.length;
   if (used >= limit) return `: limit ${limit}, used ${used}, requested 1`;
@@ -88,9 +87,9 @@ function noRoom(limit: number, present: readonly ReservationRecord[], namespace:
 const MOST_NAMED = 3;
 
 /**
- * ALREADY_EXISTS: who holds what is asked for, what for, until when, and what else could be done.
+ * Builds the ALREADY_EXISTS error: who holds the resource, why, until when, and what the alternatives are.
  *
- * @param ahead those that wait for it and go first
+ * @param ahead queued requests for it that take precedence
  */
 function takenError(
   asked: Asked,
@@ -112,7 +111,7 @@ function taken(asked: Asked, holder: Entry, at: Instant | undefined): string {
   const held = holder.record.resource;
   const by = `reserved by ${described(holder.record)} ${until(holder, at)}`;
   if (held === resource) return `${resource} is ${by}`;
-  // As for two PWM outputs on one channel: it is not the pin that is taken.
+  // The conflict is not over the pin itself, as with two PWM outputs on one channel.
   return `${resource} needs ${conflictOf(asked.claims, holder.claims)?.key}, which ${held} uses, ${by}`;
 }
 

@@ -3,27 +3,29 @@ import type { MeshError } from "@pi-controller/schema";
 import type { GpioQuota, GpioQuotaView } from "../contract/schemas/safety.ts";
 
 /**
- * What a reservation takes. Two claims on one key conflict unless both have the same `share`: all devices of a bus
- * share its pins, and nobody else may have them.
+ * A resource that a reservation occupies. Two claims on one key conflict unless they have the same `share`: the devices
+ * on a bus share its pins, to the exclusion of everyone else.
  */
 export interface Claim {
-  /** As `gpio:18`, `pwm:pwm0`, `i2c-1:0x48`, `spi-0.0`. */
+  /** Such as `gpio:18`, `pwm:pwm0`, `i2c-1:0x48` or `spi-0.0`. */
   readonly key: string;
   readonly share: string | null;
 }
 
-/** Looks at the board. */
+/** Board-specific rules for resources. */
 export interface ResourceRules {
   /** Canonical text. @throws MeshError INVALID_ARGUMENT that names the field `resource` and what was expected */
   canonical(text: string): string;
   /**
-   * @throws MeshError INVALID_ARGUMENT for a mode that the resource cannot have, FAILED_PRECONDITION for what is
-   *   reserved for something on the board or is a pin of a bus that is on
+   * @throws MeshError INVALID_ARGUMENT for an unsupported mode; FAILED_PRECONDITION if the resource is reserved for an
+   *   on-board function or belongs to an enabled bus
    */
   claims(resource: string, mode: GpioMode): readonly Claim[];
   /**
-   * Ways in which a PWM signal of this frequency can be made at the pin, the better one first; never empty. One where
-   * `method` names it. @throws as `claims`
+   * The methods that can generate this PWM frequency on the pin, best first; never empty. Only one if `method`
+   * specifies it.
+   *
+   * @throws as `claims`
    */
   pwmMethods(resource: string, mode: PwmMode): readonly PwmMethod[];
 }
@@ -35,19 +37,19 @@ export type Usage = Readonly<GpioQuotaView["used"]>;
 
 export interface Limits {
   quotaOf(namespace: string): GpioQuota | undefined;
-  /** What a tenant holds on other nodes, as far as their documents say. */
+  /** A tenant's usage on other nodes, according to their documents. */
   usedElsewhere(namespace: string): Usage;
-  /** Of this board; null: unlimited. */
+  /** The board's power budget; null if unlimited. */
   readonly boardMilliwatts: number | null;
 }
 
-/** A reservation of this node in memory: the record, and what is not written down. */
+/** A local reservation: its record and its in-memory state. */
 export interface Entry {
   readonly record: ReservationRecord;
   readonly claims: readonly Claim[];
-  /** End of the term (granted) or of the wait (waiting), by the machine's monotonic clock; null: none. */
+  /** When the lease (granted) or wait (queued) ends, on the machine's monotonic clock; null if never. */
   readonly endsAtMs: number | null;
-  /** Of the last write; for the watchdog. */
+  /** Time of the last write, for the watchdog. */
   readonly lastWriteMs: number;
 }
 
@@ -57,7 +59,7 @@ export interface Ledger {
 }
 
 export type Decision =
-  /** It gets it; those named lose theirs to it. */
+  /** The reservations in `preempted` end to make room. */
   | { readonly kind: "grant"; readonly preempted: readonly ReservationId[] }
   | { readonly kind: "wait"; readonly position: number }
   | { readonly kind: "refuse"; readonly error: MeshError };
@@ -75,18 +77,18 @@ export type EndReason =
 export interface Instant {
   /** Monotonic, as `Entry.endsAtMs`. */
   readonly uptimeMs: number;
-  /** Since 1970, as people read it. */
+  /** Unix time. */
   readonly wallMs: number;
 }
 
-/** The first of the claims that cannot stand beside the others; undefined: all can. */
+/** Returns the first claim that conflicts with `others`, if any. */
 export function conflictOf(claims: readonly Claim[], others: readonly Claim[]): Claim | undefined {
   return claims.find((claim) =>
     others.some((other) => other.key === claim.key && (claim.share === null || claim.share !== other.share)),
   );
 }
 
-/** Those that hold something of what is claimed. */
+/** The granted reservations that conflict with these claims. */
 export function holdersInTheWay(ledger: Ledger, claims: readonly Claim[]): readonly Entry[] {
   return [...ledger.entries.values()].filter(
     (entry) => entry.record.state === "granted" && conflictOf(claims, entry.claims) !== undefined,

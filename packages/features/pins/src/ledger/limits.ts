@@ -4,7 +4,7 @@ import { type Entry, holdersInTheWay, type Ledger, type Limits, type Usage } fro
 
 export const noUsage: Usage = { pins: 0, pwm: 0, i2cDevices: 0, spiDevices: 0, powerMilliwatts: 0 };
 
-/** What one reservation counts while it is granted. A PWM output is a pin too, and counts as both. */
+/** The usage of one granted reservation. A PWM output also counts as a pin. */
 function usageOfOne({ mode, powerMilliwatts }: ReservationRecord): Usage {
   switch (mode.kind) {
     case "input":
@@ -30,9 +30,9 @@ export function addUsage(one: Usage, other: Usage): Usage {
 }
 
 /**
- * What is held; a request in line holds nothing.
+ * Sums the usage of granted reservations; queued ones do not count.
  *
- * @param namespace of one tenant; null: of all together
+ * @param namespace null for all tenants
  */
 export function usageOf(records: Iterable<ReservationRecord>, namespace: string | null): Usage {
   let sum = noUsage;
@@ -43,17 +43,17 @@ export function usageOf(records: Iterable<ReservationRecord>, namespace: string 
   return sum;
 }
 
-/** Sums of fractions of a milliwatt come out a little off. */
+/** Tolerance for floating-point error in sums of milliwatts. */
 const ROUNDING = 1e-6;
 
 const quotaNames = ["pins", "pwm", "i2cDevices", "spiDevices", "powerMilliwatts"] as const;
 
 /**
- * Whether a grant would go over a quota of its tenant or over the board's power budget. What is asked for none of is
- * not looked at: a tenant whose quota was lowered below what it holds can still have what it does not concern.
+ * Checks a grant against its tenant's quotas and the board's power budget. Only limits that the request uses are
+ * checked, so a tenant that is over a lowered quota can still reserve other things.
  *
- * @param held what is held at this node, without what would go for this grant
- * @returns RESOURCE_EXHAUSTED that names quota, limit, what is used and what is asked; undefined when all fits
+ * @param held this node's grants, excluding those that this one would replace
+ * @returns RESOURCE_EXHAUSTED with the quota, limit, usage and requested amount; undefined if it fits
  */
 function limitRefusal(
   held: readonly ReservationRecord[],
@@ -92,7 +92,7 @@ function exhausted(what: string, name: keyof Usage, used: Usage, cost: Usage, li
     `requested ${rounded(cost[name])}${unit}`,
   ];
   const message = `${what} is exceeded: ${numbers.join(", ")}`;
-  // Only of the power can the request say less.
+  // Power is the only amount that the request could lower.
   const fields = name === "powerMilliwatts" ? { fields: [{ field: name, message }] } : {};
   return new MeshError("RESOURCE_EXHAUSTED", message, fields);
 }
@@ -102,11 +102,9 @@ function rounded(value: number): number {
 }
 
 /**
- * Why one could not have what it asks for even if those who hold it let go of it: a quota or the power budget.
- * What those in the way use does not count, as it is theirs no more when the turn comes.
- *
- * A request that a limit holds back keeps its place in line, and holds nobody up: else a tenant could keep free
- * pins from all others by standing in line for more than it may have.
+ * The quota or power budget that would block a request even after the conflicting holders have released. Their usage is
+ * excluded, since it is gone by the time the request is granted. A request blocked by a limit keeps its queue position
+ * but blocks nobody; otherwise a tenant could withhold free pins from others by queuing for more than its quota.
  */
 export function heldUpBy(ledger: Ledger, asked: Pick<Entry, "record" | "claims">, limits: Limits) {
   const goes = new Set(holdersInTheWay(ledger, asked.claims));
@@ -115,8 +113,8 @@ export function heldUpBy(ledger: Ledger, asked: Pick<Entry, "record" | "claims">
 }
 
 /**
- * The same limits for the length of one decision, in which what a tenant holds elsewhere is asked once: it is summed
- * up from the documents of all nodes, and a decision looks at everyone in line.
+ * Memoises each tenant's remote usage for one decision: it is summed from the documents of all nodes, and a decision
+ * examines every queued request.
  */
 export function limitsOnce(limits: Limits): Limits {
   const known = new Map<string, Usage>();

@@ -8,8 +8,8 @@ interface Deadline {
 }
 
 /**
- * Which reservations are overdue, and when to look again (ms of the same clock; null: no need). A term of which nothing is left is over:
- * it stands while `nowMs < endsAtMs`.
+ * Returns the overdue reservations and the time of the next check (ms on the same clock; null if none is needed). A
+ * lease is valid while `nowMs < endsAtMs`.
  */
 export function overdue(ledger: Ledger, nowMs: number) {
   const deadlines = [...ledger.entries.values()].flatMap((entry) => deadlineOf(entry) ?? []);
@@ -21,7 +21,7 @@ export function overdue(ledger: Ledger, nowMs: number) {
   return { ended: ended.map(({ id, reason }) => ({ id, reason })), nextMs };
 }
 
-/** The first thing that ends it. */
+/** The reservation's earliest deadline. */
 function deadlineOf({ record, endsAtMs, lastWriteMs }: Entry): Deadline | undefined {
   const { id, watchdogMs, state } = record;
   const term: Deadline | undefined =

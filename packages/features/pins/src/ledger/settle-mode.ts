@@ -2,9 +2,9 @@ import type { GpioMode } from "@pi-controller/hardware/schemas";
 import { conflictOf, type Ledger, type PwmMethod, type ResourceRules } from "./ledger.ts";
 
 /**
- * Makes `auto` of a PWM one of its methods, before `decide`: what the record then says stands for its whole life, over
- * restarts too, and its holder sees it. Hardware, unless another pin has or waits for the channel. Other modes come back as
- * they are.
+ * Resolves the PWM method `auto` before `decide`. The result is recorded, visible to the holder, and fixed for the life
+ * of the reservation, across restarts too. Prefers hardware, unless another pin holds or is queued for the channel.
+ * Other modes are returned unchanged.
  *
  * @throws MeshError as `ResourceRules.claims`
  */
@@ -14,7 +14,7 @@ export function settleMode(ledger: Ledger, rules: ResourceRules, resource: strin
   const [best, ...rest] = methods;
   if (best === undefined || rest.length === 0) return best === undefined ? mode : { ...mode, method: best };
   const claimsOf = (method: PwmMethod) => rules.claims(resource, { ...mode, method });
-  // A reservation of the pin itself is in the way of each method, and leaves the channel together with the pin.
+  // Ignore reservations of the pin itself: they block every method, and free the channel along with the pin.
   const others = [...ledger.entries.values()].filter(({ claims }) =>
     methods.some((method) => conflictOf(claimsOf(method), claims) === undefined),
   );

@@ -8,7 +8,7 @@ export interface TokenParts {
   readonly seq: number;
 }
 
-/** The token of a grant. @throws RangeError when a part is no integer from 0 to 999,999,999,999,999 */
+/** @throws RangeError unless both parts are integers from 0 to 999,999,999,999,999 */
 export function tokenOf(bootEpoch: number, seq: number): FencingToken {
   const token = `${bootEpoch}.${seq}`;
   if (!fencingTokenSchema.safeParse(token).success) {
@@ -25,8 +25,8 @@ export function parseToken(token: FencingToken): TokenParts {
 }
 
 /**
- * @returns below 0 when the first is the older one, 0 when both are of one grant
- * @throws MeshError INVALID_ARGUMENT for what is no token
+ * @returns a negative number if the first is older, 0 if both belong to the same grant
+ * @throws MeshError INVALID_ARGUMENT for a malformed token
  */
 export function compareTokens(one: FencingToken, other: FencingToken): number {
   const [first, second] = [parseToken(one), parseToken(other)];

@@ -6,15 +6,15 @@ import {
 } from "@pi-controller/hardware/schemas";
 import { type FieldProblem, fieldError, MeshError, problemText } from "@pi-controller/schema";
 
-/** What `keep` comes to: kept, unless said otherwise, when it is driven and stands until it is released. */
+/** The effective `keep`. It defaults to true for a driven pin whose lease never expires. */
 export function keepOf(request: Pick<ReservationRequest, "keep" | "mode" | "ttlMs">): boolean {
   return request.keep ?? (request.ttlMs === null && isDriven(request.mode));
 }
 
 /**
- * Rules over several fields of a request, which its schema does not say.
+ * Checks the cross-field rules that the schema does not express.
  *
- * @throws MeshError INVALID_ARGUMENT that names every wrong field
+ * @throws MeshError INVALID_ARGUMENT naming every invalid field
  */
 export function validateRequest(request: Omit<ReservationRequest, "node">): void {
   const fields = problemsOf(request);

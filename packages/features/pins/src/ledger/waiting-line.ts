@@ -2,21 +2,20 @@ import type { ReservationId, ReservationRecord } from "@pi-controller/hardware/s
 import { type Claim, conflictOf, type Entry, holdersInTheWay, type Ledger, type Limits } from "./ledger.ts";
 import { heldUpBy, limitsOnce } from "./limits.ts";
 
-/** The order in line: higher priority first, then who came first (ids of one owner rise with time). */
+/** Queue order: higher priority first, then first come (an owner's ids increase over time). */
 function compareInLine(one: ReservationRecord, other: ReservationRecord): number {
   if (one.priority !== other.priority) return other.priority - one.priority;
   if (one.id === other.id) return 0;
   return one.id < other.id ? -1 : 1;
 }
 
-/** Those that wait, the first in line first. */
 function waitersInOrder(ledger: Ledger): readonly Entry[] {
   return [...ledger.entries.values()]
     .filter((entry) => entry.record.state === "waiting")
     .sort((one, other) => compareInLine(one.record, other.record));
 }
 
-/** Those that wait for something of the same, and go first. */
+/** The conflicting requests that are ahead in the queue. */
 export function waitersAhead(ledger: Ledger, asked: Pick<Entry, "record" | "claims">): readonly Entry[] {
   return waitersInOrder(ledger).filter(
     ({ record, claims }) =>
@@ -24,22 +23,21 @@ export function waitersAhead(ledger: Ledger, asked: Pick<Entry, "record" | "clai
   );
 }
 
-/** Place in line from 1; null for one that does not wait. */
+/** The 1-based queue position; null if not queued. */
 export function positionOf(ledger: Ledger, id: ReservationId): number | null {
   const entry = ledger.entries.get(id);
   return entry?.record.state === "waiting" ? waitersAhead(ledger, entry).length + 1 : null;
 }
 
 /**
- * Which requests in line are granted now: higher priority first, then the older one. Nobody passes one that waits
- * for the same claims, unless it is a quota or the power budget that keeps that one from them. Looks at each in turn as if
- * those before it had already been granted theirs.
+ * The queued requests to grant now, by priority and then age. A request never overtakes a conflicting one, unless that
+ * one is blocked by a quota or the power budget. Each is evaluated as if the earlier grants had been made.
  */
 export function nextInLine(ledger: Ledger, limitsNow: Limits): readonly ReservationId[] {
   const limits = limitsOnce(limitsNow);
   const entries = new Map(ledger.entries);
   const granted: ReservationId[] = [];
-  /** What those ahead wait for and cannot have yet. */
+  /** Claims of the requests ahead that are still blocked. */
   const awaited: Claim[] = [];
   for (const waiter of waitersInOrder(ledger)) {
     if (heldUpBy({ entries }, waiter, limits) !== undefined) continue;

@@ -4,12 +4,11 @@ import type { Clock } from "@pi-controller/runtime";
 import { type Access, MeshError } from "@pi-controller/schema";
 import type { ChangeQuery } from "../use-cases.ts";
 
-/** The same context with less time. */
 export function withTimeout(context: CallContext, timeoutMs: number): CallContext {
   return { ...context, timeoutMs: Math.min(context.timeoutMs, timeoutMs) };
 }
 
-/** Hands out what is left of the time of one request that takes several steps. */
+/** Returns contexts that share one deadline, for a request with several steps. */
 export function remaining(context: CallContext, clock: Pick<Clock, "monotonic">): () => CallContext {
   const untilMs = clock.monotonic() + context.timeoutMs;
   return () => {
@@ -19,7 +18,7 @@ export function remaining(context: CallContext, clock: Pick<Clock, "monotonic">)
   };
 }
 
-/** Answers once for each namespace, or for all of them (null): a list has many reservations of few tenants. */
+/** Memoises the access check per namespace (null: all), since a list has many reservations but few tenants. */
 export function mayIn(
   requester: Requester,
   access: Pick<Access, "verb" | "resource">,
@@ -36,8 +35,8 @@ export function mayIn(
 }
 
 /**
- * Which changes somebody hears of: those that they asked for and may watch; what is left out narrows nothing. A pin that nobody
- * holds belongs to no tenant: only users who may watch all tenants see it.
+ * Selects the changes that match the query and that the requester may watch; omitted fields match everything. An
+ * unreserved pin has no tenant, so only users who may watch all tenants see it.
  */
 export function wantedChanges(
   { namespace, id }: Pick<ChangeQuery, "id" | "namespace">,

@@ -14,13 +14,13 @@ import type { GpioUseCaseComponents } from "./ports.ts";
 
 type Components = Pick<GpioUseCaseComponents, "documents" | "now" | "clock">;
 
-/** The owner's clock may be ahead of ours; what it goes by is `applyBefore`. */
+/** Margin for an owner whose clock is ahead of ours. The actual deadline is `applyBefore`. */
 const SIGNED_LONGER_MS = 60_000;
-/** For each reservation: each one is a write to the memory cards of all nodes. */
+/** Per reservation, because every deferred write hits the memory cards of all nodes. */
 const RATE = { perSecond: 0.5, burst: 20, maxSenders: 1_024 };
 const MOST_SIGNED_MS = 7 * 24 * 3_600_000;
 
-/** Values that wait in the mesh document for owners that are away. */
+/** Deferred writes, which wait in the mesh document for unreachable owners. */
 export class DesiredValues {
   readonly #components: Components;
   readonly #rate = new RateLimiter(RATE);
@@ -30,8 +30,8 @@ export class DesiredValues {
   }
 
   /**
-   * What waits for the owner of a reservation, as views show it; null: nothing. Who has put it there only the owner
-   * finds out; what it will not even look at is not shown.
+   * A reservation's deferred write as views show it, or null. Only the owner verifies its author; records that the
+   * owner would ignore outright are hidden.
    */
   pendingOf(id: ReservationId, node: NodeId): GpioView["pending"] {
     const { documents, now } = this.#components;
@@ -42,26 +42,25 @@ export class DesiredValues {
     return { token, value, writtenAt, applyBefore };
   }
 
-  /** Takes out what was left for an owner: something else was written since. Throws as `WritableDocument.transact`. */
+  /** Removes a deferred write that a later write has superseded. Throws as `WritableDocument.transact`. */
   async withdraw(id: ReservationId, node: NodeId): Promise<void> {
     const { mesh } = this.#components.documents;
     const left = mesh.collection(desiredCollection).get(id);
     if (left?.id !== id || left.node !== node) return;
     await mesh.transact((transaction) => {
-      // One that was left meanwhile stays.
+      // Keep one that was stored in the meantime.
       const isSame = transaction.get(desiredCollection, id)?.signature === left.signature;
       if (isSame) transaction.delete(desiredCollection, id);
     });
   }
 
   /**
-   * Leaves a value for an owner that is away; one that was left before it is replaced. On this disk when it resolves.
-   * Whether it is good is the owner's to say: what is refused here is what the owner would refuse by what it wrote
-   * down last.
+   * Stores a deferred write, replacing any earlier one. It is on this node's disk when this resolves. The owner has the
+   * final say; this only refuses what the owner would refuse according to its last record.
    *
-   * @returns the reservation as its owner wrote it down
-   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED (another token), FAILED_PRECONDITION (nothing to drive),
-   *   RESOURCE_EXHAUSTED (too many in a short time), and as `CallContext.signIntent`
+   * @returns the owner's record of the reservation
+   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED (stale token), FAILED_PRECONDITION (nothing to drive),
+   *   RESOURCE_EXHAUSTED (rate limit), and as `CallContext.signIntent`
    */
   async leave(
     id: ReservationId,
@@ -94,7 +93,7 @@ export class DesiredValues {
       const message = "Too many values are waiting for offline nodes: try again later";
       throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs });
     }
-    // The owner judges it by its own clock.
+    // The owner checks the deadline against its own clock.
     const nowMs = now(node);
     const applyBefore = new Date(nowMs + applyWithinMs).toISOString();
     const writtenAt = new Date(nowMs).toISOString();
@@ -103,7 +102,7 @@ export class DesiredValues {
     const validForMs = Math.min(applyWithinMs + aheadByMs + SIGNED_LONGER_MS, MOST_SIGNED_MS);
     const signature = await context.signIntent(desiredDigest(unsigned), validForMs);
     await documents.mesh.transact((transaction) => {
-      // What no owner came back for in time: nobody else would ever take it out.
+      // Purge expired writes whose owners never returned; nothing else would remove them.
       for (const { id: other, applyBefore: until } of transaction.all(desiredCollection)) {
         if (Date.parse(until) <= nowMs) transaction.delete(desiredCollection, other);
       }

@@ -10,7 +10,7 @@ const pollSchema = z.looseObject({
 });
 const batchSchema = z.looseObject({ changes: z.array(z.looseObject({})) });
 
-/** How the first releases ask for the pins of other nodes. */
+/** The pin request methods of the first releases. */
 export const earlierPinMethods: readonly EarlierMethod[] = [
   {
     name: "gpio.call",
@@ -46,7 +46,7 @@ export const earlierPinMethods: readonly EarlierMethod[] = [
       } = input as z.input<typeof watchPins.input>;
       return { ...poll, evidence, cursor, filter: { namespace, ids: id?.split(",") ?? null } };
     },
-    /** Such a node leaves out what is the same in all of them. */
+    /** Such a node omits the fields that all changes have in common. */
     outputOf(answer, node) {
       const batch = batchSchema.safeParse(answer).data;
       const changes = batch?.changes.map((change) => ({ ...change, type: "gpio.state.changed", node }));

@@ -13,7 +13,7 @@ import type { GpioUseCaseComponents } from "./ports.ts";
 import { ReservationViews } from "./reservation-views.ts";
 import { stopRequests } from "./stop-requests.ts";
 
-/** The pins of all nodes as one: what is done with a pin, its owner is asked for. */
+/** Presents the pins of all nodes as one set, routing each request to the pin's owner. */
 export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
   const { clock, feed, procedures } = components;
   const nodeOf = (id: ReservationId) => ownerOf(components, id);

@@ -2,9 +2,9 @@ import type { Observed, ReservationId } from "@pi-controller/hardware/schemas";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { type MembershipState, type RemoteValue, remoteValue } from "@pi-controller/schema";
 
-/** Some hundred bytes each. */
+/** A few hundred bytes each. */
 const MAX_KEPT = 8_192;
-/** Of what a fault is told with: the owner's words, and a hostile owner has many. */
+/** The owner supplies the fault message, and a hostile one could make it huge. */
 const MAX_FAULT_CHARACTERS = 500;
 
 interface Kept {
@@ -13,7 +13,7 @@ interface Kept {
   readonly heardAtMs: number;
 }
 
-/** What owners said last of their pins, in bounded memory: all that is left when they cannot be asked any more. */
+/** A bounded cache of the pin states that owners last reported, for when they are unreachable. */
 export class HeardPins {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #kept = new RecentMap<ReservationId, Kept>(MAX_KEPT);
@@ -22,7 +22,7 @@ export class HeardPins {
     this.#clock = components.clock;
   }
 
-  /** The owner has just said so: that is how it is now, whatever is believed of the owner. */
+  /** Records a state that the owner has just reported. It is current, whatever the owner's membership state. */
   current(
     id: ReservationId,
     { observed, asOf }: { readonly observed: Observed; readonly asOf: string },
@@ -31,12 +31,12 @@ export class HeardPins {
     const fault = observed.fault?.slice(0, MAX_FAULT_CHARACTERS) ?? null;
     const kept = { value: { ...observed, fault }, asOf, heardAtMs: this.#clock.monotonic() };
     this.#kept.set(id, kept);
-    // Its age is none, however long this has taken.
+    // The age is zero, however long the request took.
     const value = remoteValue({ value: kept.value, asOf, ageMs: 0 }, "alive", 0);
     return { ...value, membership };
   }
 
-  /** The owner was asked and did not answer, or was not asked: what it said last, which says nothing of now. */
+  /** The last reported state, which may be outdated, for an owner that did not answer or was not asked. */
   unknown(id: ReservationId, membership: MembershipState): RemoteValue<Observed> {
     const kept = this.#kept.get(id);
     if (kept === undefined) return remoteValue<Observed>(undefined, membership, Number.NEGATIVE_INFINITY);

@@ -9,25 +9,25 @@ import type { GpioUseCaseComponents } from "./ports.ts";
 type LimitUseCases = Pick<GpioUseCases, "quotas" | "setQuota" | "removeQuota" | "policy" | "setPolicy">;
 type Components = Pick<GpioUseCaseComponents, "documents" | "nodes" | "settings">;
 
-/** What tenants may hold, and what nodes do by themselves: agreed by all, in the mesh document. */
+/** The use cases for quotas and the safety policy, which are shared through the mesh document. */
 export function limitSettings({ documents, nodes, settings }: Components): LimitUseCases {
   const allRecords = () => nodes.all().flatMap((node) => reservationsIn(documents.node(node), node));
 
   return {
-    /** Those that the requester may see. */
+    /** Lists only the quotas that the requester may see. */
     quotas({ requester }) {
       const access = { verb: "list", resource: "gpio-quotas" } as const;
       demand(requester, { ...access, namespace: { any: true } });
       const isShown = mayIn(requester, access);
-      // All records are gone through once, however many quotas there are.
+      // One pass over the records, however many quotas there are.
       const recordsOf = Map.groupBy(allRecords(), ({ namespace }) => namespace);
       const shown = settings.quotas().filter(({ namespace }) => isShown(namespace));
       return shown.map((quota) => ({ ...quota, used: usageOf(recordsOf.get(quota.namespace) ?? [], null) }));
     },
 
     /**
-     * What is held already stays held. It takes a right to quotas as such: a user who may do
-     * everything in a namespace must not be able to lift its limit.
+     * Existing grants are unaffected. Needs a mesh-wide right to quotas, so that a user with all rights in a namespace
+     * cannot raise its limit.
      */
     async setQuota(quota, context) {
       demand(context.requester, { verb: "create", resource: "gpio-quotas" });

@@ -11,10 +11,10 @@ import type { GpioUseCaseComponents } from "./ports.ts";
 type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "documents" | "clock">;
 
 const ANSWERS_WITHIN_MS = 2_000;
-/** A header is some 10 kB. */
+/** A header description takes about 10 kB. */
 const MAX_KEPT = 256;
 
-/** What nodes can do with their pins: as they answer now, or else as they did last. */
+/** Describes the pin capabilities of nodes, falling back to their last answer. */
 export function nodeDescriptions({
   clock,
   documents,
@@ -23,7 +23,7 @@ export function nodeDescriptions({
 }: Components): Pick<GpioUseCases, "node"> {
   const kept = new RecentMap<NodeId, OwnGpio>(MAX_KEPT);
 
-  /** What it said last, with what its documents say of it since. */
+  /** The node's last answer, updated from its documents. */
   function lastKnown(node: NodeId, error: MeshError): OwnGpio {
     const last = kept.get(node) ?? nothingKnown(error.message, new Date(clock.now()).toISOString());
     const holders = new Map(
@@ -62,7 +62,7 @@ export function nodeDescriptions({
   };
 }
 
-/** Of a node that has not answered since this peer started. */
+/** Placeholder for a node that has not answered since this peer started. */
 function nothingKnown(problem: string, asOf: string): OwnGpio {
   return {
     asOf,

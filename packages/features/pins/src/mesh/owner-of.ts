@@ -11,10 +11,10 @@ interface Components extends Pick<GpioUseCaseComponents, "network"> {
 }
 
 /**
- * Finds the node that a reservation is of. Two nodes whose ids hash to one prefix are told apart by their documents.
+ * Finds a reservation's owner. If two node ids hash to the same prefix, their documents decide.
  *
- * @throws MeshError NOT_FOUND; UNAVAILABLE when two nodes claim it: by chance that is not, so one of them lies,
- *   and what is meant for the other's pin is told to neither
+ * @throws MeshError NOT_FOUND; UNAVAILABLE if two nodes claim it: one of them must be lying, so the request goes to
+ *   neither
  */
 export function ownerOf({ documents, network, nodes }: Components, id: ReservationId): NodeId {
   const candidates = ownersAmong(id, nodes.all());
@@ -22,7 +22,7 @@ export function ownerOf({ documents, network, nodes }: Components, id: Reservati
     candidates.length > 1
       ? candidates.filter((node) => documents.node(node).collection(reservationsCollection).get(id))
       : candidates;
-  // Of its own ones each node knows.
+  // A node is the authority on its own reservations.
   if (claiming.includes(network.self)) return network.self;
   if (claiming.length > 1) {
     const names = claiming.map((node) => nodes.nameOf(node)).join(" and ");

@@ -23,10 +23,10 @@ import {
 import { isIdOf } from "../reservation-id.ts";
 
 const id = reservationIdSchema;
-/** What an owner keeps at most, granted and in line: see its limits. */
+/** An upper bound on an owner's granted and queued reservations. */
 const MAX_RESERVATIONS = 4_096;
 const stops = z.array(emergencyStopSchema).max(1_024).readonly();
-/** Something that one node is asked for on the way, by the names of `PinOwner`. Who may is the owner's to say. */
+/** Defines an internal procedure for a `PinOwner` method. The owner checks the caller's rights. */
 function ofOwner<Shape extends z.ZodRawShape, Output extends z.ZodType>(
   name: string,
   shape: Shape,
@@ -89,8 +89,8 @@ export const pinOwner = {
 } as const;
 
 /**
- * @param owner of this node's pins, as soon as it can be asked
- * @param ownerToStop the same owner, as soon as it takes emergency stops
+ * @param owner resolves once this node's owner accepts requests
+ * @param ownerToStop resolves once it accepts emergency stops
  */
 export function ownerProcedures(
   owner: () => Promise<PinOwner>,

@@ -15,7 +15,7 @@ type Components = Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes"
   readonly desired: DesiredValues;
 };
 
-/** As `GpioUseCases.write`: where the owner is away, the value is left for it if that was asked for. */
+/** Implements `GpioUseCases.write`. If the owner is unreachable, the write is deferred on request. */
 export async function writePin(
   components: Components,
   id: ReservationId,
@@ -26,7 +26,7 @@ export async function writePin(
   const node = nodeOf(id);
   const left = remaining(context, clock);
   const { token, value, applyWithinMs } = write;
-  // Some of the time is needed to leave the value for later.
+  // Leave time to store a deferred write.
   const mine = applyWithinMs === undefined ? context : withTimeout(context, context.timeoutMs / 2);
   let results: readonly WriteResult[];
   try {
@@ -37,12 +37,12 @@ export async function writePin(
     const record = await desired.leave(id, node, write, applyWithinMs, left());
     return views.ofRecord(node, record);
   }
-  // From here on its owner has answered: whatever that says, it is there.
+  // The owner has answered, so it is reachable whatever the result.
   const [result] = results;
   if (result === undefined) throw new MeshError("INTERNAL", "A write has no result");
   if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
   await desired.withdraw(id, node);
-  // What was written, without asking the owner again where it has told of the reservation.
+  // Build the response without another request if the owner's record is known here.
   const record = views.recordOf(node, id);
   if (record !== undefined) {
     const kept = record.keep ? { ...record, desired: { ...record.desired, ...value } } : record;
@@ -54,13 +54,13 @@ export async function writePin(
   return views.ofOwner(node, owned);
 }
 
-/** The share of the time that one node gets: the caller still hears what became of the other nodes' pins. */
+/** The share of the timeout that each node gets, so that the caller still receives the other nodes' results. */
 const TIME_FRACTION = 0.9;
 
 /**
- * Writes to pins of many nodes: those of one node in one request, all nodes at the same time.
+ * Writes to pins on many nodes concurrently, with one request per node.
  *
- * @returns one result each, in the order of the writes; never rejects for what one node or write ended with
+ * @returns one result per write, in order; a failed node or write never causes a rejection
  */
 export async function writeBatch(
   { nodeOf, procedures }: Pick<Components, "nodeOf" | "procedures">,
@@ -89,7 +89,7 @@ export async function writeBatch(
   return { results: writes.map(({ id }, index) => shown(id, results[index])) };
 }
 
-/** @throws what is no error of ours */
+/** @throws the error itself if it is not a MeshError */
 function failed(id: ReservationId, error: unknown): WriteResult {
   if (!(error instanceof MeshError)) throw error;
   return { id, error: { code: error.code, detail: error.message } };

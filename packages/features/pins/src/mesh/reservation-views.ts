@@ -25,16 +25,16 @@ type Components = Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes"
 
 type OwnerAnswer = ReadonlyMap<ReservationId, OwnedReservation>;
 
-/** A page is shown without what an owner does not answer in this time. */
+/** How long a page waits for the owners' observed state. */
 const OBSERVED_WITHIN_MS = 500;
 /** One reservation is worth waiting for a little longer. */
 const ONE_WITHIN_MS = 2_000;
-/** Owners that are asked at the same time. */
+/** Limit on concurrent requests to owners. */
 const MAX_ASKED = 32;
-/** Reservations of one owner that are asked for in one request. */
+/** Limit on the reservations in one request to an owner. */
 const MAX_IDS = 512;
 
-/** Reservations of all nodes: what their documents say, and what their owners answer now. */
+/** Builds reservation views from the nodes' documents and their owners' live answers. */
 export class ReservationViews {
   readonly #components: Components;
 
@@ -48,7 +48,7 @@ export class ReservationViews {
     demand(requester, { verb: "list", resource: "gpio", namespace: query.namespace ?? { any: true } });
     const isShown = mayIn(requester, { verb: "list", resource: "gpio" });
     const { nodes } = this.#components;
-    // Once for each node, since the place in line of each reservation shown is looked up there.
+    // Read once per node, since every queue position is looked up in these records.
     const recordsOf = new Map(nodes.all().map((node) => [node, this.#recordsOf(node)]));
     const all = [...recordsOf].flatMap(([node, records]) =>
       records.flatMap((record) => (isShown(record.namespace) ? [{ node, record }] : [])),
@@ -59,13 +59,13 @@ export class ReservationViews {
       const answer = answers.get(node);
       if (answer === undefined) return [this.ofRecord(node, record, recordsOf.get(node))];
       const owned = answer.get(record.id);
-      // The owner has let go of it, which its document does not say yet.
+      // The owner has released it, but its document does not show that yet.
       return owned === undefined ? [] : [this.ofOwner(node, owned)];
     });
     return { items: views, total, nextCursor };
   }
 
-  /** As `GpioUseCases.get`, once it is known whose reservation it is. */
+  /** Implements `GpioUseCases.get` for a known owner. */
   async get(node: NodeId, id: ReservationId, context: CallContext): Promise<GpioView> {
     const asked = node === this.#components.network.self ? context : withTimeout(context, ONE_WITHIN_MS);
     try {
@@ -74,14 +74,14 @@ export class ReservationViews {
     } catch (error) {
       const record = this.recordOf(node, id);
       if (!(error instanceof MeshError) || record === undefined) throw error;
-      // A user who may not see it is told that it is not there.
+      // A user who may not see it gets NOT_FOUND.
       const access = { verb: "get", resource: "gpio", namespace: record.namespace, name: id } as const;
       if (context.requester.refusal(access) === undefined) return this.ofRecord(node, record);
     }
     throw new MeshError("NOT_FOUND", `Reservation ${id} not found`);
   }
 
-  /** As the owner tells it, now. */
+  /** Builds a view from the owner's live answer. */
   ofOwner(node: NodeId, { record, gpio, position, remainingMs, observed, asOf }: OwnedReservation): GpioView {
     const { heard, nodes } = this.#components;
     const current = heard.current(record.id, { observed, asOf }, nodes.stateOf(node));
@@ -89,9 +89,9 @@ export class ReservationViews {
   }
 
   /**
-   * As the owner wrote it down last, and what was heard last of its pin.
+   * Builds a view from the owner's last record and the last reported pin state.
    *
-   * @param records all of the node's; looked up when left out
+   * @param records all of the node's records; looked up if omitted
    */
   ofRecord(node: NodeId, record: ReservationRecord, records = this.#recordsOf(node)): GpioView {
     const { heard, nodes } = this.#components;
@@ -103,7 +103,7 @@ export class ReservationViews {
     });
   }
 
-  /** As the owner wrote it down last, with what it has just said of its pin. */
+  /** Builds a view from the owner's last record and the pin state that it has just reported. */
   ofWrite(node: NodeId, record: ReservationRecord, observed: Observed, asOf: string): GpioView {
     const { heard, nodes } = this.#components;
     const current = heard.current(record.id, { observed, asOf }, nodes.stateOf(node));
@@ -124,7 +124,7 @@ export class ReservationViews {
     return new Map(found.map((owned) => [owned.record.id, owned]));
   }
 
-  /** Asks the owners of a page, some at a time, all within one time. An owner that does not answer is not in the result. */
+  /** Queries a page's owners with limited concurrency and a shared deadline. Omits those that do not answer. */
   async #askOwners(page: readonly Placed[], context: CallContext): Promise<ReadonlyMap<NodeId, OwnerAnswer>> {
     const waiting = [...Map.groupBy(page, ({ node }) => node)];
     const answers = new Map<NodeId, OwnerAnswer>();
@@ -190,15 +190,19 @@ function pageOf(
   return { items, total: found.length, nextCursor: last?.record.id ?? null };
 }
 
-/** The 40 places carry the same pins on every board that has them: which nodes there are does not matter. */
+/** All 40-pin headers have the same pinout, so any board will do. */
 const anyHeader = headerOf({ family: "pi-4", gpioChips: [] });
 
-/** What records call a resource. @throws MeshError INVALID_ARGUMENT naming `resource` */
+/**
+ * The resource name as it appears in records.
+ *
+ * @throws MeshError INVALID_ARGUMENT naming `resource`
+ */
 function canonicalResource(text: string): string {
   return resourceText(parseResource(text, anyHeader));
 }
 
-/** Place in line as the document tells it: by priority, then by who came first. Null for one that holds. */
+/** The queue position according to the document: by priority, then first come. Null if granted. */
 function positionIn(records: readonly ReservationRecord[], record: ReservationRecord): number | null {
   if (record.state === "granted") return null;
   const ahead = records.filter(

@@ -14,27 +14,29 @@ type Components = Pick<
   "procedures" | "network" | "nodes" | "documents" | "settings" | "events" | "now" | "logger"
 >;
 
-/** What a node has not confirmed by then it hears from the mesh document. */
+/** A node that has not confirmed by then learns of the stop from the mesh document. */
 const CONFIRMED_WITHIN_MS = 2_000;
-/** And within this share of the caller's time, so that the caller hears which nodes have not confirmed. */
+/** The wait is also capped at this share of the timeout, so that the caller learns which nodes did not confirm. */
 const CONFIRMED_FRACTION = 0.75;
-/** Everything is off already: more records of it would only fill the document. */
+/** Outputs are already off, so more stops would only bloat the document. */
 const MAX_STOPS = 32;
 
-/** Emergency stops: of one node, asked of it; of all nodes, told to each at once and kept in the mesh document. */
+/**
+ * Emergency stop requests. A node's stop goes to that node; a mesh-wide one goes to all, and into the mesh document.
+ */
 export function stopRequests(components: Components): Pick<GpioUseCases, "stops" | "stop" | "clear"> {
   const { documents, events, logger, nodes, now, procedures, settings } = components;
   const { self } = components.network;
 
   /**
-   * Own pins first, then, at the same time, everybody who may be there and the mesh document, for those who are not.
-   * Whatever fails of it does not keep the rest from being done.
+   * Stops the local pins first. Then it concurrently notifies every node that may be reachable, and writes the mesh
+   * document for the rest. A failure of one part does not prevent the others.
    */
   async function stopAll(request: StopRequest, context: CallContext): Promise<StopList> {
     demand(context.requester, { verb: "create", resource: "gpio-stops" });
     const standing = settings.stops();
     const asked = recordOf(request, context);
-    // One that stands under the same id is asked for anew: somebody may just have cleared it elsewhere.
+    // An active stop with the same id is set again, because it may just have been cleared elsewhere.
     const isKnown = standing.some(({ id }) => id === asked.id);
     const record = isKnown || standing.length < MAX_STOPS ? asked : standing[0];
     if (record === undefined) return list();
@@ -56,7 +58,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
       logger.warn({ error, node }, "A node has not confirmed the emergency stop of all nodes.");
       unconfirmed.push(node);
     }
-    // It stands where it was confirmed, but those who are away would never hear of it.
+    // The stop is active on the nodes that confirmed it, but unreachable ones would never learn of it.
     if (recorded.status === "rejected") throw recorded.reason;
     return { ...list(), unconfirmed };
   }
@@ -70,7 +72,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     return { id, cause: "user", by: userName, reason, since };
   }
 
-  /** @param told a node that has just answered, before its document does */
+  /** @param told a node's fresh answer, which may be ahead of its document */
   function list(told?: { readonly node: NodeId; readonly stops: readonly EmergencyStop[] }): StopList {
     const perNode = nodes.all().map((node) => {
       const stops = told?.node === node ? told.stops : stopsIn(documents.node(node));
@@ -95,18 +97,18 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
       return list({ node, stops });
     },
 
-    /** Clears those that this peer knows of, so that none is cleared that nobody here has seen. */
+    /** Clears only the stops known to this peer, so that none is cleared unseen. */
     async clear(node, context) {
       if (node === null) {
         demand(context.requester, { verb: "delete", resource: "gpio-stops" });
         const cleared = await settings.clearStops(context);
-        // Told here, once: each node sees it in the document, and cannot tell who cleared it.
+        // Emitted once, here: the other nodes see the change in the document, but not who made it.
         const { userName: by } = context.requester;
         if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
         return list();
       }
       const known = stopsIn(documents.node(node));
-      // Its document may not have told yet of one that the same person has just set.
+      // The node's document may not yet show a stop that the same user has just set.
       const ids = known.length === 0 ? null : known.map(({ id }) => id);
       const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
       return list({ node, stops });

@@ -20,20 +20,20 @@ export interface BaseParts extends PinOwnerComponents, PinOwnerOptions {
   readonly limits: Limits;
   readonly calls: HardwareCalls;
   readonly changes: PinChanges;
-  /** The queue of changes: no decision is made while another one is being carried out. */
+  /** Serialises changes, so that no decision is made while another is being carried out. */
   readonly queue: SerialQueue;
   /** The rules of this board. They depend on its drivers, so the hardware has to have started. */
   readonly rules: () => ResourceRules;
-  /** Ids rise: that is the order in line. */
+  /** Ids increase, because they order the queue. */
   readonly newId: () => ReservationId;
   /** Runs something in the queue of changes, without waiting for it. */
   readonly enqueue: (change: () => Promise<void>) => void;
-  /** Pins have become free. To be called in the queue of changes. */
+  /** Call from the change queue when pins have become free. */
   readonly onFreed: () => Promise<void>;
-  /** Hardware or disk did not do something, which is to be tried again. */
+  /** Schedules a retry after a hardware or disk failure. */
   readonly onUnfinished: () => void;
-  /** A pin that did what it should does not any more. */
+  /** Reports a fault in a pin that was working. */
   readonly onFault: (reservation: Reservation, error: MeshError) => void;
-  /** Something in the background failed. */
+  /** Reports a background failure. */
   readonly onError: (error: unknown, what: string) => void;
 }

@@ -10,7 +10,7 @@ import type { Seal, StoredAtStart } from "./records/sealing.ts";
 export type GpioEventData = EventsOf<typeof manifest>;
 export type GpioEventType = keyof GpioEventData;
 
-/** Port: where the owner tells what happened. */
+/** Port: publishes the owner's events. */
 export interface GpioEvents {
   emit<Type extends GpioEventType>(
     type: Type,
@@ -19,41 +19,43 @@ export interface GpioEvents {
   ): void;
 }
 
-/** Why a node stops its outputs by itself. */
+/** An alarm that can make a node stop its outputs automatically. */
 export type AlarmKind = "under-voltage" | "over-temperature";
 
 export interface PinOwnerComponents {
-  /** Started before the owner and stopped after it, by the code that made it. */
+  /** Its creator starts it before the owner and stops it afterwards. */
   readonly hardware: PinHardware;
-  /** This node's own document: what is granted, and its stops. */
+  /** This node's own document, with its grants and stops. */
   readonly own: WritableDocument;
-  /** Proves what this node wrote there itself, in all of its lives. */
+  /** Authenticates the records that this node wrote there, in any run. */
   readonly seal: Seal;
-  /** What its disk says, of the same document and seal; read at the start, if it was not before. */
+  /** The on-disk state of that document, with the same seal. Read at startup unless already read. */
   readonly stored: StoredAtStart;
-  /** Whether this node had no documents when it started: then it takes grants back that others have kept for it. */
+  /** Whether this node started without its documents. If so, it recovers its grants from other nodes' copies. */
   readonly wasLost: () => boolean;
-  /** Stops, quotas and policy of all nodes; read at the start, if they were not before. */
+  /** Mesh-wide stops, quotas and policy. Read at startup unless already read. */
   readonly settings: AgreedSettings;
-  /** Has values for pins whose owner was away. */
+  /** Holds the deferred writes. */
   readonly mesh: WritableDocument;
-  /** The other nodes' own documents, for what tenants hold there. */
+  /** The other nodes' documents, for the tenants' usage there. */
   readonly otherNodes: () => Iterable<{ readonly node: NodeId; readonly document: ReadonlyDocument }>;
   readonly events: GpioEvents;
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
   /** @returns undefined when the mesh has no such user, or the user is disabled */
   readonly knowsUser: (userName: string) => { readonly userId: string | null } | undefined;
   readonly machineTime: MachineTime;
-  /** Measures what the machine suffers from: asked at a start, before anything is driven, where outputs stop for it. */
+  /**
+   * Measures the current alarms. Called at startup before anything is driven, if the policy lets alarms stop outputs.
+   */
   readonly alarms: () => Promise<readonly AlarmKind[]>;
-  /** As `catchUpWithMesh`: called at a start, before outputs are restored. Left out by an owner without a mesh. */
+  /** See `catchUpWithMesh`. Called at startup, before outputs are restored. Omitted for an owner without a mesh. */
   readonly catchUp?: (withinMs: number, signal: AbortSignal) => Promise<boolean>;
-  /** Where renewed ends of leases and emergency stops survive this process; for this owner alone. */
+  /** Persists renewed lease deadlines and emergency stops. Exclusive to this owner. */
   readonly leasePage: UnsyncedPage;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Wall clock in ms since 1970 that never lies before what is known to have happened: for ends over a reboot. */
+  /** Unix time in ms, never earlier than any known event. Used for deadlines across a reboot. */
   readonly trustedNow: () => number;
 }
 
@@ -63,13 +65,10 @@ export interface PinOwnerOptions {
   readonly bootEpoch: number;
 }
 
-/** Port: time of the machine, which goes on while this process is not there. */
+/** Port: the machine's clock, which keeps running between runs of this process. */
 export interface MachineTime {
-  /** Another one after each start of the machine. */
+  /** Changes with every boot. */
   readonly bootId: string;
-  /**
-   * Monotonic since then, in ms with a fraction; the same clock for every process of the machine. Needs no `this`: it
-   * is handed on alone.
-   */
+  /** Monotonic time since boot in fractional ms, shared by all processes. Must not use `this`: it is passed unbound. */
   readonly uptimeMs: () => number;
 }

@@ -29,10 +29,9 @@ import { HardwareCalls } from "./writing/hardware-calls.ts";
 import { Pins } from "./writing/pins.ts";
 
 /**
- * Puts together the owner of this node's pins. Its hardware has to have started before it does.
+ * Assembles the owner of this node's pins. The hardware must be started first.
  *
- * @returns a service, with what can be asked of it (`owner`), what happens at its pins (`changes`), and where alarms
- *   of the machine go (`onAlarm`)
+ * @returns a service that handles requests (`owner`), reports pin changes (`changes`) and accepts alarms (`onAlarm`)
  */
 export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptions): OwnerService {
   const components = { ...given, events: budgetedEvents(given) };

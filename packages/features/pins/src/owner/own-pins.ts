@@ -5,21 +5,21 @@ import type { OwnerService } from "./owner-service.ts";
 import type { PinOwner } from "./pin-owner.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
 
-/** What drives the pins, once it is known what the machine is. */
+/** The drivers and owner, available once the board has been detected. */
 export interface OpenedPins {
   readonly hardware: PinHardware;
   readonly service: OwnerService;
 }
 
 export interface OwnPinsComponents {
-  /** Finds out what the machine is, and puts together what drives its pins. Starts nothing. */
+  /** Detects the board and assembles its drivers and owner, without starting them. */
   readonly open: () => Promise<OpenedPins>;
   readonly logger: Logger;
 }
 
 /**
- * The pins of this machine from the first moment: finding out what a machine is can take longer than all else that a
- * peer does to start, so what is asked meanwhile waits for it.
+ * This machine's pins, usable from the start. Board detection can take longer than the rest of the peer's startup, so
+ * early requests wait for it.
  */
 export class OwnPins implements Service {
   readonly name = "pins";
@@ -32,7 +32,7 @@ export class OwnPins implements Service {
   /** Whether outputs are known to be in their safe states. */
   #isSafe = false;
   #comesBack = false;
-  /** Why nothing may be done with them until this peer starts anew. */
+  /** Why the pins are unusable until the peer restarts. */
   #suspension: MeshError | undefined;
 
   constructor(components: OwnPinsComponents) {
@@ -54,15 +54,12 @@ export class OwnPins implements Service {
     await this.#close(new MeshError("UNAVAILABLE", "This peer stops"));
   }
 
-  /** The stop to come is the first half of a restart: see `OwnerService.stop`. */
+  /** Marks the coming shutdown as part of a restart: see `OwnerService.stop`. */
   expectRestart(): void {
     this.#comesBack = true;
   }
 
-  /**
-   * Outputs go to their safe states, and from now on whatever is asked is refused with this reason, emergency stops
-   * included. Leases go on.
-   */
+  /** Makes outputs safe and refuses all further requests with this reason, even emergency stops. Leases continue. */
   async suspend(reason: MeshError): Promise<void> {
     this.#suspension = reason;
     await this.#close(reason);
@@ -89,22 +86,26 @@ export class OwnPins implements Service {
     this.#isSafe ||= opened !== undefined;
   }
 
-  /** Tells the owner of an alarm of the board; one before the owner is there is told again while it lasts. */
+  /** Forwards a board alarm to the owner. An alarm from before the owner exists is reported again while it lasts. */
   onAlarm(...alarm: Parameters<OwnerService["onAlarm"]>): void {
     this.#takingStops().then(
       ({ service }) => service.onAlarm(...alarm),
       () => {
-        // Said already when it failed; there are no outputs then.
+        // The failure was already reported, and there are no outputs to stop.
       },
     );
   }
 
-  /** As `OwnerService.stoppedFor`, as soon as the owner is there. @throws when it cannot be */
+  /** See `OwnerService.stoppedFor`. Waits for the owner, and rejects if it cannot start. */
   async stoppedFor(): Promise<ReturnType<OwnerService["stoppedFor"]>> {
     return (await this.#opening).service.stoppedFor();
   }
 
-  /** The owner, as soon as it can do anything with its pins. @throws the reason why it cannot */
+  /**
+   * Resolves once the owner is ready.
+   *
+   * @throws the reason why it is unavailable
+   */
   async owner(): Promise<PinOwner> {
     if (this.#suspension !== undefined) throw this.#suspension;
     return (this.#opened ?? (await this.#opening)).service.owner;
@@ -120,7 +121,7 @@ export class OwnPins implements Service {
     return Promise.race([this.#opening, this.#starting.promise]);
   }
 
-  /** Empty until the owner is there. */
+  /** Empty until the owner exists. */
   readonly changes: ChangeFeed = {
     cursor: () => this.#opened?.service.changes.cursor() ?? "",
     read: (cursor, limit) =>
@@ -167,10 +168,10 @@ export class OwnPins implements Service {
     this.#starting.resolve(opened);
     try {
       await opened.service.start(signal);
-      // All that somebody holds is set up again: what is left over is nobody's.
+      // All reserved pins have been set up again, so any remaining inherited lines are unowned.
       await opened.hardware.gpio.dropInherited?.();
     } catch (error) {
-      // It may have set pins up already, which nobody would look after.
+      // The owner may already have set up pins, which would be left unsupervised.
       await opened.service.stop();
       await opened.hardware.stop();
       throw error;

@@ -1,7 +1,9 @@
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
-/** For changes that no decision may be made in the midst of. Beyond 1,000 they come faster than the disk takes them. */
+/**
+ * Serialises changes, so that no decision sees a partial one. A backlog over 1,000 means that the disk cannot keep up.
+ */
 export function ownerQueue(): SerialQueue {
   const refusal = () =>
     new MeshError(

@@ -9,6 +9,6 @@ export interface OwnerParts extends BaseParts {
   readonly pins: Pins;
   readonly safety: Safety;
   readonly endings: Endings;
-  /** To be told when the end of a lease has changed. */
+  /** Notify this when a lease deadline changes. */
   readonly notes: LeaseNotes;
 }

@@ -3,10 +3,10 @@ import { RecentMap } from "@pi-controller/runtime";
 import type { EndReason, Ledger } from "../ledger/ledger.ts";
 import type { Reservation } from "./reservation.ts";
 
-/** Ended ones that are remembered, so that a holder who slept through the end is told so. */
+/** How many ended reservations are remembered, so that a holder who missed the end learns the reason. */
 const MAX_ENDED = 1_024;
 
-/** All reservations of this node in memory: those that there are, and why the last ones are not any more. */
+/** This node's reservations in memory, and the reasons why recent ones ended. */
 export class Registry implements Ledger {
   readonly entries = new Map<ReservationId, Reservation>();
   readonly #byLine = new Map<number, Reservation>();
@@ -15,7 +15,7 @@ export class Registry implements Ledger {
   add(reservation: Reservation): void {
     this.entries.set(reservation.id, reservation);
     const { phase, line, ownsHardware } = reservation;
-    // From now on changes at its pin are its own.
+    // From now on, changes on the pin are attributed to this reservation.
     if (phase !== "waiting" && line !== null && ownsHardware) this.#byLine.set(line, reservation);
   }
 
@@ -24,7 +24,7 @@ export class Registry implements Ledger {
     this.#ended.set(reservation.id, reason);
   }
 
-  /** As if it had never been there. */
+  /** Removes a reservation without remembering that it ended. */
   forget(reservation: Reservation): void {
     this.entries.delete(reservation.id);
     const { line } = reservation;
@@ -39,7 +39,7 @@ export class Registry implements Ledger {
     return this.#byLine.get(line);
   }
 
-  /** Why it ended; undefined when it is there, was never, or ended long ago. */
+  /** Why it ended; undefined if it still exists, never existed, or ended long ago. */
   endOf(id: ReservationId): EndReason | undefined {
     return this.#ended.get(id);
   }
@@ -48,7 +48,7 @@ export class Registry implements Ledger {
     return [...this.entries.values()];
   }
 
-  /** Those whose pins this node drives for somebody, or did until now. */
+  /** The reservations whose pins this node drives, or drove until now. */
   driven(): readonly Reservation[] {
     return this.all().filter(
       ({ isDriven, ownsHardware, phase }) =>
@@ -56,7 +56,7 @@ export class Registry implements Ledger {
     );
   }
 
-  /** Those whose end is still to come. */
+  /** The reservations that have not ended. */
   standing(): Ledger {
     return { entries: new Map([...this.entries].filter(([, { phase }]) => phase !== "ended")) };
   }

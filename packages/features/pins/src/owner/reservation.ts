@@ -10,34 +10,34 @@ import type { Claim, EndReason, Entry } from "../ledger/ledger.ts";
 import { gpioOf } from "../resources/resource-text.ts";
 
 /**
- * `waiting` stands in line; `setting-up` is granted, with hardware that does not do what it should yet; `held` may be
- * written; `ended` goes to its safe state or did, and nobody may write it any more.
+ * `waiting`: queued. `setting-up`: granted, but the hardware is not configured yet. `held`: writable. `ended`: no
+ * longer writable; the pin is safe or being made safe.
  */
 export type Phase = "waiting" | "setting-up" | "held" | "ended";
 
-/** One reservation in memory: the record as it is on the disk, and what changes too often to be written down. */
+/** A reservation in memory: its on-disk record, plus state that changes too often to persist. */
 export class Reservation implements Entry {
   record: ReservationRecord;
   readonly claims: readonly Claim[];
   /** BCM number; null for a device on a bus. */
   readonly line: number | null;
-  /** Whether it makes its pin drive something, so that it needs a safe state. */
+  /** Whether the pin is driven, and so needs a safe state. */
   readonly isDriven: boolean;
   readonly pin = new PinState();
-  /** False for one of another board, or of a pin that is somebody else's by now: what it names is left alone. */
+  /** False if the record is for another board, or the pin now has another holder. The hardware is then left alone. */
   ownsHardware = true;
   phase: Phase;
-  /** Of a PWM that was on the disk at the start. */
+  /** Set for a PWM reservation that was restored from disk. */
   granted: GrantedSignal | undefined;
   endsAtMs: number | null = null;
-  /** The term as renewed last. */
+  /** The lease length as last renewed. */
   ttlMs: number | null;
   lastWriteMs = 0;
-  /** Wall clock, in ms, of the last value for its pin: when it was written, or signed for an owner that was away. */
+  /** Wall-clock time of the pin's latest value: when it was written or, for a deferred write, signed. */
   valueOfMs = 0;
-  /** What was last driven for a holder who wants it kept; on its way to the disk, if it is not there. */
+  /** The last driven value of a `keep` reservation; on disk, or being written there. */
   kept: GpioValue | null;
-  /** How many values are on their way to the disk. */
+  /** The number of disk writes of kept values in flight. */
   keeping = 0;
   /** Set once it has ended. */
   end: { readonly reason: EndReason; readonly by: string } | null = null;
@@ -57,7 +57,7 @@ export class Reservation implements Entry {
   }
 }
 
-/** What a pin was last told to be. `none`: this process has not taken it, or has let go of it. */
+/** How the pin was last configured. `none`: this process has not acquired it, or has released it. */
 export type LineUse = "none" | "input" | "output" | "pwm";
 
 export interface Shown {
@@ -66,24 +66,24 @@ export interface Shown {
 }
 
 /**
- * What is known of the hardware behind one reservation. Calls of a driver take effect in the order in which they are
- * made, but their answers may come in another one, and after the lease is over: so each call has a number.
+ * The known hardware state of one reservation. Driver calls take effect in order, but may complete out of order or
+ * after the lease has ended, so each call is numbered.
  */
 export class PinState {
   use: LineUse = "none";
-  /** As it was asked for: what a write leaves out stays so. */
+  /** The requested setting, which supplies the fields that a write omits. */
   asked: PwmSetting | null = null;
   level: Level | null = null;
   dutyCycle: number | null = null;
   frequencyHz: number | null = null;
   /** An emergency stop made it safe, and nobody has written since. */
   isStopped = false;
-  /** Why the hardware does not do what it should, for people. */
+  /** A description of the hardware fault, for users. */
   fault: string | null = null;
   #last = 0;
   #shown = 0;
 
-  /** @returns the number of a call that is made now */
+  /** @returns the sequence number for a new call */
   call(): number {
     return ++this.#last;
   }
@@ -92,7 +92,7 @@ export class PinState {
     return call === this.#last;
   }
 
-  /** @returns whether it shows: false when the answer to a later call was there before */
+  /** @returns false if the result was ignored because a later call has already completed */
   show(call: number, { level, pwm }: Shown): boolean {
     if (call < this.#shown) return false;
     this.#shown = call;

@@ -2,21 +2,21 @@ import { type Header, interfaceSwitch } from "@pi-controller/hardware";
 import type { Board } from "@pi-controller/schema";
 import { unusable } from "./resource-text.ts";
 
-/** Which pins the buses and UARTs of a board take, by name (`i2c-1`, `spi-0`, `uart-0`). */
+/** The pins that a board's buses and UARTs use, by name (`i2c-1`, `spi-0`, `uart-0`). */
 export interface BusPinsOfBoard {
-  /** The bus or UART that is on and uses this pin. */
+  /** The enabled bus or UART that uses this pin. */
   using(gpio: number): string | undefined;
   /**
-   * Pins that all devices of a bus use. None where it is not known which buses are led to a header.
+   * The pins shared by all devices on a bus. Empty if it is unknown which buses are routed to the header.
    *
-   * @throws MeshError FAILED_PRECONDITION for a bus that is not led to the header, or is kept for something on the
-   *   board: on a Pi 5, `spi-10` carries the firmware, and `i2c-13` a display
+   * @throws MeshError FAILED_PRECONDITION for a bus that is not on the header, or is reserved for an on-board function:
+   *   on a Pi 5, `spi-10` carries the firmware, and `i2c-13` a display
    */
   sharedPins(bus: string): readonly number[];
   chipSelect(bus: string, index: number): number | undefined;
 }
 
-/** @param board which of the buses and chip selects of the header are on */
+/** @param board lists the header's enabled buses and chip selects */
 export function busPins(
   header: Header,
   board: Pick<Board, "i2cBuses" | "spiDevices" | "uarts">,
@@ -44,7 +44,7 @@ export function busPins(
       const keepers = shared.map(
         (pin) => header.places.find(({ gpio }) => gpio === pin)?.reservedFor ?? null,
       );
-      // One that was moved onto such a pin by an overlay (SPI3 of a Pi 4) is there because somebody wants it there.
+      // A bus that an overlay put on such a pin (SPI3 on a Pi 4) is there on purpose.
       if (keepers.every((keeper) => keeper !== null)) throw unusable(`${bus} is used for ${keepers[0]}`);
       return shared;
     },
@@ -53,8 +53,8 @@ export function busPins(
 }
 
 /**
- * What makes a bus or UART give back its pins, and what turns a bus on. Source: Linux for Raspberry Pi,
- * arch/arm/boot/dts/overlays/README; Raspberry Pi documentation, "Configure UARTs".
+ * Instructions for disabling a bus or UART to free its pins; see `turnOn` for the reverse. Source: Linux for Raspberry
+ * Pi, arch/arm/boot/dts/overlays/README; Raspberry Pi documentation, "Configure UARTs".
  */
 export function turnOff(bus: string): string {
   if (bus.startsWith("uart-")) return `${turnOffUart(bus)}, and restart`;
@@ -63,7 +63,7 @@ export function turnOff(bus: string): string {
   return `${change} in ${CONFIG} and restart`;
 }
 
-/** What turned the first two on depends on the model: their own default, `enable_uart`, or an overlay. */
+/** Depending on the model, the first two UARTs are enabled by default, by `enable_uart`, or by an overlay. */
 function turnOffUart(uart: string): string {
   const name = uart.replace("-", "");
   if (name !== "uart0" && name !== "uart1") return `take out its dtoverlay in ${CONFIG}`;

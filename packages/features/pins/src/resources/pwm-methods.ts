@@ -6,11 +6,12 @@ import { refusal } from "./resource-text.ts";
 type Output = Pick<PwmOutput, "method" | "channel" | "minFrequencyHz" | "maxFrequencyHz">;
 
 /**
- * What can make this signal at a pin: hardware first, as software's edges wait for the scheduler.
+ * The methods that can generate this signal on a pin. Hardware comes first, since software edges depend on the
+ * scheduler.
  *
- * @param outputs what the driver can do; undefined: not known
- * @throws MeshError INVALID_ARGUMENT that names `mode.method` where the pin cannot have it, FAILED_PRECONDITION where
- *   the overlay is missing, OUT_OF_RANGE that names `mode.frequencyHz` and says the range
+ * @param outputs the driver's capabilities; undefined if unknown
+ * @throws MeshError INVALID_ARGUMENT naming `mode.method` if the pin does not support it; FAILED_PRECONDITION if the
+ *   overlay is missing; OUT_OF_RANGE naming `mode.frequencyHz`, with the valid range
  */
 export function pwmMethodsAt(
   gpio: number,
@@ -44,12 +45,12 @@ export function pwmMethodsAt(
   );
 }
 
-/** The output whose channel the machine gave the pin to for good. */
+/** The PWM output to which the pin is permanently assigned, if any. */
 export function fixedPwmAt(gpio: number, outputs: readonly PwmOutput[] | undefined): PwmOutput | undefined {
   return outputs?.find(({ line, fixedFunction }) => line === gpio && fixedFunction);
 }
 
-/** Why such a pin is nothing else, and what would change that. */
+/** Explains why such a pin supports only PWM, and how to change that. */
 export function usedByPwm(gpio: number, { channel }: Pick<PwmOutput, "channel">): string {
   return (
     `GPIO${gpio} is the pin of the PWM channel ${channel}, which is on: as anything else it would carry no PWM until ` +

@@ -6,19 +6,19 @@ import { busPins, turnOff, turnOn } from "./bus-pins.ts";
 import { fixedPwmAt, pwmMethodsAt, usedByPwm } from "./pwm-methods.ts";
 import { type ParsedResource, parseResource, resourceText, unusable } from "./resource-text.ts";
 
-/** What of a board decides who can have what. */
+/** The board properties that determine which resources are available. */
 export interface RuledBoard extends Pick<Board, "i2cBuses" | "spiDevices" | "uarts"> {
-  /** What the driver can do once it has started; left out: hardware PWM where the header has it, software at each pin. */
+  /** The started driver's outputs. Defaults to hardware PWM where the header has it, and software PWM on every pin. */
   readonly pwm?: readonly PwmOutput[];
 }
 
-/** The rules of this machine's board. @param hardware started: its drivers decide what can be had */
+/** @param hardware must be started, since its drivers determine what is available */
 export function boardRules({ header, i2c, spi, pwm, uarts }: PinHardware): ResourceRules {
   const buses = { i2cBuses: [...i2c.buses()], spiDevices: [...spi.devices()], uarts: [...uarts] };
   return resourceRules(header, { ...buses, pwm: pwm.outputs() });
 }
 
-/** The rules of one board, by its header and what is turned on. See `ResourceRules`. */
+/** Builds the rules for a board from its header and enabled interfaces. */
 export function resourceRules(header: Header, board: RuledBoard): ResourceRules {
   const buses = busPins(header, board);
 

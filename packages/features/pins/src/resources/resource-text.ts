@@ -7,11 +7,10 @@ import {
 } from "@pi-controller/hardware/schemas";
 import { type ErrorCode, fieldError, MeshError } from "@pi-controller/schema";
 
-/** What a resource is, from its text. */
 export type ParsedResource =
   | { readonly kind: "pin"; readonly gpio: number }
   | { readonly kind: "i2c"; readonly bus: number; readonly address: number }
-  /** `device` as `0.0`: bus and chip select. */
+  /** `device` is the bus and chip select, such as `0.0`. */
   | { readonly kind: "spi"; readonly bus: number; readonly chipSelect: number; readonly device: string };
 
 /** @throws MeshError INVALID_ARGUMENT that names the field `resource` and what was expected */
@@ -32,7 +31,7 @@ export function parseResource(text: string, header: Header): ParsedResource {
   return { kind: "pin", gpio: parsePin(text, header) };
 }
 
-/** One text for each resource. */
+/** The canonical name of a resource. */
 export function resourceText(resource: ParsedResource): string {
   switch (resource.kind) {
     case "pin":
@@ -48,13 +47,13 @@ function invalidResource(message: string): MeshError {
   return fieldError("Invalid resource", "resource", message);
 }
 
-/** BCM number of a pin; null for a device on a bus. @param resource as `GPIO18` */
+/** The BCM number in a resource such as `GPIO18`; null for a bus device. */
 export function gpioOf(resource: string): number | null {
   const digits = /^GPIO(\d+)$/.exec(resource)?.[1];
   return digits === undefined ? null : Number(digits);
 }
 
-/** For a resource that exists, and that nobody can have as the board is set up. */
+/** The error for a resource that exists, but is unavailable in the board's current configuration. */
 export function unusable(message: string): MeshError {
   return refusal("FAILED_PRECONDITION", "resource", message);
 }

@@ -33,21 +33,23 @@ import {
 } from "./setting.ts";
 import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
 
-/** It is judged as of the time at which it was made; if it had to last longer, nobody could sign whose login ends soon. */
+/**
+ * A signature is verified as of its signing time. A longer validity would exclude users whose login is about to expire.
+ */
 const SIGNED_FOR_MS = 1_000;
-/** Before `pi-controller`, as in all that is signed. */
+/** Domain separation prefix. Like all others, it starts with `pi-controller`. */
 const WITNESS_DOMAIN = "pi-controller gpio stop v1\0";
 
 export interface AgreedSettingsComponents {
   /** Carries settings from node to node. */
   readonly mesh: WritableDocument;
-  /** Keeps what this node obeys. */
+  /** Stores the settings that this node enforces. */
   readonly own: WritableDocument;
   readonly seal: Seal;
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
   readonly signer: SelfReportSigner;
   readonly isMember: (node: NodeId) => boolean;
-  /** Those of all other members, for what each of them obeys. */
+  /** The other members' documents, which show the settings that each enforces. */
   readonly otherDocuments: () => readonly ReadonlyDocument[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -57,9 +59,9 @@ export interface AgreedSettingsComponents {
 export type Author = Pick<CallContext, "requester" | "signIntent">;
 
 /**
- * Emergency stops of all nodes, quotas and the policy, as far as this node obeys them. Any member can write into the mesh
- * document: so a user signs each of them, and this node keeps the latest one that it has verified. Deleting one there,
- * or putting an older one in its place, changes nothing: it is written again.
+ * The mesh-wide emergency stops, quotas and policy that this node enforces. Any member can write to the mesh document,
+ * so a user signs each setting, and this node keeps the latest version that it has verified. A setting that is deleted
+ * or rolled back there is written again.
  */
 export class AgreedSettings implements Service {
   readonly name = "gpio settings";
@@ -69,7 +71,7 @@ export class AgreedSettings implements Service {
   readonly #retirement: StopRetirement;
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
-  /** Of settings whose user may not be known here yet. */
+  /** Retries settings whose signer may not be known here yet. */
   readonly #checks: VerificationBackoff<Setting>;
   readonly #reconciler: Reconciler;
   #lastReportedStopMs: number | undefined;
@@ -112,7 +114,7 @@ export class AgreedSettings implements Service {
     await this.#reconciler.settled();
   }
 
-  /** Takes what this node's disk says, the first time that it is called. */
+  /** Loads the settings from disk. Only the first call has an effect. */
   read(): void {
     if (this.#obeyed.isRead) return;
     this.#obeyed.read();
@@ -120,17 +122,17 @@ export class AgreedSettings implements Service {
     for (const setting of firstReleaseSettings(this.#components.mesh)) this.#obeyed.take(setting);
   }
 
-  /** Resolves when what the documents had at the start is obeyed, as far as it proves to be good. Never rejects. */
+  /** Resolves once the valid settings that the documents had at startup are in effect. Never rejects. */
   async settled(): Promise<void> {
     await this.#reconciler.settled();
   }
 
-  /** Calls back when something else counts than before. */
+  /** Calls back when the effective settings change. */
   observe(listener: () => void): Unsubscribe {
     return this.#changes.on(listener);
   }
 
-  /** Stops of all nodes that stand. */
+  /** The active mesh-wide stops. */
   stops(): readonly EmergencyStop[] {
     return this.#all().flatMap((setting) =>
       setting.kind === "stop" && setting.stop.clearedBy === undefined ? [plainStop(setting.stop)] : [],
@@ -167,7 +169,7 @@ export class AgreedSettings implements Service {
     return setting?.kind === "quota" ? (setting.quota ?? undefined) : undefined;
   }
 
-  /** Where nothing was agreed, the defaults. */
+  /** Returns the defaults if no policy was set. */
   policy(): GpioPolicy {
     const setting = this.#read(POLICY);
     return setting?.kind === "policy" ? setting.policy : gpioPolicySchema.parse({});
@@ -183,7 +185,12 @@ export class AgreedSettings implements Service {
     await this.#set([{ id: POLICY, value: policy }], author);
   }
 
-  /** Ends all stops of all nodes that stand here. @returns how many. @throws as `setQuota` */
+  /**
+   * Clears all mesh-wide stops that are active here.
+   *
+   * @returns how many were cleared
+   * @throws as `setQuota`
+   */
   async clearStops(author: Author): Promise<number> {
     const stops = this.stops();
     const clearedBy = author.requester.userName;
@@ -195,22 +202,22 @@ export class AgreedSettings implements Service {
   }
 
   /**
-   * Has all nodes stop, those that are away as soon as they are back. For credentials that cannot sign, such as a stop
-   * pass, this node signs as a witness: it is the safe side. A stop that is asked for anew under the id of an earlier one
-   * stands, though that one was cleared.
+   * Publishes a mesh-wide stop; unreachable nodes apply it when they return. For credentials that cannot sign, such as
+   * a stop pass, this node signs as a witness, since stopping is the safe choice. A new stop that reuses the id of a
+   * cleared one takes effect.
    *
-   * @param author left out where this node was told of the stop by another one
+   * @param author omitted if another node forwarded the stop
    * @throws as `WritableDocument.transact`
    */
   async putStop(stop: EmergencyStop, author?: Author): Promise<void> {
     const id = stopKey(stop.id);
     const known = this.#obeyed.get(id);
     const read = known && readSetting(known);
-    // The very same one: it stands, or was cleared while this node was told of it.
+    // The same stop: it is active, or was cleared while it was being forwarded here.
     if (read?.kind === "stop" && read.stop.since === stop.since) {
       if (author === undefined || read.stop.clearedBy === undefined) return;
     }
-    // Above the end of the earlier one, too, when this node has not heard of that yet, or has forgotten it.
+    // Must also exceed the version that cleared the earlier stop, which this node may have missed or forgotten.
     const version = Math.max((known?.version ?? 0) + 2, versionOfStop(stop));
     const setting = { id, version, value: plainValue(stop) };
     const digest = settingDigest(setting);
@@ -223,7 +230,7 @@ export class AgreedSettings implements Service {
     const settings: Setting[] = [];
     for (const change of changes) settings.push(await this.#signed(change, author));
     if (settings.every(({ signature }) => signature !== null)) {
-      // What nobody has signed yet is signed along, as far as its author may: nodes that join later follow it, too.
+      // Also sign the unsigned settings that the author has rights to, so that nodes that join later accept them.
       const unsigned = this.#obeyed
         .all()
         .filter(({ id, signature, witness }) => {
@@ -237,14 +244,14 @@ export class AgreedSettings implements Service {
 
   async #signed({ id, value }: Change, author: Author): Promise<Setting> {
     const known = this.#obeyed.get(id)?.version ?? 0;
-    // Above the stop itself, also where this node has it from before stops had versions.
+    // Must exceed the stop's own version, even if the local copy predates versioned stops.
     const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : known + 1;
     const setting = { id, value: plainValue(value), version };
     try {
       const signature = await author.signIntent(settingDigest(setting), SIGNED_FOR_MS);
       return { ...setting, signature, witness: null };
     } catch (error) {
-      // A signature is there to convince other nodes.
+      // Only other nodes need the signature.
       const isAlone = this.#components.otherDocuments().length === 0;
       if (!isAlone || !(error instanceof MeshError)) throw error;
       return { ...setting, signature: null, witness: null };
@@ -265,7 +272,7 @@ export class AgreedSettings implements Service {
   }
 
   async #check(): Promise<void> {
-    // Before anything is restored from there after a restart: it may have been written by anybody.
+    // Mark first, so that a restart does not import these unsigned records, which anybody could have written.
     if (firstReleaseSettings(this.#components.mesh).length > 0) await this.#obeyed.mark();
     const stored = this.#components.mesh.collection(settingsCollection);
     let isChanged = false;
@@ -295,13 +302,13 @@ export class AgreedSettings implements Service {
     return this.#obeyed.take(setting, { isDeferred });
   }
 
-  /** Writes again what somebody took out of the mesh document, or replaced by something older. */
+  /** Rewrites settings that were deleted from the mesh document or replaced by older versions. */
   async #restore(): Promise<void> {
     const { logger, mesh } = this.#components;
     const stored = mesh.collection(settingsCollection);
     const lost = this.#obeyed.all().filter((setting) => {
       const found = stored.get(setting.id);
-      // Cleared stops are not missed: they are only needed when somebody puts an older version in their place.
+      // Missing cleared stops are not rewritten: they are needed only to override an older version.
       if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
       return found.version < setting.version;
     });
@@ -369,7 +376,7 @@ function isCleared(value: object | null): value is StopSetting {
   return value !== null && "clearedBy" in value;
 }
 
-/** One that is asked for later under the same id counts more, wherever the earlier one is still known. */
+/** A later stop with the same id gets a higher version, so it wins wherever the earlier one is still known. */
 function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
   return Date.parse(since);
 }

@@ -7,8 +7,8 @@ import { POLICY, plainStop, quotaKey, readSetting, type Setting, stopKey } from 
 const POLICY_KEY = "mesh";
 
 /**
- * Stops, quotas and policy as the first release has them: unsigned. A node that is updated takes over what is on its disk
- * at that moment, and nothing after that. Nodes that were not updated yet go by these records: they are kept up for them.
+ * The first release's unsigned stops, quotas and policy. An upgraded node imports what is on its disk at the time of
+ * the upgrade, and nothing later. The records are still maintained for nodes that have not been upgraded.
  */
 export function firstReleaseSettings(mesh: ReadonlyDocument): readonly Setting[] {
   const quotas = mesh.collection(quotasCollection);
@@ -33,7 +33,7 @@ export function observeFirstRelease(mesh: ReadonlyDocument, listener: () => void
   ];
 }
 
-/** Has nodes of the first release follow a setting. */
+/** Mirrors a setting for nodes that run the first release. */
 export function putForFirstRelease(transaction: Transaction, setting: Setting): void {
   const read = readSetting(setting);
   if (read?.kind === "policy") transaction.put(policyCollection, POLICY_KEY, read.policy);

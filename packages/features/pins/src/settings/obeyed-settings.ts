@@ -2,19 +2,19 @@ import type { WritableDocument } from "@pi-controller/document";
 import { type Seal, Sealed } from "../owner/records/sealing.ts";
 import { readSetting, type Setting, settingsCollection } from "./setting.ts";
 
-/** Cleared stops that have left the mesh document are remembered, this many: an old copy of a card may bring one back. */
+/** How many cleared stops are remembered after leaving the mesh document, since an old card image may revive one. */
 const MAX_CLEARED = 64;
-/** Says that this node takes nothing unsigned any more. */
+/** Marks that this node no longer accepts unsigned settings. */
 const MARK: Setting = { id: "signed", version: 0, value: null, signature: null, witness: null };
 
-/** The settings that a node goes by, in its own document: only what has its MAC counts there. */
+/** The settings that a node enforces, stored in its own document. Only records with its MAC are trusted. */
 export class ObeyedSettings {
   readonly #own: WritableDocument;
   readonly #sealed: Sealed<Setting>;
   readonly #settings = new Map<string, Setting>();
-  /** What is not on the disk yet; undefined: to be deleted there. */
+  /** Pending disk writes; undefined means a deletion. */
   readonly #unsaved = new Map<string, Setting | undefined>();
-  /** Ids of settings that count, but must not be saved yet. */
+  /** Ids of settings that are in effect, but must not be saved yet. */
   readonly #deferred = new Set<string>();
   #isRead = false;
   #isMarked = false;
@@ -28,7 +28,7 @@ export class ObeyedSettings {
     return this.#isRead;
   }
 
-  /** Whether this node has known signed settings before: then it takes nothing else any more. */
+  /** Whether this node has switched to signed settings, after which it accepts no others. */
   get isMarked(): boolean {
     return this.#isMarked;
   }
@@ -49,7 +49,7 @@ export class ObeyedSettings {
     return [...this.#settings.values()];
   }
 
-  /** Whether a setting would take the place of what counts now. Of two of one version the same one counts everywhere. */
+  /** Whether a setting supersedes the current one. Version ties are broken the same way on every node. */
   isNews({ id, value, version }: Setting): boolean {
     const known = this.#settings.get(id);
     if (known === undefined || version > known.version) return true;
@@ -58,7 +58,7 @@ export class ObeyedSettings {
 
   /**
    * @param options.isDeferred keeps it off the disk until `releaseDeferred`
-   * @returns whether it counts now, and did not before
+   * @returns whether the setting has newly taken effect
    */
   take(setting: Setting, { isDeferred = false } = {}): boolean {
     if (!this.isNews(setting)) return false;
@@ -76,7 +76,7 @@ export class ObeyedSettings {
     return ids.length > 0;
   }
 
-  /** @throws as `WritableDocument.transact`: then it is done with the next change */
+  /** @throws as `WritableDocument.transact`; the mark is then saved with the next change */
   async mark(): Promise<void> {
     if (this.#isMarked) return;
     this.#unsaved.set(MARK.id, MARK);
@@ -84,7 +84,7 @@ export class ObeyedSettings {
     this.#isMarked = true;
   }
 
-  /** @throws as `WritableDocument.transact`: then what was to be written is written with the next change */
+  /** @throws as `WritableDocument.transact`; the pending writes are then saved with the next change */
   async save(): Promise<void> {
     if (!this.#isMarked) this.#unsaved.set(MARK.id, MARK);
     const changes = [...this.#unsaved];
@@ -110,7 +110,11 @@ export class ObeyedSettings {
     return cleared.toSorted((one, other) => (one.since < other.since ? -1 : 1)).map(({ setting }) => setting);
   }
 
-  /** Forgets the oldest of the cleared stops, to be saved. @param isPublished whether the mesh document has one */
+  /**
+   * Drops the oldest cleared stops; `save` persists that.
+   *
+   * @param isPublished whether a stop is still in the mesh document
+   */
   forgetCleared(isPublished: (id: string) => boolean): void {
     const retired = this.cleared().filter(({ id }) => !isPublished(id));
     for (const { id } of retired.slice(0, -MAX_CLEARED)) {

@@ -10,27 +10,27 @@ import {
   gpioQuotaSchema,
 } from "../contract/schemas/safety.ts";
 
-/** Higher than anybody counts. */
+/** Far above any legitimate version. */
 const MAX_VERSION = 2 ** 48;
 
-/** An emergency stop of all nodes, which stays there when it is cleared: so nobody can bring it back. */
+/** A mesh-wide emergency stop. Clearing it leaves a tombstone, so that it cannot be replayed. */
 const stopSettingSchema = emergencyStopSchema.extend({ clearedBy: z.string().max(64).optional() });
 export type StopSetting = z.infer<typeof stopSettingSchema>;
 
 /**
- * Something that all nodes go by: an emergency stop, a quota or the policy. Key `gpio-settings/<id>` of the mesh document,
- * where any member may write: it counts for what its signatures are worth.
+ * A mesh-wide emergency stop, quota or policy, stored as `gpio-settings/<id>` in the mesh document. Any member can
+ * write there, so a setting is trusted only through its signatures.
  */
 const settingSchema = z.object({
   /** `stop/<id>`, `quota/<namespace>` or `policy`. */
   id: z.string().max(128),
-  /** Of two the higher one counts; 0 is what was there before settings were signed. */
+  /** The higher version wins. 0 marks a setting from before settings were signed. */
   version: z.int().min(0).max(MAX_VERSION),
   /** A stop, a quota, or the policy, as it was signed; null for a quota that was removed. See `readSetting`. */
   value: z.record(z.string(), z.unknown()).nullable(),
-  /** An intent of the user who has set it. */
+  /** The signed intent of the user who set it. */
   signature: z.string().max(8_192).nullable(),
-  /** Of a stop: the member that was asked for it, and signs that it was. */
+  /** For a stop: the member that received the request, and its signature attesting to that. */
   witness: z.object({ node: nodeIdSchema, signature: z.string().max(128) }).nullable(),
 });
 export type Setting = z.infer<typeof settingSchema>;
@@ -41,7 +41,7 @@ export const POLICY = "policy";
 export const stopKey = (id: string) => `stop/${id}`;
 export const quotaKey = (namespace: string) => `quota/${namespace}`;
 
-/** What a setting is, by its key and value; undefined for one that contradicts itself. */
+/** A setting parsed from its key and value. An inconsistent one parses to undefined. */
 export type ReadSetting =
   | { readonly kind: "stop"; readonly stop: StopSetting }
   | { readonly kind: "quota"; readonly namespace: string; readonly quota: GpioQuota | null }
@@ -62,7 +62,7 @@ export function readSetting({ id, value }: Pick<Setting, "id" | "value">): ReadS
   return stop.success && id === stopKey(stop.data.id) ? { kind: "stop", stop: stop.data } : undefined;
 }
 
-/** The right that it takes to set this. */
+/** The right needed to change this setting. */
 export function accessTo(setting: ReadSetting): Access {
   if (setting.kind === "policy") return { verb: "update", resource: "gpio-policy" };
   if (setting.kind === "quota") {
@@ -77,20 +77,20 @@ export function settingDigest({ id, version, value }: Pick<Setting, "id" | "vers
   return createHash("sha256").update(signed).digest("hex");
 }
 
-/** The stop without what only settings have. */
+/** Strips the fields that only a setting has. */
 export function plainStop(stop: StopSetting): EmergencyStop {
   return emergencyStopSchema.parse(stop);
 }
 
-/** As it comes out of the document: without fields that are undefined. */
+/** Drops undefined fields, as a round trip through the document does. */
 export function plainValue(value: object | null): Setting["value"] {
   return JSON.parse(JSON.stringify(value)) as Setting["value"];
 }
 
 /**
- * Quotas and policy of a mesh that has none yet, as one that is restored from a backup.
+ * The initial quotas and policy of a new mesh, such as one restored from a backup.
  *
- * @param sign an intent of somebody who may set them
+ * @param sign signs an intent as a user who may set them
  */
 export function firstSettings(
   { policy, quotas }: { readonly policy: GpioPolicy; readonly quotas: readonly GpioQuota[] },
@@ -106,7 +106,7 @@ export function firstSettings(
   });
 }
 
-/** Has all nodes look at such settings; one that somebody has set since stands. */
+/** Publishes the initial settings, keeping any that a user has set since. */
 export async function putFirstSettings(mesh: WritableDocument, settings: readonly unknown[]): Promise<void> {
   await mesh.transact((transaction) => {
     for (const setting of settings.map((each) => settingSchema.parse(each))) {

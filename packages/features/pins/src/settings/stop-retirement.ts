@@ -5,14 +5,14 @@ import { type Setting, settingsCollection } from "./setting.ts";
 
 interface StopRetirementComponents {
   readonly mesh: WritableDocument;
-  /** The documents of all other members, which say what each of them obeys. */
+  /** The other members' documents, which show the settings that each enforces. */
   readonly otherDocuments: () => readonly ReadonlyDocument[];
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 const EVERY_MS = 3_600_000;
-/** So many stay for members that are away and may have heard of the stop; older ones go. */
+/** How many cleared stops are kept for unreachable members that may have seen them. Older ones are removed. */
 const MAX_PUBLISHED = 256;
 
 export interface StopRetirement {
@@ -21,8 +21,8 @@ export interface StopRetirement {
 }
 
 /**
- * Takes cleared stops out of the mesh document once every member obeys their end: nobody has an older copy of them then that
- * would have outputs stop again.
+ * Removes cleared stops from the mesh document once every member has seen them cleared. By then no member has an older
+ * copy that could stop outputs again.
  */
 export function stopRetirement(
   { mesh, otherDocuments, clock, logger }: StopRetirementComponents,
@@ -67,10 +67,10 @@ export function stopRetirement(
 }
 
 /**
- * Pure: which of the cleared stops in the mesh document can leave it.
+ * Selects the cleared stops that can be removed from the mesh document.
  *
- * @param cleared the oldest first
- * @param others for each of the other members, which version of a setting it obeys, as far as is known here
+ * @param cleared oldest first
+ * @param others for each other member, the version of a setting that it is known to enforce
  */
 export function retiredStops(
   cleared: readonly Pick<Setting, "id" | "version">[],
@@ -78,7 +78,7 @@ export function retiredStops(
 ): readonly Pick<Setting, "id" | "version">[] {
   return cleared.filter(({ id, version }, index) => {
     const known = others.map((versionOf) => versionOf(id));
-    // A member that still obeys the stop would bring it back; that can be no more of them than stood at one time.
+    // A member that still enforces the stop would revive it. Such stops are bounded by how many were active at once.
     const isObeyed = known.some((theirs) => theirs !== undefined && theirs < version);
     const isOld = index < cleared.length - MAX_PUBLISHED;
     return (isOld && !isObeyed) || known.every((theirs = 0) => theirs >= version);

@@ -32,7 +32,7 @@ const request = fc
     powerMilliwatts: fc.constantFrom(0, 10, 33.3, 100),
   })
   .map(({ what, ...terms }): ModelRequest => ({ ...what, ...terms }));
-/** One of those that there are, by its place; none when there are fewer. */
+/** An index into the existing reservations; selects nothing if out of range. */
 const target = fc.nat({ max: 9 });
 const limit = fc.constantFrom(undefined, 0, 1, 2, 100);
 /** One thing that happens to a board. */

@@ -20,7 +20,7 @@ const ASKER = "node-asker-0001";
 export const OWNER = "node-owner-0001";
 export const ULID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
 
-/** A granted output of a node, with what is given instead. */
+/** A node's granted output, with overrides. */
 export function recordOf(node: NodeId, given: Partial<ReservationRecord> = {}): ReservationRecord {
   return recordOfLedger(1, {
     id: reservationIdOf(node, ULID),
@@ -42,7 +42,7 @@ export const observed = {
   fault: null,
 } as const;
 
-/** As its owner tells it. */
+/** A reservation as its owner reports it. */
 export function ownedOf(node: NodeId, given: Partial<ReservationRecord> = {}): OwnedReservation {
   return {
     record: recordOf(node, given),
@@ -66,7 +66,7 @@ const description: OwnGpio = {
   stops: [],
 };
 
-/** An owner that says yes to everything and remembers what it was asked. */
+/** An owner that accepts and records every request. */
 export class RecordingOwner implements PinOwner {
   readonly asked: { readonly operation: string; readonly given: unknown; readonly context?: CallOrigin }[] =
     [];
@@ -123,7 +123,7 @@ export class RecordingOwner implements PinOwner {
   }
 }
 
-/** Two connected peers, of which one has pins. Until it serves, it answers as one of an earlier release does. */
+/** Two connected peers, one of which has pins. Until it serves, it answers like an earlier release. */
 export async function exchangeFixture() {
   const clock = new VirtualClock();
   const hub = new SimulatedNetwork({ clock, random: seededRandom(1) });
@@ -167,7 +167,7 @@ export async function exchangeFixture() {
     clock,
     hub,
     nodes,
-    /** The asker comes to believe so of the other one. */
+    /** Sets the owner's membership state as the caller sees it. */
     believe: (state: MembershipState) => {
       believed = state;
       for (const listener of listeners) listener(OWNER);
@@ -177,7 +177,7 @@ export async function exchangeFixture() {
     feed,
     finish,
     serve: () => there.procedures.serve(),
-    /** Has the other side answer as it likes. */
+    /** Stubs the other side's answer. */
     answerWith: (answer: unknown, method = "gpio.call") => {
       const asked: unknown[] = [];
       there.network.handle(method, async ({ payload }) => {

@@ -32,13 +32,13 @@ import { evidence, requesterOf } from "./test-users.ts";
 export interface GpioPeer {
   readonly id: NodeId;
   readonly gpio: GpioUseCases;
-  /** What its users can do, and other nodes for theirs. */
+  /** The procedures for its users, and for requests from other nodes. */
   readonly procedures: Procedures;
   readonly documents: Documents;
   readonly settings: AgreedSettings;
-  /** What is soldered to its header. */
+  /** The simulated hardware on its header. */
   readonly simulation: PinSimulation;
-  /** What its owner told of, as `gpio.reservation.granted`, with what. */
+  /** The events that its owner emitted, such as `gpio.reservation.granted`. */
   readonly events: { readonly type: string; readonly data: unknown }[];
   readonly services: readonly Service[];
   connect(other: NodeId): Promise<void>;
@@ -46,7 +46,7 @@ export interface GpioPeer {
 
 export interface GpioMeshOptions {
   readonly nodes: number;
-  /** Left out: a virtual one, which `run` and `finish` move. */
+  /** Defaults to a virtual clock, which `run` and `finish` advance. */
   readonly clock?: Clock;
   readonly logger?: Logger;
 }
@@ -57,8 +57,8 @@ interface Machine {
 }
 
 /**
- * Peers with pins, for tests: real owners, routing and documents; simulated boards and network. Users are `ada` (may
- * everything), `mona` (sees all), `tom` (all in the namespace `plant`) and `nemo` (nothing): see `contextOf`.
+ * A test mesh with real owners, routing and documents, and simulated boards and network. The users are `ada` (all
+ * rights), `mona` (read-only), `tom` (all rights in the namespace `plant`) and `nemo` (none): see `contextOf`.
  */
 export class GpioMesh {
   readonly hub: SimulatedNetwork;
@@ -74,14 +74,14 @@ export class GpioMesh {
     this.hub = new SimulatedNetwork({ clock, random: this.#random });
   }
 
-  /** A peer by its place, from 0. */
+  /** The index is 0-based. */
   peer(index: number): GpioPeer {
     const peer = this.peers.get(nodeIdOf(index));
     if (peer === undefined) throw new MeshError("NOT_FOUND", `Peer ${index} does not run`);
     return peer;
   }
 
-  /** A new process on a machine, connected to nobody. */
+  /** Starts an unconnected peer on a machine. */
   async begin(index: number): Promise<GpioPeer> {
     const id = nodeIdOf(index);
     const machine = this.#machines.get(id) ?? {
@@ -96,14 +96,14 @@ export class GpioMesh {
     return peer;
   }
 
-  /** Ends a process in good order. */
+  /** Shuts a peer down gracefully. */
   async end(index: number): Promise<void> {
     const peer = this.peer(index);
     this.peers.delete(peer.id);
     await this.finish(stopAll(peer.services));
   }
 
-  /** Ends a process at once, and what it drives stays as it is. */
+  /** Kills a peer, leaving its outputs as they are. */
   kill(index: number): void {
     const { id } = this.peer(index);
     this.peers.delete(id);
@@ -111,18 +111,18 @@ export class GpioMesh {
     this.#machines.get(id)?.disk.kill();
   }
 
-  /** Takes the documents of a machine whose process was killed. */
+  /** Wipes the documents of a machine whose peer was killed. */
   loseDocuments(index: number): void {
     this.#machines.get(nodeIdOf(index))?.disk.wipe();
   }
 
-  /** Makes it a member that runs other software: nothing looks after what its own document says of its pins. */
+  /** Simulates a member that runs other software: nothing maintains the pin records in its document. */
   async endOwner(index: number): Promise<void> {
     const owner = this.peer(index).services.find(({ name }) => name === "pin-owner");
     await this.finish(owner?.stop() ?? Promise.resolve());
   }
 
-  /** Connects everyone with everyone, and lets them tell each other what they know. */
+  /** Connects all peers and lets them sync. */
   async connectAll(): Promise<void> {
     const peers = [...this.peers.values()];
     for (const [index, peer] of peers.entries()) {
@@ -131,7 +131,7 @@ export class GpioMesh {
     await this.run(3_000);
   }
 
-  /** Lets virtual time pass; on another clock, that time itself. */
+  /** Advances virtual time, or waits if the clock is not virtual. */
   async run(durationMs: number): Promise<void> {
     if (this.#clock instanceof VirtualClock) {
       await this.#clock.advance(durationMs);
@@ -280,12 +280,12 @@ export class GpioMesh {
   }
 }
 
-/** Of the peer with this index in a `GpioMesh`. */
+/** The id of the peer with this index in a `GpioMesh`. */
 export function nodeIdOf(index: number): NodeId {
   return `node-gpio-${`${index}`.padStart(4, "0")}`;
 }
 
-/** So many peers with pins, started and connected. `dispose` it when done. */
+/** Starts and connects a mesh of peers with pins. Call `dispose` when done. */
 export async function startGpioMesh(options: GpioMeshOptions): Promise<GpioMesh> {
   const mesh = new GpioMesh(options);
   for (let index = 0; index < options.nodes; index++) await mesh.begin(index);

@@ -11,10 +11,9 @@ import type {
 
 const TIME = "2026-11-21T10:00:00.000Z";
 export const TOKEN = "3.17";
-/** One that was good before. */
 export const STALE_TOKEN = "3.16";
 
-/** The id of a reservation on node 1; from 90 on there are none. */
+/** The id of a reservation on node 1. Numbers from 90 up do not exist. */
 export function reservationId(number: number): string {
   return `1a2b3c4d-01JD${String(number).padStart(22, "0")}`;
 }

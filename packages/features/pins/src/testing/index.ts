@@ -1,4 +1,4 @@
-// What tests of other packages need: nodes with pins, and somebody who asks them. No program imports it.
+// Nodes with pins and test users, for the tests of other packages. Not imported by production code.
 export { desiredCollection, reservationsCollection } from "../collections.ts";
 export { compareTokens } from "../ledger/token.ts";
 export { exchangeFixture, OWNER } from "./exchange.fixture.ts";

@@ -20,7 +20,7 @@ export function idOf(number: number): string {
   return reservationIdOf("node-of-tests", `01ARZ3NDEK${String(number).padStart(16, "0")}`);
 }
 
-/** An output that stands until it is released, with what is given instead. */
+/** An output whose lease never expires, with overrides. */
 export function recordOf(number: number, changes: Partial<ReservationRecord> = {}): ReservationRecord {
   const granted = changes.state === "granted";
   return {
@@ -57,7 +57,7 @@ export function claimsOf(...texts: readonly string[]): readonly Claim[] {
   });
 }
 
-/** An entry that claims its pin, if nothing else is said. */
+/** By default, the entry claims its own pin. */
 export function entryOf(
   number: number,
   changes: Partial<ReservationRecord> = {},

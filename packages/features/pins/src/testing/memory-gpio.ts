@@ -13,22 +13,22 @@ import type {
 import type { GpioUseCases } from "../use-cases.ts";
 import { emergencyStop, gpioView, nodeGpio, policy, quotaView, TOKEN } from "./gpio-samples.ts";
 
-/** Somebody who follows the changes of a node. */
+/** A subscriber to a node's changes. */
 export interface MemoryFollower extends StreamReader<GpioChange> {
   readonly context: CallContext;
   closed: boolean;
 }
 
 /**
- * The use cases of GPIO over a map, for tests of the edge: it has the answers and errors, and no pins. Node 9 is away,
- * and there are none from 90 on.
+ * In-memory GPIO use cases for edge tests: realistic responses and errors, but no pins. Node 9 is unreachable, and
+ * numbers from 90 up do not exist.
  */
 export class MemoryGpio implements GpioUseCases {
   readonly #reservations = new Map<string, GpioView>();
   readonly #quotas = new Map<string, GpioQuotaView>([["default", quotaView("default")]]);
   #policy: GpioPolicy = policy;
   #stops: StopList = { mesh: [], nodes: [], unconfirmed: [] };
-  /** Names of what was called that can change something, each with its call context. */
+  /** The mutating calls so far, with their contexts. */
   readonly changes: { readonly name: string; readonly context: CallContext; readonly input: unknown }[] = [];
   readonly followers: MemoryFollower[] = [];
 
@@ -194,7 +194,7 @@ export class MemoryGpio implements GpioUseCases {
     return { cursor: "1", changes: [], coalesced: 0 };
   }
 
-  /** Instead of `Procedures.follow`: the test says what happens. */
+  /** Replaces `Procedures.follow`; the test supplies the changes. */
   follow(
     _: unknown,
     query: { readonly node?: NodeId },

@@ -31,7 +31,7 @@ export type ModelRequest = Pick<
   | "powerMilliwatts"
 >;
 
-/** With the ledger as it was just before. */
+/** A grant, with the ledger from just before it. */
 export interface Grant {
   readonly id: ReservationId;
   readonly before: Ledger;
@@ -39,7 +39,7 @@ export interface Grant {
   readonly entry: Entry;
 }
 
-/** A request, the ledger that it met, and what became of it. */
+/** A request, the ledger at that time, and the decision. */
 export interface DecidedRequest {
   readonly before: Ledger;
   readonly asked: Asked;
@@ -48,7 +48,7 @@ export interface DecidedRequest {
   readonly decision: Decision;
 }
 
-/** The least that an owner does around the decisions: no disk, no hardware, a clock that is a number. */
+/** A minimal owner around the decision functions: no disk, no hardware, and a number for a clock. */
 export class ModelOwner {
   ledger: Ledger = { entries: new Map() };
   nowMs = 0;
@@ -59,7 +59,7 @@ export class ModelOwner {
   readonly asked: DecidedRequest[] = [];
   readonly grants: Grant[] = [];
   readonly tokens: string[] = [];
-  /** Of what was found to be over, with the time of the clock then. */
+  /** The reservations that were found overdue, and when. */
   readonly overdue: { readonly entry: Entry; readonly reason: EndReason; readonly atMs: number }[] = [];
   #seq = 0;
   #requests = 0;
@@ -106,14 +106,14 @@ export class ModelOwner {
     this.#change(id, (entry) => ({ ...entry, lastWriteMs: this.nowMs }));
   }
 
-  /** As after a restart of the process: what stands is there again, and tokens begin with a higher epoch. */
+  /** Simulates a restart: reservations survive, and tokens get a higher epoch. */
   restart(): void {
     this.bootEpoch++;
     this.#seq = 0;
     this.ledger = { entries: new Map([...this.ledger.entries].toReversed()) };
   }
 
-  /** What an owner does whenever something has changed, until nothing is left to do. */
+  /** Runs the owner's reactions to a change until nothing is left to do. */
   settle(): void {
     for (const { id, reason } of overdue(this.ledger, this.nowMs).ended) {
       const entry = this.ledger.entries.get(id);

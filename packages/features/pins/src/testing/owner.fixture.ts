@@ -21,7 +21,7 @@ import { AgreedSettings, type Author } from "../settings/agreed-settings.ts";
 import { Wire } from "./wire.fixture.ts";
 
 export const NODE = "node-owner-0000";
-/** The file of leases on its disk. */
+/** The name of the lease file. */
 export const LEASES = "gpio-leases";
 
 const board: Board = {
@@ -42,7 +42,7 @@ const board: Board = {
   simulated: true,
 };
 
-/** The same in all lives of the machine. */
+/** Stable across restarts. */
 export const testSeal: Seal = {
   mac: (text) => createHmac("sha256", "the key of this machine").update(text).digest("base64"),
 };
@@ -52,13 +52,13 @@ export interface TestEvent {
   readonly data: Record<string, unknown>;
 }
 
-/** What of a request a test says; the rest are the schema's defaults. */
+/** The request fields that a test sets; the rest are the schema's defaults. */
 export type Wanted = Partial<Omit<ReservationRequest, "mode">> & {
   readonly resource: string;
   readonly mode?: Record<string, unknown>;
 };
 
-/** Somebody who may do all that is not refused. */
+/** A user with every right that `refuses` does not deny. */
 export function user(userName: string, refuses: (access: Access) => boolean = () => false): Requester {
   return {
     userName,
@@ -68,7 +68,7 @@ export function user(userName: string, refuses: (access: Access) => boolean = ()
   };
 }
 
-/** Somebody who signs what all nodes are to go by. */
+/** A user who signs mesh-wide settings. */
 export function author(userName = "ada"): Author {
   return { requester: user(userName), signIntent: async (digest) => `${userName}/${digest}` };
 }
@@ -84,16 +84,16 @@ export function wanted({ mode, ...rest }: Wanted): Omit<ReservationRequest, "nod
   return request;
 }
 
-/** A machine with pins that are there before and after each life of its peer, on a clock that is moved by hand. */
+/** A machine whose pins outlive each run of its peer, on a virtual clock. */
 export class OwnerFixture {
   readonly clock = new VirtualClock();
   readonly disk: SimulatedDisk;
   readonly events: TestEvent[] = [];
   readonly log: string[] = [];
   readonly hardware: PinHardware & { readonly simulation: PinSimulation | null };
-  /** Instead of that of the simulated board, as the kernel's; set before `begin`. */
+  /** Replaces the simulated board's PWM driver, for example with the kernel's. Set it before `begin`. */
   pwm: PinHardware["pwm"] | undefined;
-  /** All that this life of the peer does to hardware and disk goes over it. */
+  /** Carries all hardware and disk access of the current run. */
   wire = new Wire();
   service!: OwnerService;
   documents!: Documents;
@@ -102,16 +102,16 @@ export class OwnerFixture {
   verifyIntent: PinOwnerComponents["evidence"]["verifyIntent"] = async () => {
     throw new MeshError("UNAUTHENTICATED", "Nobody has signed it");
   };
-  /** What the machine suffers from when it is measured at a start. */
+  /** The alarms measured at startup. */
   alarms: PinOwnerComponents["alarms"] = async () => [];
   /** Stands in for the other nodes, which a start asks before it restores outputs. */
   catchUp: NonNullable<PinOwnerComponents["catchUp"]> = async () => true;
-  /** How long it takes to check who has signed a setting of all nodes. */
+  /** How long it takes to verify the signature of a mesh-wide setting. */
   settingCheckMs = 0;
   users = new Set(["ada", "bob", "eve"]);
   bootEpoch = 0;
   otherNodes: PinOwnerComponents["otherNodes"] = () => [];
-  /** Happens after a start has looked at the disk, and before the pins are restored. */
+  /** Runs during startup, after the disk is read and before the pins are restored. */
   whileStarting: () => Promise<void> = async () => {};
   readonly #folder = mkdtempSync(join(tmpdir(), "pin-owner-"));
   readonly #hub: SimulatedNetwork;
@@ -141,7 +141,7 @@ export class OwnerFixture {
     return this.hardware.simulation;
   }
 
-  /** What is on the wire of a pin. */
+  /** The pin's physical level. */
   level(line: number): "low" | "high" {
     return this.simulation.pins.level(line);
   }
@@ -150,7 +150,7 @@ export class OwnerFixture {
     return this.clock.monotonic() - this.#bootedAtMs;
   }
 
-  /** A new life of the peer; suspended, it only makes its outputs safe. */
+  /** Starts a new run of the peer. A suspended one only makes its outputs safe. */
   async begin({ isSuspended = false } = {}): Promise<void> {
     const wire = new Wire();
     wire.interfere = (lines) => this.#interfere(lines);
@@ -234,7 +234,7 @@ export class OwnerFixture {
     await this.settle();
   }
 
-  /** The peer stops in good order. */
+  /** Shuts the peer down gracefully. */
   async end(options: Parameters<OwnerService["stop"]>[0] = {}): Promise<void> {
     await this.finish(this.service.stop(options));
     await this.finish(this.settings.stop());
@@ -243,7 +243,7 @@ export class OwnerFixture {
     this.#hub.kill(NODE);
   }
 
-  /** The process is gone from one moment to the next; the kernel takes its lines back, as they are. */
+  /** Kills the process. The kernel releases its lines without changing them. */
   async kill(): Promise<void> {
     this.wire.cut();
     this.#hub.kill(NODE);
@@ -251,7 +251,7 @@ export class OwnerFixture {
     await this.#takeLinesBack();
   }
 
-  /** The machine starts anew: pins are inputs, and its clock begins at 0. */
+  /** Pins revert to inputs, and the monotonic clock restarts at 0. */
   reboot(): void {
     this.#boot++;
     this.#bootedAtMs = this.clock.monotonic();
@@ -263,10 +263,10 @@ export class OwnerFixture {
   }
 
   /**
-   * Lets the GPIO driver fail, over restarts too.
+   * Makes the GPIO driver fail, across restarts too.
    *
-   * @param lines that it fails for; left out: all
-   * @returns lets it work again
+   * @param lines the failing lines; defaults to all
+   * @returns a function that repairs it
    */
   breakGpio(
     lines?: readonly number[],
@@ -281,7 +281,7 @@ export class OwnerFixture {
     };
   }
 
-  /** Lets what is under way end, with files, but no time pass. */
+  /** Lets pending work finish, including file I/O, without advancing time. */
   async settle(): Promise<void> {
     for (let round = 0; round < 10; round++) {
       await new Promise((resolve) => setImmediate(resolve));
@@ -294,7 +294,7 @@ export class OwnerFixture {
     await this.settle();
   }
 
-  /** @returns undefined for something that is never answered */
+  /** @returns undefined if the work never settles */
   async outcome<T>(
     work: Promise<T>,
   ): Promise<{ readonly value: T } | { readonly error: unknown } | undefined> {
@@ -307,7 +307,7 @@ export class OwnerFixture {
         outcome = { error };
       },
     );
-    // Real files take some turns; an answer that does not come in as many is not to come.
+    // Real file I/O takes a few event loop turns; anything slower is assumed never to settle.
     for (let round = 0; round < 20 && outcome === undefined; round++) {
       await new Promise((resolve) => (round < 10 ? setImmediate(resolve) : setTimeout(resolve, 1)));
       await this.clock.advance(0);
@@ -315,7 +315,7 @@ export class OwnerFixture {
     return outcome;
   }
 
-  /** Waits for something that takes files and the turns of promises, and time only if it must. */
+  /** Waits for file I/O and promises, advancing time only if necessary. */
   async finish<T>(work: Promise<T>): Promise<T> {
     let settled = false;
     const done = work.finally(() => {
@@ -335,7 +335,7 @@ export class OwnerFixture {
     return this.finish(this.owner.reserve(wanted(wants), by));
   }
 
-  /** Writes a level and says how that went. */
+  /** Writes a level and returns the outcome. */
   async write(held: OwnedReservation, level: "low" | "high", by = originOf()): Promise<string> {
     const { id, token } = held.record;
     const [result] = await this.finish(this.owner.write([{ id, token: token ?? "", value: { level } }], by));
@@ -360,7 +360,7 @@ export class OwnerFixture {
     for (let line = 0; line < 28; line++) await this.hardware.gpio.release(line, "as-is");
   }
 
-  /** What is on a pin by this machine's doing: `input` when it can be moved from outside. */
+  /** The level that this machine drives on a pin; `input` if it can be changed externally. */
   drives(line: number): "low" | "high" | "input" {
     const { pins } = this.simulation;
     pins.set(line, "low");
@@ -371,14 +371,14 @@ export class OwnerFixture {
     return low === high ? low : "input";
   }
 
-  /** Nothing of it goes on: its clock stands still. */
+  /** Nothing keeps running, because its clock no longer advances. */
   async cleanUp(): Promise<void> {
     this.wire.cut();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 }
 
-/** The code that something fails with. */
+/** The error code with which the work fails. */
 export async function codeOf(work: Promise<unknown>): Promise<string> {
   try {
     await work;

@@ -6,8 +6,7 @@ import { nextInLine } from "../ledger/waiting-line.ts";
 import type { DecidedRequest, Grant, ModelOwner } from "./model-owner.fixture.ts";
 
 /*
- * What must hold of a board, said once more and in the plainest way: nothing that decides is used to check what was
- * decided.
+ * A board's invariants, restated as simply as possible. The checks share no code with the decisions that they verify.
  */
 
 export const quotaNames = ["pins", "pwm", "i2cDevices", "spiDevices", "powerMilliwatts"] as const;
@@ -46,7 +45,7 @@ function costs({
   };
 }
 
-/** Whether the limits let it have what it asks, once those who hold some of that have let go. */
+/** Whether the limits allow the request once the conflicting holders have released. */
 function mayHave(ledger: Ledger, asked: Pick<Entry, "record" | "claims">, limits: Limits): boolean {
   const beside = holdersOf(ledger).filter((holder) => !conflict(holder, asked));
   const { namespace } = asked.record;
@@ -68,7 +67,7 @@ function mayHave(ledger: Ledger, asked: Pick<Entry, "record" | "claims">, limits
   });
 }
 
-/** Says what `decide` has to say to a request. */
+/** Checks the result of `decide` for a request. */
 export function checkDecision({ before, asked, decision }: DecidedRequest, owner: ModelOwner): void {
   const holders = holdersOf(before).filter((holder) => conflict(holder, asked));
   const yielding = holders.every(
@@ -97,7 +96,7 @@ export function checkMethod({ before, asked, mode }: DecidedRequest): void {
   expect(asked.record.mode).toEqual({ ...mode, method: taken ? "software" : "hardware" });
 }
 
-/** Nothing ends before its time, and it says what ended it. */
+/** Checks that nothing ends early, and that the reason is right. */
 export function checkEnd({ entry, reason, atMs }: ModelOwner["overdue"][number]): void {
   const { record, endsAtMs, lastWriteMs } = entry;
   const unwritten = record.watchdogMs !== null && lastWriteMs + record.watchdogMs <= atMs;
@@ -107,7 +106,7 @@ export function checkEnd({ entry, reason, atMs }: ModelOwner["overdue"][number])
   else expect([reason, over]).toEqual(["expired", true]);
 }
 
-/** What holds of each grant, be it at once or after a wait. */
+/** Checks the invariants of every grant, immediate or queued. */
 export function checkGrant({ id, before, preempted, entry: asked }: Grant, owner: ModelOwner): void {
   const inTheWay = holdersOf(before).filter((holder) => conflict(holder, asked));
   expect(inTheWay.map(({ record }) => record.id).sort()).toEqual(preempted);
@@ -124,7 +123,7 @@ export function checkGrant({ id, before, preempted, entry: asked }: Grant, owner
   }
 }
 
-/** What holds whenever an owner has done all that it had to do. */
+/** Checks the invariants of a settled owner. */
 export function checkBoard(owner: ModelOwner): void {
   const { ledger, limits } = owner;
   const shares = new Map<string, string | null>();

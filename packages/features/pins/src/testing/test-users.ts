@@ -4,10 +4,10 @@ import { type Access, MeshError, rulesAllow } from "@pi-controller/schema";
 type Rules = Parameters<typeof rulesAllow>[0];
 
 const ALL: Rules = [{ verbs: ["*"], resources: ["*"] }];
-/** Those who may everything, as ada may: several to compete with each other. */
+/** More users with all rights, like ada, to compete with each other. */
 export const rivals = ["bea", "cleo", "dan", "eve"] as const;
 
-/** `ada` may everything, `mona` may watch and see, `tom` all in the namespace `plant` alone, `nemo` nothing. */
+/** `ada` has all rights, `mona` can read and watch, `tom` has all rights in the namespace `plant`, `nemo` has none. */
 const rulesOf: Readonly<Record<string, Rules>> = {
   ada: ALL,
   ...Object.fromEntries(rivals.map((name) => [name, ALL])),
@@ -27,7 +27,7 @@ export function requesterOf(userName: string): Requester {
   };
 }
 
-/** Evidence is `proof-of-<name>`, an intent `<name>/<digest>`: what signatures would show is said outright. */
+/** Plain text replaces signatures: evidence is `proof-of-<name>`, and an intent is `<name>/<digest>`. */
 export const evidence: UserEvidence = {
   async verify(text) {
     const name = /^proof-of-(\w+)$/.exec(text)?.[1];
@@ -43,7 +43,7 @@ export const evidence: UserEvidence = {
   },
 };
 
-/** @param given what is other than usual */
+/** @param given overrides of the defaults */
 export function contextOf(userName = "ada", given: Partial<CallContext> = {}): CallContext {
   return {
     requester: requesterOf(userName),

@@ -2,11 +2,11 @@ import type { Transaction, WritableDocument } from "@pi-controller/document";
 import type { PinHardware } from "@pi-controller/hardware";
 
 /**
- * Stands between an owner and all that outlives it, and can be cut: what is asked after that does nothing and is
- * never answered, as from a process that was killed. It can cut itself before or after any step.
+ * A proxy between an owner and everything that outlives it. Cutting it simulates a kill: later calls have no effect and
+ * never settle. It can cut itself before or after any step.
  */
 export class Wire {
-  /** Asked before each call of the GPIO driver; what it returns, when it does, is what the call comes to. */
+  /** Runs before each GPIO driver call. A returned promise replaces the call's result. */
   interfere: (lines: readonly number[]) => Promise<never> | undefined = () => undefined;
   #stepsLeft = Number.POSITIVE_INFINITY;
   #isCut = false;
@@ -15,7 +15,9 @@ export class Wire {
     return this.#isCut;
   }
 
-  /** Cuts it at a step to come. Each call is two: before it was made, and when it was, but nobody has heard so. */
+  /**
+   * Schedules the cut. Each call has two steps: before it is made, and after it is made but before it is acknowledged.
+   */
   cutAfter(steps: number): void {
     this.#stepsLeft = steps;
   }
@@ -24,7 +26,7 @@ export class Wire {
     this.#isCut = true;
   }
 
-  /** @param driver of PWM, instead of the hardware's own */
+  /** @param driver replaces the hardware's PWM driver */
   hardware(hardware: PinHardware, driver = hardware.pwm): PinHardware {
     const gpio = {
       name: "gpio",

@@ -2,10 +2,10 @@ import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 
 /**
- * Makes the pin of a grant what its holder reserved, or leaves it safe while an emergency stop stands.
+ * Configures a granted pin as reserved, or leaves it safe during an emergency stop.
  *
- * @returns whether its holder may write now; not when it ended meanwhile, is not safe, or is of another board
- * @throws MeshError as the drivers
+ * @returns whether the holder may write now; false if the grant has ended, is not safe, or belongs to another board
+ * @throws MeshError from the drivers
  */
 export async function bringUp(
   { pins, safety, stops }: Pick<OwnerParts, "pins" | "safety" | "stops">,
@@ -13,7 +13,7 @@ export async function bringUp(
 ): Promise<boolean> {
   if (!reservation.ownsHardware) return false;
   await pins.makeWay(reservation);
-  // From here to the call of the driver nothing is awaited: no stop and no end comes in between.
+  // Nothing is awaited between here and the driver call, so no stop or release can intervene.
   if (reservation.phase !== "setting-up") return false;
   const { desired, keep, stopped = false } = reservation.record;
   const isStopped = stops.current !== undefined || stops.wasMissed || (stopped && desired === null);

@@ -15,7 +15,7 @@ import { bringUp } from "./bring-up.ts";
 
 export type OwnRequest = Omit<ReservationRequest, "node">;
 
-/** As `PinOwner.reserve`, for somebody who may; in the queue of changes. */
+/** Implements `PinOwner.reserve` for an authorised caller. Runs in the change queue. */
 export async function reserve(
   parts: OwnerParts,
   request: OwnRequest,
@@ -42,7 +42,7 @@ export async function reserve(
   return reservation;
 }
 
-/** Gives those in line what has become free; in the queue of changes. */
+/** Grants freed resources to queued requests. Runs in the change queue. */
 export async function grantNext(parts: OwnerParts): Promise<void> {
   const { registry, limits, stops } = parts;
   await dismissGone(parts);
@@ -54,7 +54,7 @@ export async function grantNext(parts: OwnerParts): Promise<void> {
   }
 }
 
-/** A user who may not even log in any more gets nothing, and holds up nobody. */
+/** Drops the queued requests of users who can no longer log in, so that they block nobody. */
 async function dismissGone(parts: OwnerParts): Promise<void> {
   const { registry, endings, knowsUser } = parts;
   const gone = registry
@@ -108,7 +108,7 @@ async function takeFrom(
     if (!isUp) throw refusal ?? new MeshError("UNAVAILABLE", `Could not set up ${record.resource}`);
   } catch (error) {
     await takeBack(parts, reservation, error);
-    // Else those in line behind the preempted holder would wait for somebody else to let go.
+    // Otherwise requests queued behind the preempted holder would wait until the next release.
     if (leaving.length > 0) await grantNext(parts);
     throw asHardwareError(error);
   }
@@ -116,7 +116,7 @@ async function takeFrom(
   notes.soon();
 }
 
-/** The record is on the disk: it holds. */
+/** Starts the lease, once the record is on disk. */
 function beginLease(parts: OwnerParts, reservation: Reservation, record: ReservationRecord): void {
   const { registry, machineTime } = parts;
   const nowMs = machineTime.uptimeMs();
@@ -127,14 +127,14 @@ function beginLease(parts: OwnerParts, reservation: Reservation, record: Reserva
   registry.add(reservation);
 }
 
-/** A grant that nobody has heard of, and whose pin cannot be set up. */
+/** Rolls back an unacknowledged grant whose pin cannot be set up. */
 async function takeBack(parts: OwnerParts, reservation: Reservation, cause: unknown): Promise<void> {
   const { safety, registry, records, onUnfinished, onError } = parts;
   reservation.phase = "ended";
   reservation.end = { reason: "not restored", by: reservation.record.holder.userName };
   const unsafe = await safety.makeSafe([reservation], "ended");
   onError(cause, `Could not set up ${reservation.record.resource}`);
-  // A driver that says no has done nothing; of one that failed nobody knows what it has done.
+  // A driver that refused has changed nothing; after a driver failure, the pin's state is unknown.
   const mayDrive = unsafe.length > 0 && asHardwareError(cause).code === "UNAVAILABLE";
   if (mayDrive) {
     onUnfinished();
@@ -159,13 +159,13 @@ async function grantWaiting(parts: OwnerParts, reservation: Reservation): Promis
     onUnfinished();
     return;
   }
-  // Gave up while this was on its way to the disk: who ended it takes the record away.
+  // The request was withdrawn during the disk write. The code that ended it removes the record.
   if (reservation.phase === "ended") return;
   beginLease(parts, reservation, record);
   try {
     if (!(await bringUp(parts, reservation))) onUnfinished();
   } catch (error) {
-    // It holds, with a fault: the pin is set up as soon as that is possible.
+    // The grant remains, with a fault, and the setup is retried.
     onError(error, `Could not set up ${record.resource}`);
     onUnfinished();
   }
@@ -210,7 +210,11 @@ function waitingRecord(parts: OwnerParts, request: OwnRequest, context: CallOrig
   };
 }
 
-/** The grant of the same request, from before a restart. @throws MeshError INVALID_ARGUMENT when it is another request */
+/**
+ * Finds the grant that the same request got before a restart.
+ *
+ * @throws MeshError INVALID_ARGUMENT if the key was used for another request
+ */
 function earlierGrant(parts: OwnerParts, request: OwnRequest, context: CallOrigin): Reservation | undefined {
   const key = requestKeyOf(context);
   const found = key === null ? undefined : parts.registry.findRequest(key);
@@ -219,7 +223,7 @@ function earlierGrant(parts: OwnerParts, request: OwnRequest, context: CallOrigi
   return found;
 }
 
-/** Whether a record is what came of a request. */
+/** Whether the record resulted from this request. */
 function isOf(record: ReservationRecord, request: OwnRequest): boolean {
   const { waitMs: _, preempt: __, mode, keep: ___, ...terms } = request;
   const same = Object.entries(terms).every(

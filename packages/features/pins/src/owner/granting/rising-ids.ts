@@ -7,15 +7,15 @@ import { ulidOf } from "../leases/lease-terms.ts";
 const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 export interface RisingIdsComponents {
-  /** A new ULID; lower than earlier ones after the wall clock was set back. */
+  /** May be lower than earlier ones if the wall clock was set back. */
   readonly nextUlid: () => string;
-  /** Ids of all reservations that there are. */
+  /** The ids of all existing reservations. */
   readonly present: () => Iterable<ReservationId>;
 }
 
 /**
- * Ids of reservations, each higher than all before it: they are the order in line, and nobody gets ahead in it because
- * the wall clock was set back, or was wrong in an earlier life of this peer.
+ * Generates strictly increasing reservation ids. They order the queue, so no request may jump ahead because the wall
+ * clock was set back, or was wrong in an earlier run.
  */
 export function risingIds(
   { nextUlid, present }: RisingIdsComponents,
@@ -33,7 +33,7 @@ export function risingIds(
   };
 }
 
-/** The next higher one. */
+/** Increments a ULID. */
 function following(ulid: string): string {
   const kept = ulid.replace(/Z+$/, "");
   const digit = DIGITS.charAt(DIGITS.indexOf(kept.at(-1) ?? "0") + 1);

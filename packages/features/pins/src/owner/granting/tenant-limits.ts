@@ -4,9 +4,9 @@ import { addUsage, noUsage, usageOf } from "../../ledger/limits.ts";
 import type { PinOwnerComponents } from "../components.ts";
 
 /**
- * Quotas and the power budget as they are now. What tenants hold on other nodes is what the documents here say of it:
- * while nodes are apart, a tenant may get more in all than its quota. A node speaks of its own pins alone, and only what
- * lists show is counted.
+ * The current quotas and power budget. Usage on other nodes comes from the local copies of their documents, so a tenant
+ * may exceed its quota during a partition. A node can report only its own pins, and only reservations that appear in
+ * lists are counted.
  */
 export function tenantLimits(
   components: Pick<PinOwnerComponents, "hardware" | "otherNodes" | "settings">,

@@ -1,14 +1,14 @@
 import type { FencingToken, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { parseToken, tokenOf } from "../../ledger/token.ts";
 
-/** Tokens that were given out one after another. */
+/** A run of consecutive tokens. */
 interface Range {
   readonly bootEpoch: number;
   readonly from: number;
   to: number;
 }
 
-/** Gives out tokens, each higher than all before it, those of earlier lives of this owner included. */
+/** Issues fencing tokens that increase strictly, across restarts too. */
 export class Tokens {
   readonly #lifeEpoch: number;
   #bootEpoch: number;
@@ -20,7 +20,11 @@ export class Tokens {
     this.#bootEpoch = options.bootEpoch;
   }
 
-  /** A record of a later life means that the count of starts was set back: goes on from there. @param record genuine */
+  /**
+   * A record from a later boot epoch means that the epoch was rolled back, so numbering continues from that record.
+   *
+   * @param record must be authenticated
+   */
   observe({ token }: ReservationRecord): void {
     if (token === null) return;
     const { bootEpoch, seq } = parseToken(token);
@@ -29,7 +33,7 @@ export class Tokens {
     this.#bootEpoch = bootEpoch;
   }
 
-  /** Whether this life of the owner gave it out. */
+  /** Whether the token was issued in this run. */
   hasIssued(token: FencingToken): boolean {
     const { bootEpoch, seq } = parseToken(token);
     return this.#issued.some(
@@ -37,7 +41,7 @@ export class Tokens {
     );
   }
 
-  /** Whether it is of a life that comes after this one, by the count of starts: then that was set back. */
+  /** Whether the token has a later boot epoch than this run, which means that the epoch was rolled back. */
   isOfLaterLife(token: FencingToken): boolean {
     return parseToken(token).bootEpoch > this.#lifeEpoch && !this.hasIssued(token);
   }

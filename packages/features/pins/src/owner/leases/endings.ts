@@ -16,7 +16,7 @@ export interface Ending {
   readonly unsafe: Promise<readonly Reservation[]>;
 }
 
-/** Ends reservations: first for their holders, then at their pins, then on the disk. */
+/** Ends reservations in three stages: revokes access, makes the pins safe, and updates the disk. */
 export class Endings {
   readonly #parts: Parts;
 
@@ -24,7 +24,7 @@ export class Endings {
     this.#parts = parts;
   }
 
-  /** No write passes any more, and the safe states are on their way to the driver, when this returns. */
+  /** When this returns, writes are refused and the safe states are on their way to the driver. */
   begin(reservations: readonly Reservation[], reason: EndReason, by: string): Ending {
     const granted: Reservation[] = [];
     for (const reservation of reservations) {
@@ -36,12 +36,12 @@ export class Endings {
   }
 
   /**
-   * To be called in the queue of changes. What is safe is forgotten, here and on the disk; what is not keeps its pin
-   * until it is, so that nobody else gets one that still does what its last holder wanted.
+   * Call from the change queue. Reservations whose pins are safe are removed from memory and disk. The others keep
+   * their pins until they are safe, so that nobody is granted a pin that still drives its last holder's value.
    *
-   * @param grant recorded in the same step, when all of them are safe
-   * @returns those that are not safe
-   * @throws as `Records.replace`; they have ended nevertheless
+   * @param grant recorded in the same transaction, if all pins are safe
+   * @returns the reservations that are not safe
+   * @throws as `Records.replace`; the reservations have ended regardless
    */
   async finish(
     { reservations, unsafe }: Ending,
@@ -82,7 +82,7 @@ export class Endings {
   }
 }
 
-/** Finishes what the owner has ended by itself, and gives away what has become free; in the queue of changes. */
+/** Finishes the endings that the owner began itself, and grants the freed pins. Runs in the change queue. */
 export async function finishAll(
   { endings, onFreed }: Pick<BaseParts, "onFreed"> & { readonly endings: Endings },
   begun: readonly Ending[],

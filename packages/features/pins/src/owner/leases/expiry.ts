@@ -3,7 +3,7 @@ import { overdue } from "../../ledger/overdue.ts";
 import type { BaseParts } from "../base-parts.ts";
 import { type Endings, finishAll } from "./endings.ts";
 
-/** Looks again after this long at the latest: timers do not take the longest terms. */
+/** Caps the timer delay, because the longest leases exceed the range of timers. */
 const MAX_WAIT_MS = 3_600_000;
 
 interface Parts extends Pick<BaseParts, "registry" | "clock" | "machineTime" | "enqueue" | "onFreed"> {
@@ -13,13 +13,13 @@ interface Parts extends Pick<BaseParts, "registry" | "clock" | "machineTime" | "
 export interface Expiry {
   start(): void;
   stop(): void;
-  /** To be called when an end may have come closer. What is overdue ends at once. */
+  /** Call when a deadline may have moved closer. Overdue reservations end immediately. */
   look(): void;
 }
 
 /**
- * One timer for the next end of all leases, waits and watchdogs. A renewal or a write only ever puts an end off, so it
- * costs no timer: the old one goes off, finds nothing, and is set anew.
+ * A single timer for the earliest lease, wait or watchdog deadline. Renewals and writes only postpone deadlines, so
+ * they leave the timer alone: it fires, finds nothing overdue, and is set again.
  */
 export function leaseExpiry(parts: Parts): Expiry {
   const { registry, clock, machineTime, endings, enqueue } = parts;

@@ -9,9 +9,9 @@ import type { Reservation } from "../reservation.ts";
 import { demandRight, guarded, isHolder, notHolder, staleToken } from "../writing/guard.ts";
 import { uptimeEndIn } from "./lease-terms.ts";
 
-// What its holder does with a lease: renews it, gives it to somebody else, or releases it.
+// A holder's operations on a lease: renew, transfer and release.
 
-/** As `PinOwner.renew`. It is in the lease file when it resolves, and nowhere else: no document, no sync. */
+/** Implements `PinOwner.renew`. When it resolves, the renewal is in the lease file only: no document write, no sync. */
 export async function renew(
   parts: OwnerParts,
   id: ReservationId,
@@ -30,7 +30,7 @@ export async function renew(
   return { id, token, remainingMs: reservation.ttlMs };
 }
 
-/** As `PinOwner.transfer`; in the queue of changes. The term begins anew with the new holder. */
+/** Implements `PinOwner.transfer` in the change queue. The lease restarts for the new holder. */
 export async function transfer(
   parts: OwnerParts,
   id: ReservationId,
@@ -69,7 +69,7 @@ export async function transfer(
   return reservation;
 }
 
-/** The same was asked for before a restart. */
+/** Detects a repeat of a transfer that was requested before a restart. */
 function earlierTransfer(
   parts: OwnerParts,
   id: ReservationId,
@@ -95,7 +95,7 @@ function demandHeld(parts: OwnerParts, id: ReservationId, token: string, context
   return found;
 }
 
-/** As `PinOwner.release`; in the queue of changes. */
+/** Implements `PinOwner.release` in the change queue. */
 export async function release(
   { registry, endings, onFreed }: OwnerParts,
   id: ReservationId,
@@ -122,7 +122,7 @@ export async function release(
   );
 }
 
-/** A request that leaves the line has no token yet, and needs none. */
+/** A queued request has no token yet, and needs none to leave the queue. */
 function refusalOf(
   reservation: Reservation,
   token: FencingToken | undefined,

@@ -4,22 +4,22 @@ import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 const leaseSchema = z.object({
-  /** End of the term: ms of the machine's monotonic clock. */
+  /** The lease deadline, on the machine's monotonic clock. */
   endsAtMs: z.number().nonnegative(),
-  /** The term as it was renewed last. */
+  /** The lease length as last renewed. */
   ttlMs: z.number().positive(),
 });
 const leasesSchema = z.object({
   bootId: z.string().max(64),
-  /** Both clocks at the moment of writing: what one of them says, the other one is told by. */
+  /** Both clocks at the time of writing, for converting between them. */
   uptimeMs: z.number().nonnegative(),
   wallMs: z.number().nonnegative(),
-  /** By the second part of the reservation's id. */
+  /** Keyed by the ULID part of the reservation id. */
   leases: z.record(ulidSchema, leaseSchema),
-  /** Emergency stops that stand: a document may take seconds to have one. */
+  /** Active emergency stops, because a document write can take seconds. */
   stops: z.array(z.object({ scope: z.enum(["mesh", "node"]), stop: emergencyStopSchema })).default([]),
 });
-/** When the leases of this node end, and what stops its outputs, as of the moment when it was written down. */
+/** A snapshot of this node's lease deadlines and emergency stops. */
 export type Leases = z.infer<typeof leasesSchema>;
 
 /**
@@ -35,13 +35,16 @@ export class LeaseFile {
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
 
-  /** @param components `snapshot` is asked at the moment of writing, so that saves that come together share one */
+  /** @param components `snapshot` is called at write time, so that concurrent saves share one write */
   constructor(components: { readonly snapshot: () => Leases; readonly page: UnsyncedPage }) {
     this.#snapshot = components.snapshot;
     this.#page = components.page;
   }
 
-  /** @returns undefined when there is none, or none that is whole. @throws what the file system does */
+  /**
+   * @returns undefined if the file is missing or corrupt
+   * @throws file system errors
+   */
   async load(): Promise<Leases | undefined> {
     const leases = decodeLeases(await this.#page.read());
     // A killed process may have left its stops in the page cache only, so the next write has to sync in any case.
@@ -49,10 +52,14 @@ export class LeaseFile {
     return leases;
   }
 
-  /** Resolves when what stands now is in the file. @throws what the file system does */
+  /**
+   * Resolves when the current state is in the file.
+   *
+   * @throws file system errors
+   */
   save(): Promise<void> {
     if (this.#running === undefined) return this.#begin();
-    // The one that runs may have asked already; the next one asks after this call.
+    // The running write may have taken its snapshot already; the next one takes it after this call.
     this.#next ??= this.#running.then(
       () => this.#begin(),
       () => this.#begin(),
@@ -86,7 +93,7 @@ export class LeaseFile {
   }
 }
 
-/** @returns undefined for what is torn, empty or of somebody else */
+/** @returns undefined for torn, empty or foreign data */
 export function decodeLeases(bytes: Uint8Array): Leases | undefined {
   return leasesSchema.safeParse(decodePage(bytes)).data;
 }

@@ -13,14 +13,14 @@ interface Parts extends Pick<BaseParts, "clock" | "onError"> {
 }
 
 export interface LeaseNotes {
-  /** For what is renewed: it is in the file when this resolves. Never throws. */
+  /** For renewals, which are in the file when this resolves. Never throws. */
   now(): Promise<void>;
-  /** For what is granted: the record on the disk says its first end, until the file does. */
+  /** For grants, whose record on disk has the initial deadline until the file catches up. */
   soon(): void;
   cancel(): void;
 }
 
-/** Has the timer of ends and the lease file follow when ends of leases have changed. */
+/** Updates the expiry timer and the lease file when lease deadlines change. */
 export function leaseNotes({ leases, expiry, clock, onError }: Parts): LeaseNotes {
   const timer = new SingleTimer(clock, () => void now());
 
@@ -42,7 +42,7 @@ export function leaseNotes({ leases, expiry, clock, onError }: Parts): LeaseNote
   return { now, soon, cancel: () => timer.cancel() };
 }
 
-/** The ends of all leases, and the stops, as they are now: for the lease file. */
+/** The current lease deadlines and stops, for the lease file. */
 export function leaseSnapshot({ registry, stops, machineTime, trustedNow }: BaseParts): Leases {
   const leases = registry.all().flatMap(({ id, phase, endsAtMs, ttlMs }) => {
     const stands = phase === "held" || phase === "setting-up";

@@ -2,22 +2,22 @@ import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { MachineTime } from "../components.ts";
 import type { Leases } from "./lease-file.ts";
 
-/** What the clocks say at a start. The wall clock can be trusted not to lie before what is known to have happened. */
+/** The clock readings at startup. The wall clock is never earlier than any known event. */
 export type StartTimes = Pick<Leases, "bootId" | "uptimeMs" | "wallMs">;
 
 export type TermAtStart =
-  /** `endsAtMs` of the machine's monotonic clock; null: until it is released. */
+  /** `endsAtMs` is on the machine's monotonic clock; null if the lease never expires. */
   | { readonly kind: "stands"; readonly endsAtMs: number | null; readonly ttlMs: number | null }
   | { readonly kind: "over" };
 
 const OVER: TermAtStart = { kind: "over" };
 
 /**
- * Whether a grant still stands after this process was away, and until when. While the machine went on, its monotonic
- * clock knows exactly. After a restart of the machine the wall clock has to do: then it is over when in doubt, and
- * never stands longer than one term from now, whatever the clock was set to.
+ * Whether a grant is still valid after a restart, and until when. Within one boot, the monotonic clock is exact. After
+ * a reboot only the wall clock is available: the lease then expires if in doubt, and never lasts more than one term
+ * from now, however the clock was set.
  *
- * @param leases what was written down last; undefined when that is lost: then only the term as granted counts
+ * @param leases the last snapshot; undefined if it was lost, in which case the original term applies
  */
 export function termAtStart(
   record: ReservationRecord,
@@ -44,7 +44,7 @@ export function termAtStart(
   return until(Date.parse(record.expiresAt) - now.wallMs, record.ttlMs, now);
 }
 
-/** The end of something that begins now and lasts so long, for a record. */
+/** The deadline `durationMs` from now, in the form that records store. */
 export function uptimeEndIn(
   durationMs: number | null,
   { bootId, uptimeMs }: MachineTime,
@@ -52,7 +52,7 @@ export function uptimeEndIn(
   return durationMs === null ? {} : { uptimeEnd: { bootId, endsAtMs: uptimeMs() + durationMs } };
 }
 
-/** When one that waits gives up, by the monotonic clock; at most as long from now as it was to wait in all. */
+/** When a queued request times out, on the monotonic clock; never further away than its full original wait. */
 export function waitAtStart(record: ReservationRecord, now: StartTimes): number {
   if (record.uptimeEnd?.bootId === now.bootId) return record.uptimeEnd.endsAtMs;
   if (record.waitsUntil === null) return now.uptimeMs;
@@ -61,7 +61,7 @@ export function waitAtStart(record: ReservationRecord, now: StartTimes): number 
   return now.uptimeMs + Math.min(untilMs - now.wallMs, wholeMs);
 }
 
-/** One whose end has begun and could not be finished: its pin would not go to its safe state. */
+/** Marks the record of a reservation that has ended, but whose pin could not be made safe. */
 export function markedAsEnded(record: ReservationRecord): ReservationRecord {
   return { ...record, expiresAt: record.grantedAt };
 }
@@ -70,7 +70,7 @@ function isMarkedAsEnded({ expiresAt, grantedAt }: ReservationRecord): boolean {
   return expiresAt !== null && grantedAt !== null && Date.parse(expiresAt) <= Date.parse(grantedAt);
 }
 
-/** What tells reservations of one node apart. */
+/** The part of the id that is unique within a node. */
 export function ulidOf(id: string): string {
   return id.slice(id.indexOf("-") + 1);
 }

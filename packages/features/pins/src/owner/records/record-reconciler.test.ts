@@ -48,7 +48,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
 
   it("is ignored and taken out when the node did not write it; said once", async () => {
     const held = await machine.reserve({ resource: "GPIO17" });
-    // Of an earlier life, as what a lost disk gets back.
+    // From an earlier run, like the records recovered after a disk loss.
     const forged = otherOf(held, { resource: "GPIO18", mode: { ...output, initial: "high" }, token: "0.5" });
     await put(forged.id, forged);
     await put(forged.id, { ...stored().get(held.record.id), ...forged });

@@ -7,21 +7,20 @@ import { restore } from "../restoring/restoring.ts";
 import type { Genuine } from "./sealing.ts";
 
 export interface RecordReconciler {
-  /** Goes on with what the disk says, and with what has come since it was read. Only then anything may be granted. */
+  /** Restores the records on disk and any that arrived since it was read. Nothing may be granted before that. */
   start(leases: Leases | undefined, beforeDriving: () => Promise<void>): Promise<void>;
   observe(): Unsubscribe;
 }
 
 /**
- * Looks after what comes into the own document from elsewhere. A node that was set back, or lost its disk, is given back
- * by others what it had written; any member can make it believe that, and may have kept what was true at some time. So
- * nothing is undone that this life of the node knows of; and a grant is taken over only if this node wrote it, and knows
- * of itself that it has lost some: its documents were not there at the start, or the grant is of a later life than this
- * one can be. All else is taken out again.
+ * Reconciles records that reach this node's document from other nodes. A node that was rolled back or lost its disk
+ * recovers its own writes from others, but any member can fake that situation and replay old records. So nothing known
+ * to this run is undone, and a grant is adopted only if this node wrote it and has its own evidence of data loss: its
+ * documents were missing at startup, or the grant has a later boot epoch than this run. Everything else is removed.
  */
 export function recordReconciler(parts: OwnerParts): RecordReconciler {
   const { own, stored, records, registry, tokens, notes, logger, wasLost, enqueue, onFreed } = parts;
-  /** All that were restored or taken over in this life: none of them is a second time, once it has ended. */
+  /** Grants restored or adopted in this run. Once ended, they are never adopted again. */
   const taken = new Set<ReservationId>();
   let isSetBack = false;
   let hasToldOfOthers = false;
@@ -33,7 +32,7 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
     const admitted = admit(unknown).map(take);
     const without = unknown.filter((id) => !admitted.some((record) => record.id === id));
     if (admitted.length > 0) {
-      // A stop of all nodes may have arrived together with these grants.
+      // A mesh-wide stop may have arrived together with these grants.
       await restore(parts, admitted, undefined, () => parts.settings.settled());
       notes.soon();
       await onFreed();
@@ -43,7 +42,7 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
     await records.repair(standing, without);
   }
 
-  /** Those that came from elsewhere, and are taken over. Requests in line have to be made again. */
+  /** Selects the incoming grants to adopt. Queued requests are not adopted, and must be made again. */
   function admit(ids: readonly ReservationId[]): readonly Genuine<ReservationRecord>[] {
     const genuine = ids.flatMap((id) => records.stored(id) ?? []);
     const granted = genuine.filter(({ record: { token } }) => token !== null && !tokens.hasIssued(token));
@@ -81,7 +80,7 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
         const changed = ids.filter((id) => !records.isAsWritten(id));
         if (changed.length > 0) enqueue(() => repair(changed));
       };
-      // Something may have come, or may have been lost, since the disk was read.
+      // Records may have arrived or disappeared since the disk was read.
       look([...new Set([...records.ids(), ...stored.reservations.keys()])]);
       return own.collection(reservationsCollection).observe((changes) => look(changes.map(({ id }) => id)));
     },

@@ -5,13 +5,13 @@ import type { Reservation } from "../reservation.ts";
 import { type Genuine, type Seal, Sealed } from "./sealing.ts";
 
 /**
- * The reservations of this node on its disk. What it promises is on the disk when it resolves; throws as `transact`.
- * It knows what it has written, and takes nothing else for it: others can bring older versions of a record back.
+ * This node's persistent reservation records. Writes are on disk when they resolve, and throw as `transact`. It tracks
+ * what it wrote and accepts nothing else, because other nodes can replay older versions of a record.
  */
 export class Records {
   readonly #own: WritableDocument;
   readonly #sealed: Sealed<ReservationRecord>;
-  /** MACs of the records as written last, by id; those that are on their way to the disk included. */
+  /** The MAC of each record's latest version, by id, including writes in flight. */
   readonly #latest = new Map<ReservationId, string>();
 
   constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
@@ -19,29 +19,29 @@ export class Records {
     this.#sealed = new Sealed(components.seal, reservationsCollection);
   }
 
-  /** From now on this is what this node has written. */
+  /** Treats the record as this node's latest write. */
   adopt({ record, mac }: Genuine<ReservationRecord>): void {
     this.#latest.set(record.id, mac);
   }
 
-  /** Ids of all that the document has. */
+  /** The ids of all records in the document. */
   ids(): readonly ReservationId[] {
     return this.#sealed.ids(this.#own);
   }
 
-  /** Whether the document has what was written last, or nothing when nothing was. */
+  /** Whether the document matches the latest write, or has no record if there was none. */
   isAsWritten(id: ReservationId): boolean {
     const envelope = this.#own.collection(this.#sealed.collection).get(id);
     const latest = this.#latest.get(id);
     return envelope === undefined ? latest === undefined : latest !== undefined && envelope.mac === latest;
   }
 
-  /** What the document has, when this node wrote it at any time. */
+  /** The document's record, if this node wrote it at any time. */
   stored(id: ReservationId): Genuine<ReservationRecord> | undefined {
     return this.#sealed.open(id, this.#own.collection(this.#sealed.collection).get(id));
   }
 
-  /** Puts one and takes others away, in one step: a crash leaves all of it or nothing. */
+  /** Atomically removes some records and stores another. */
   async replace(without: readonly ReservationId[], record?: ReservationRecord): Promise<void> {
     if (without.length === 0 && record === undefined) return;
     await this.#own.transact((transaction) => {
@@ -50,10 +50,7 @@ export class Records {
     });
   }
 
-  /**
-   * Changes records as they are when the turn of this change has come, here and on the disk. One that is not there any
-   * more stays away.
-   */
+  /** Updates records in memory and on disk, from their state when the transaction runs. Removed ones stay removed. */
   async change(
     reservations: readonly Reservation[],
     change: (record: ReservationRecord, reservation: Reservation) => ReservationRecord,
@@ -72,7 +69,7 @@ export class Records {
     }
   }
 
-  /** Undoes what others did to the document: records that stand are as written, of others there are none. */
+  /** Undoes others' changes to the document: rewrites the live records and deletes those in `without`. */
   async repair(standing: readonly Reservation[], without: readonly ReservationId[]): Promise<void> {
     await this.#own.transact((transaction) => {
       for (const reservation of standing) {
@@ -83,12 +80,12 @@ export class Records {
     });
   }
 
-  /** What this node wrote last, whatever the document has of it. */
+  /** This node's latest write, regardless of what the document has. */
   #current(transaction: Transaction, { id, record }: Reservation): ReservationRecord | undefined {
     const latest = this.#latest.get(id);
     const stored = this.#sealed.open(id, transaction.get(this.#sealed.collection, id));
     if (stored !== undefined && stored.mac === latest) return stored.record;
-    // What was to be written did not get to the disk, or somebody else changed the document.
+    // The write did not reach the disk, or another node changed the document.
     const isBefore = stored !== undefined && stored.mac === this.#sealed.close(record).mac;
     return isBefore || latest !== undefined ? record : undefined;
   }

@@ -7,34 +7,34 @@ import { reservationsCollection, stopsCollection } from "../../collections.ts";
 
 /** Port: proves that this node itself wrote something. Its key never leaves the process. */
 export interface Seal {
-  /** A MAC of a text, the same for the same text in all lives of this node. */
+  /** The same text has the same MAC in every run of this node. */
   mac(text: string): string;
 }
 
 const MAX_MAC_LENGTH = 128;
 
-/** A record as it is stored: with the MAC beside its own fields, where nobody else looks. */
+/** A stored record, with the MAC as an extra field that other readers ignore. */
 const envelopeSchema = z.looseObject({ mac: z.string().max(MAX_MAC_LENGTH).optional() });
 export type Envelope = z.infer<typeof envelopeSchema>;
 
 /** A record that this node wrote. */
 export interface Genuine<T> {
   readonly record: T;
-  /** Stands for its content, too: two versions of a record have different ones. */
+  /** Also identifies the content: different versions of a record have different MACs. */
   readonly mac: string;
 }
 
 /**
- * Records that this node acts on, in its own document. That one is made of what this node wrote, but any member can
- * make a node believe that it lost some of that: so each record says by a MAC that it is this node's. The MAC is of all
- * fields as they are stored, those that this version does not know included.
+ * Authenticated records in this node's own document. Only this node writes that document, but any member can make it
+ * believe that it lost part of it, so each record carries a MAC. The MAC covers all stored fields, including those
+ * unknown to this version.
  */
 export class Sealed<T extends { readonly id: string }> {
-  /** How it is stored and read: to be opened before anybody believes it. */
+  /** The raw collection. Its records must not be trusted until `open` has verified them. */
   readonly collection: CollectionDefinition<Envelope>;
   readonly #seal: Seal;
   readonly #schema: z.ZodType<T>;
-  /** By what the document returns, which is the same object for as long as the record is. */
+  /** Keyed by the document's object, whose identity is stable until the record changes. */
   readonly #opened = new WeakMap<Envelope, Genuine<T> | "forged">();
 
   constructor(seal: Seal, of: CollectionDefinition<T>) {
@@ -49,7 +49,7 @@ export class Sealed<T extends { readonly id: string }> {
     return { ...content, mac: this.#macOf(content) };
   }
 
-  /** @returns undefined for what is not there, and for what this node did not write under this key */
+  /** @returns undefined if the record is missing, or this node did not write it under this key */
   open(id: string, envelope: Envelope | undefined): Genuine<T> | undefined {
     if (envelope === undefined) return undefined;
     let opened = this.#opened.get(envelope);
@@ -60,7 +60,7 @@ export class Sealed<T extends { readonly id: string }> {
     return opened !== "forged" && opened.record.id === id ? opened : undefined;
   }
 
-  /** All in a document that are genuine, by id. */
+  /** The authentic records in a document, by id. */
   in(document: ReadonlyDocument): ReadonlyMap<string, Genuine<T>> {
     const stored = document.collection(this.collection);
     const genuine = new Map<string, Genuine<T>>();
@@ -71,7 +71,7 @@ export class Sealed<T extends { readonly id: string }> {
     return genuine;
   }
 
-  /** Keys of all in a document, but of those that are under another key than they say, which nobody looks for. */
+  /** The keys of all records in a document, except those whose id differs from their key, which are never looked up. */
   ids(document: ReadonlyDocument): readonly string[] {
     const stored = document.collection(this.collection);
     return stored.all().flatMap((envelope) => {
@@ -90,15 +90,15 @@ export class Sealed<T extends { readonly id: string }> {
     return record === undefined ? undefined : { record, mac };
   }
 
-  /** The fields are in the order in which they are stored, which reading does not change: no need to sort them. */
+  /** No need to sort the fields: reading preserves their stored order. */
   #macOf(content: object): string {
     return this.#seal.mac(`${this.collection.name}\n${JSON.stringify(content)}`);
   }
 }
 
 /**
- * What this node's own disk says of its pins. To be read before the network starts: what comes into the own document
- * from then on may be something old, which somebody kept.
+ * The pin state on this node's disk. Read it before the network starts, because later arrivals in this node's document
+ * may be replays of old records.
  */
 export class StoredAtStart {
   readonly #components: { readonly own: ReadonlyDocument; readonly seal: Seal };
@@ -109,7 +109,7 @@ export class StoredAtStart {
     this.#components = components;
   }
 
-  /** Looks, the first time that it is called. The documents have to be open. */
+  /** Only the first call reads. The documents must be open. */
   read(): void {
     if (this.#reservations !== undefined) return;
     const { own, seal } = this.#components;

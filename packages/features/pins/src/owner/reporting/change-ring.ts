@@ -3,17 +3,17 @@ import type { Batch, Feed } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 
 export type ChangeBatch = Batch<GpioChange>;
-/** The last changes at this node's pins. A reader that missed some gets the last one of each pin among them. */
+/** Recent changes of this node's pins. A reader that missed some gets the latest of those for each pin. */
 export type ChangeFeed = Feed<GpioChange>;
 
-/** Changes that are kept: four seconds of the most that is asked of a board (1,000 edges a second). */
+/** Four seconds at the highest required rate of 1,000 edges per second. */
 const CAPACITY = 4_096;
 
 interface Slot {
   readonly change: GpioChange;
-  /** Counts all changes from the start of this process. */
+  /** Sequence number since the process started. */
   readonly position: number;
-  /** How many the kernel had lost until then, of all pins. */
+  /** Cumulative count of the changes that the kernel dropped, over all pins. */
   readonly lostUntil: number;
 }
 
@@ -22,20 +22,20 @@ interface Place {
   readonly lost: number;
 }
 
-/** The ring behind a `ChangeFeed`. Adding costs no more than what is added, however many read. */
+/** The ring buffer behind a `ChangeFeed`. The cost of adding does not depend on the number of readers. */
 export class ChangeRing implements ChangeFeed {
   readonly #life: string;
   readonly #capacity: number;
   readonly #slots: Slot[] = [];
-  /** The last change of each pin: what a reader gets of those that were overwritten. */
+  /** Each pin's latest change, which a reader gets in place of overwritten ones. */
   readonly #lastOfPin = new Map<number, Slot>();
   readonly #listeners = new Set<() => void>();
-  /** Those that were called and have not been called again since the last read. */
+  /** Listeners that have already been notified since the last read. */
   readonly #called = new Set<() => void>();
   #next = 0;
   #lost = 0;
 
-  /** @param life names this life of the peer: cursors of another one mean nothing here */
+  /** @param life identifies this run of the peer; cursors from other runs are not valid */
   constructor(life: string, capacity = CAPACITY) {
     this.#life = life;
     this.#capacity = capacity;

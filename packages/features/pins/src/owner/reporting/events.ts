@@ -8,13 +8,13 @@ export function eventDataOf({ record }: Reservation): GpioEventData["gpio.reserv
 }
 
 /**
- * Of one tenant: more than people follow, and so little that a program that takes and releases a pin 100 times a
- * second does not push all else out of the logs of all peers (50,000 events), where they tell what happened to the mesh.
+ * Per tenant. More than a person can follow, yet low enough that a program that reserves and releases a pin 100 times a
+ * second does not flush the mesh's history out of every peer's event log (50,000 events).
  */
 const BUDGET = { burst: 200, perSecond: 1, maxSenders: 1_024 };
 const LOG_PERIOD_MS = 60_000;
 
-/** Bounds what the owner tells of the reservations of each tenant, and of hardware. Stops are always told. */
+/** Rate-limits hardware events and each tenant's reservation events. Stop events always pass. */
 export function budgetedEvents(
   components: Pick<PinOwnerComponents, "clock" | "events" | "logger">,
 ): GpioEvents {
@@ -24,7 +24,7 @@ export function budgetedEvents(
   return {
     emit(type, data, correlationId) {
       const isStop = type === "gpio.stop.set" || type === "gpio.stop.cleared";
-      // Names of tenants have no colon.
+      // Cannot clash with a namespace, which never contains a colon.
       const teller = "namespace" in data ? data.namespace : `hardware:${type}`;
       if (!isStop && tellers.take(teller, clock.monotonic()) > 0) {
         limiter.limit("budget", (suppressed) =>

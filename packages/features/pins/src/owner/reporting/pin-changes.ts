@@ -12,7 +12,7 @@ export interface PinChangesComponents {
   readonly clock: Pick<Clock, "now">;
 }
 
-/** Puts what happens at pins into the feed, with whose pin it is. */
+/** Publishes pin changes to the feed, along with the pin's reservation. */
 export class PinChanges {
   readonly #components: PinChangesComponents;
   readonly #node: NodeId;
@@ -35,7 +35,7 @@ export class PinChanges {
     }
   }
 
-  /** Tells what a pin has become by a write, or as it was made safe. */
+  /** Reports a pin's new state after a write, or after it was made safe. */
   driven(reservation: Reservation, cause: "write" | "safe"): void {
     const { line, pin } = reservation;
     if (line === null) return;
@@ -61,7 +61,7 @@ export class PinChanges {
     };
   }
 
-  /** Many changes are of one ms, and to write a date costs more than all else of a write. */
+  /** Cached: many changes share a millisecond, and formatting a date costs more than the rest of a write. */
   #timestamp(): string {
     const atMs = Math.floor(this.#components.clock.now());
     if (this.#stamped.atMs !== atMs) this.#stamped = { atMs, text: new Date(atMs).toISOString() };

@@ -33,7 +33,7 @@ export function viewOf(
   };
 }
 
-/** What was seen last at the pin, or just now. */
+/** The pin's last observed state, updated with a fresh reading if there is one. */
 function observedOf(reservation: Reservation, { levels, problem }: Look = NOT_LOOKED): Observed {
   const observed = reservation.pin.observed();
   const level = levels.get(reservation) ?? observed.level;

@@ -3,19 +3,18 @@ import { bringUp } from "../granting/bring-up.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 
-/** A pin that is not safe has to be as soon as its hardware works again. */
+/** Short, because an unsafe pin must be made safe as soon as its hardware recovers. */
 const BACKOFF = { initialMs: 1_000, maximumMs: 10_000, jitterFraction: 0.2 };
 
 export interface Repairs {
-  /** Something is to be tried again. */
+  /** Schedules a retry. */
   needed(): void;
   stop(): void;
 }
 
 /**
- * Tries again what hardware or disk did not do: pins of leases that are over and are not safe, outputs that an
- * emergency stop could not stop, pins of grants that could not be set up, stops that the disk did not take. Until it works, the more slowly the longer
- * it does not.
+ * Retries failed hardware and disk work with backoff until it succeeds: making pins safe after a lease or an emergency
+ * stop, setting up granted pins, and persisting stops.
  */
 export function ownerRepairs(parts: OwnerParts): Repairs {
   const { registry, endings, safety, stops, clock, random, enqueue, onFreed } = parts;
@@ -29,7 +28,7 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
     timer.set(backoffMs(failures, BACKOFF, random));
   }
 
-  /** Hardware first: a disk that still refuses keeps no output from its safe state. */
+  /** Hardware first, so that a failing disk cannot keep an output from its safe state. */
   async function repair(): Promise<void> {
     if (isStopped) return;
     await stopOutputs();
@@ -38,9 +37,9 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
     }
     await storeStops();
     const ended = registry.all().filter(({ phase }) => phase === "ended");
-    // Those that are safe on the disk, too, are gone after this.
+    // Removes those that are now safe and whose records can be deleted.
     await endings.finish(endings.begin(ended, "expired", ""));
-    // Also without an end: that the next in line gets a pin may be what could not be written down.
+    // Even if nothing ended: the failed write may have been the grant to the next queued request.
     await onFreed();
     if (!timer.isSet) failures = 0;
   }
@@ -55,7 +54,7 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
     try {
       await stops.storeLatched();
     } catch {
-      // The user who set the stop was told; it stands until a restart, and after one, too, once this works.
+      // The user who set the stop got the error. It holds until a restart, and beyond once this succeeds.
       needed();
     }
   }
@@ -64,7 +63,7 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
     try {
       if (!(await bringUp(parts, reservation)) && reservation.phase === "setting-up") needed();
     } catch {
-      // Its fault was told when it was first seen.
+      // The fault was reported when it first occurred.
       needed();
     }
   }

@@ -9,16 +9,16 @@ import { Reservation } from "../reservation.ts";
 import { pwmSetting } from "../writing/pins.ts";
 
 export interface RestorePlan {
-  /** To be set up again, or to wait on. */
+  /** Grants to set up again, and requests that stay queued. */
   readonly standing: readonly Reservation[];
-  /** Over while nobody looked: their pins are made safe. */
+  /** Ended while the peer was down; their pins are made safe. */
   readonly over: readonly { readonly reservation: Reservation; readonly reason: EndReason }[];
 }
 
 /**
- * Decides who holds what after a start. Nothing is granted before this was done.
+ * Decides who holds what after a start. Nothing is granted before this has run.
  *
- * @param present those that are there already; what conflicts with them is over
+ * @param present existing reservations; records that conflict with them are ended
  */
 export function planRestore(
   records: readonly ReservationRecord[],
@@ -55,7 +55,7 @@ export function planRestore(
   return { standing, over };
 }
 
-/** Of two that cannot both hold, which no disk of ours should show, the later grant does. */
+/** If two grants conflict, which should never happen on disk, the later one wins. */
 function newestFirst(records: readonly ReservationRecord[]): readonly ReservationRecord[] {
   return [...records].sort((one, other) => {
     if (one.token === null || other.token === null) return one.token === other.token ? 0 : -1;
@@ -75,7 +75,7 @@ function restored(
     return reservation;
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    // Another board, or a bus that was turned on: it keeps what it has, until it is released or works again.
+    // The board changed, or a bus was enabled. The reservation remains until it is released or works again.
     const reservation = new Reservation(record, [ownClaim(record)], phase);
     reservation.ownsHardware = false;
     reservation.pin.fault = error.message;

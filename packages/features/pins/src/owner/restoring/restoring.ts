@@ -8,8 +8,8 @@ import { asHardwareError } from "../writing/hardware-calls.ts";
 import { planRestore, type RestorePlan } from "./restore-plan.ts";
 
 /**
- * Goes on with what the disk says was granted: fills the registry and sets the pins up. What is over goes to its safe
- * state at once; its records are taken away in the queue, since the disk may take some time after a start.
+ * Restores the grants on disk: fills the registry and sets up the pins. Expired ones are made safe immediately; their
+ * records are removed through the queue, since the disk can be slow after a start.
  *
  * @param beforeDriving awaited before any pin is set up, if there are outputs to restore
  */
@@ -32,7 +32,7 @@ export async function restore(
   if (endings.length > 0) parts.enqueue(() => finishAll(parts, endings));
 }
 
-/** Fills the registry, and does nothing at the pins. */
+/** Fills the registry without touching the pins. */
 export function findGranted(
   parts: OwnerParts,
   records: readonly ReservationRecord[],
@@ -63,7 +63,7 @@ function endAll(parts: OwnerParts, over: RestorePlan["over"]): readonly Ending[]
   });
 }
 
-/** Hardware that fails keeps nobody from starting: it is tried again. */
+/** A hardware failure does not prevent startup; the setup is retried. */
 async function bringUpAgain(parts: OwnerParts, reservation: Reservation): Promise<void> {
   if (reservation.phase !== "setting-up") return;
   const { onUnfinished, onError } = parts;

@@ -9,9 +9,9 @@ import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 import type { StopScope } from "./standing-stops.ts";
 
-/** Outputs are off already: more records of it would only fill the document. */
+/** Outputs are already off, so more stops would only bloat the document. */
 const MAX_STOPS = 32;
-/** Who stops outputs when nobody does: the agreed policy. */
+/** The `by` of an automatic stop. */
 const BY_POLICY = "policy";
 const FORGETTING_FAILED = "Could not write down that stopped outputs have no wanted value any more";
 
@@ -21,14 +21,14 @@ interface Parts extends OwnerParts {
   readonly note: () => Promise<void>;
 }
 
-/** Emergency stops: outputs are safe first, then it is written down, then answered. */
+/** Handles emergency stops in this order: make outputs safe, persist the stop, respond. */
 export class EmergencyStops {
   readonly #parts: Parts;
   readonly #alarms = new Set<AlarmKind>();
-  /** Stops that the log has told of, by id. */
+  /** Stops that have been logged, by id. */
   readonly #logged = new Map<string, EmergencyStop>();
   #isRepairing = false;
-  /** The last one of making outputs safe: nobody may drive them again before it has ended. */
+  /** The latest attempt to make outputs safe. They must not be driven again until it has finished. */
   #halting: Promise<void> = Promise.resolve();
   #noted: Promise<void> = Promise.resolve();
 
@@ -41,7 +41,7 @@ export class EmergencyStops {
     return this.#noted;
   }
 
-  /** Whether there are alarms by which outputs are stopped. */
+  /** Whether the policy lets any alarm stop outputs. */
   get heedsAlarms(): boolean {
     const { onOverTemperature, onUnderVoltage } = this.#parts.settings.policy();
     return onOverTemperature === "stop" || onUnderVoltage === "stop";
@@ -52,7 +52,7 @@ export class EmergencyStops {
     return this.#parts.stops.of("node").flatMap(({ cause }) => (cause === "user" ? [] : [cause]));
   }
 
-  /** What the documents say of stops and policy is followed from here on, until the subscriptions end. */
+  /** Follows the stops and policy in the documents until the subscriptions end. */
   start(subscriptions: Subscriptions): void {
     const { own, settings, stops, onError, onUnfinished } = this.#parts;
     subscriptions.add(
@@ -62,7 +62,7 @@ export class EmergencyStops {
         for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
       }),
     );
-    // What has come since the pins were restored.
+    // Catch up on changes since the pins were restored.
     this.#onDocuments();
     this.#completeEarlierStops().catch((error: unknown) => onError(error, FORGETTING_FAILED));
     if (stops.current !== undefined) stops.storeLatched().catch(onUnfinished);
@@ -82,8 +82,8 @@ export class EmergencyStops {
 
   /**
    * @param ofMesh as in `PinOwner.stop`
-   * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT; UNAVAILABLE when it could not be written down, though outputs
-   *   are off
+   * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT; UNAVAILABLE if the stop could not be persisted, though
+   *   outputs are off
    */
   async set(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<void> {
     const { requester, correlationId } = context;
@@ -100,7 +100,7 @@ export class EmergencyStops {
     await this.#set(stop, "node", correlationId);
   }
 
-  /** @param ids those that the user has seen; undefined: all that there are */
+  /** @param ids the stops that the user has seen; undefined for all */
   async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
     demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#parts.node });
     const clearable = this.#parts.stops.clearable();
@@ -108,7 +108,7 @@ export class EmergencyStops {
     await this.#clear(seen, requester.userName, correlationId);
   }
 
-  /** What the machine measures has become bad, or good again. */
+  /** Handles the start or end of a hardware alarm. */
   onAlarm(kind: AlarmKind, on: boolean): void {
     if (on) {
       this.#alarms.add(kind);
@@ -130,14 +130,14 @@ export class EmergencyStops {
     const policy = settings.policy();
     const wanted = kind === "under-voltage" ? policy.onUnderVoltage : policy.onOverTemperature;
     if (wanted !== "stop" || stops.of("node").some(({ cause }) => cause === kind)) return;
-    // One for each cause, whatever an alarm does that comes and goes.
+    // One id per cause, so that a flapping alarm adds no further stops.
     const stop = { id: `policy-${kind}`, cause: kind, by: BY_POLICY, reason: "", since: this.#now() };
     this.#set(stop, "node", undefined).catch((error: unknown) =>
       onError(error, "Could not write down the stop of an alarm"),
     );
   }
 
-  /** Tells what happened once outputs are safe, if it was not known before. */
+  /** Emits the event for a new stop once outputs are safe. */
   async #set(stop: EmergencyStop, scope: StopScope, correlationId: string | undefined): Promise<void> {
     const { stops, events, onUnfinished } = this.#parts;
     const present = stops.of(scope);
@@ -165,7 +165,7 @@ export class EmergencyStops {
     events.emit("gpio.stop.cleared", { scope: "node", by }, correlationId);
     this.#log(by);
     if (stops.current === undefined) enqueue(onFreed);
-    // Else it would stand again after a kill, though somebody was told that it is over.
+    // Otherwise a kill could revive a stop that was reported as cleared.
     await this.#noted;
   }
 
@@ -188,9 +188,9 @@ export class EmergencyStops {
   }
 
   /**
-   * Logs each stop once when it stands, and once when it is over, and has that noted.
+   * Logs each stop once when it is set and once when it is cleared, and updates the lease file.
    *
-   * @param by who has cleared it, if that is known
+   * @param by who cleared it, if known
    */
   #log(by?: string): void {
     const { stops, logger } = this.#parts;
@@ -219,11 +219,11 @@ export class EmergencyStops {
       if (unsafe.length > 0) onUnfinished();
     });
     this.#halting = Promise.all([this.#halting, halted]).then(() => undefined);
-    // All of them, since a value may be on its way to the disk, and since a restart would begin with `initial`.
+    // All of them, since a value may be in flight to the disk, and a restart would otherwise drive `initial`.
     this.#forgetDesired(driven).catch((error: unknown) => onError(error, FORGETTING_FAILED));
   }
 
-  /** Nothing springs back to what it was before the stop. */
+  /** Discards kept values, so that no output returns to its state from before the stop. */
   async #forgetDesired(driven: readonly Reservation[]): Promise<void> {
     if (driven.length === 0) return;
     await this.#parts.records.change(driven, (record) => ({ ...record, desired: null, stopped: true }));
@@ -234,7 +234,7 @@ export class EmergencyStops {
   }
 }
 
-/** A stop of all nodes as another peer made it: nobody stops them in somebody else's name. */
+/** Validates a mesh-wide stop from another peer, so that nobody can set one in another user's name. */
 function checked(
   stop: EmergencyStop,
   known: readonly EmergencyStop[],

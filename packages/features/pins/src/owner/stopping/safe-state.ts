@@ -1,18 +1,18 @@
 import type { Level, ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { Reservation } from "../reservation.ts";
 
-/** Why a pin has to be safe: its lease is over, so that this node lets go of it, or all outputs are stopped. */
+/** Why a pin must be made safe: its lease has ended and the line is released, or an emergency stop is active. */
 export type Situation = "ended" | "stopped";
 
 export type SafeState =
   | { readonly kind: "drive"; readonly level: Level }
   | { readonly kind: "input" }
-  /** As it is. */
+  /** Leave the pin unchanged. */
   | { readonly kind: "leave" };
 
 /**
- * What a pin becomes without its holder. One that was never driven is not driven now either, whatever `onExpire`
- * says; and nothing that might move is left as it is under an emergency stop.
+ * Chooses a pin's safe state. A pin that was never driven stays undriven, whatever `onExpire` says, and an emergency
+ * stop never leaves a driven pin as it is.
  */
 export function safeStateOf(
   { mode, onExpire }: Pick<ReservationRecord, "mode" | "onExpire">,
@@ -36,8 +36,8 @@ export function safeStateOf(
 const RESTART_MS = 60_000;
 
 /**
- * Whether an output goes on driving what it does while the peer restarts: when its holder has its value kept over restarts, and
- * nothing would have made it safe meanwhile.
+ * Whether an output keeps driving while the peer restarts: only if its value is kept across restarts, and nothing would
+ * have made it safe in the meantime.
  */
 export function staysOverRestart({ endsAtMs, phase, pin, record }: Reservation, uptimeMs: number): boolean {
   const { keep, mode, watchdogMs } = record;

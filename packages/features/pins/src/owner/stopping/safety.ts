@@ -16,7 +16,7 @@ interface Plan {
   readonly line: number;
   readonly state: SafeState;
   readonly situation: Situation;
-  /** The number of this call for the pin: a later one takes over from this one. */
+  /** The pin's call number; a later call supersedes this one. */
   readonly call: number;
   /** Set where the pin is made safe by its PWM channel alone: see `PwmOutput.fixedFunction`. */
   readonly channel: PwmMode | undefined;
@@ -24,7 +24,7 @@ interface Plan {
 
 export class Safety {
   readonly #parts: Parts;
-  /** Whose pins did not obey when they were last told: the log has it once, however often it is tried again. */
+  /** Reservations whose last attempt failed, so that the failure is logged once and not on every retry. */
   readonly #unsafe = new WeakSet<Reservation>();
 
   constructor(parts: Parts) {
@@ -32,11 +32,11 @@ export class Safety {
   }
 
   /**
-   * Puts pins into their safe states; those of an ended lease are let go of. The calls that end what plain outputs
-   * drive are made before this returns, one for all of them, so that what was written before cannot come after. A
-   * failure of one pin keeps no other from its safe state.
+   * Puts pins into their safe states, and releases those whose lease has ended. Plain outputs are handled in one driver
+   * call, issued before this returns, so that no earlier write can land after it. One pin's failure does not affect the
+   * others.
    *
-   * @returns those that are not safe, with `fault` set: try again
+   * @returns the reservations that are not safe and need a retry, with `fault` set
    */
   async makeSafe(
     reservations: readonly Reservation[],
@@ -61,10 +61,10 @@ export class Safety {
     if (line === null) return undefined;
     const channel = this.#channelOf(line, record.mode);
     const wanted = safeStateOf(record, situation);
-    // No input can be had of such a pin: low is what is left of its signal.
+    // Such a pin cannot become an input, so it is driven low instead.
     const state: SafeState =
       channel !== undefined && wanted.kind === "input" ? { kind: "drive", level: "low" } : wanted;
-    // Not even looked at: an input under an emergency stop goes on.
+    // Nothing to do: inputs keep working during an emergency stop.
     if (state.kind === "leave" && situation === "stopped") return undefined;
     return { reservation, line, state, situation, call: pin.call(), channel };
   }
@@ -112,7 +112,7 @@ export class Safety {
       await this.#steady(plan, plan.channel);
       return;
     }
-    // After a call that failed nobody knows whether there is a signal: to end none does nothing.
+    // After a failed call a signal may or may not be running; stopping an absent one is harmless.
     const mayHaveSignal = record.mode.kind === "pwm" && (pin.use === "pwm" || pin.use === "none");
     if (state.kind === "leave") {
       if (situation === "ended" && mayHaveSignal) this.#parts.pins.leaveOn(line);
@@ -131,14 +131,14 @@ export class Safety {
     const configured = hardware.gpio.configure(new Map([[line, config]]));
     pin.use = config.direction;
     await calls.answered(configured);
-    // As good as it gets: a signal that goes on would drive the line again.
+    // Best effort only: a signal that is still running would drive the line again.
     if (failure !== undefined) throw failure;
     await this.#letGo(plan);
   }
 
   /**
-   * Lets the signal of a channel stand still, low or high; what stands low, or is over, is let go of. Also a signal that
-   * a process before this one left on: to set it takes it over. All calls are made before this returns.
+   * Holds a PWM channel at a constant level, and releases it if that level is low or the lease has ended. Setting the
+   * channel also takes over a signal left by an earlier process. All driver calls are issued before this returns.
    */
   async #steady({ reservation: { pin }, line, state, situation }: Plan, mode: PwmMode): Promise<void> {
     const { hardware, calls } = this.#parts;
@@ -155,7 +155,7 @@ export class Safety {
     await calls.answered(Promise.all(done));
   }
 
-  /** What is over is held by this process no longer: what the line does then, it does by itself. */
+  /** Releases the line of an ended lease. This process no longer controls its state afterwards. */
   async #letGo({ reservation, line, state, situation, call }: Plan): Promise<void> {
     const { pin } = reservation;
     if (situation !== "ended" || pin.use === "none" || !pin.isLast(call)) return;
@@ -164,7 +164,7 @@ export class Safety {
     pin.use = "none";
   }
 
-  /** @returns the reservation when it did not work */
+  /** @returns the reservation if the work failed */
   async #safely(plan: Plan, work: () => Promise<void>): Promise<Reservation | undefined> {
     const { reservation, state, situation, call } = plan;
     const { pin } = reservation;
@@ -198,7 +198,7 @@ export class Safety {
     );
   }
 
-  /** @returns false when the call for all has failed: then each one is tried alone, and tells its own error */
+  /** @returns false if the combined call failed; each pin is then tried separately, and reports its own error */
   async #succeeded(call: Promise<void>): Promise<boolean> {
     return this.#parts.calls.answered(call).then(
       () => true,

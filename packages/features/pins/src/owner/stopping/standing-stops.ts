@@ -3,16 +3,16 @@ import { MeshError } from "@pi-controller/schema";
 import type { PinOwnerComponents } from "../components.ts";
 import type { Sealed } from "../records/sealing.ts";
 
-/** Stops that were cleared are remembered, this many: so that nobody can bring back a copy of one. */
+/** How many cleared stops are remembered, to prevent replays. */
 const MAX_CLEARED = 1_024;
-/** Any one of them stops all outputs: of more than this the lease file has no need. */
+/** A single stop halts all outputs, so the lease file needs no more than this. */
 const MAX_NOTED = 32;
 
 export interface StandingStopsComponents extends Pick<PinOwnerComponents, "own" | "settings" | "stored"> {
   readonly sealed: Sealed<EmergencyStop>;
 }
 
-/** Whose outputs a stop is for: it is kept in the mesh document, or in this node's own. */
+/** A `mesh` stop is stored in the mesh document, a `node` stop in this node's own. */
 export type StopScope = "mesh" | "node";
 
 export interface StandingStop {
@@ -21,9 +21,9 @@ export interface StandingStop {
 }
 
 /**
- * The emergency stops that stand for this node: its own, those of all nodes, and those that are on their way to the
- * disk. Every write asks here, so the answer is kept ready. The node's own stops end only here: it means
- * nothing when one is missing from its document, or when that has one that this node did not write.
+ * The emergency stops that apply to this node: its own, mesh-wide ones, and those not yet persisted. Every write checks
+ * them, so the result is cached. The node's own stops can only be cleared here: a record that is missing from its
+ * document, or that this node did not write, has no effect.
  */
 export class StandingStops {
   /** True while the owner starts after a stop that came and went while this node was off: restored outputs stay safe. */
@@ -31,11 +31,11 @@ export class StandingStops {
   /** Why outputs are paused, if they are. A pause refuses what a stop refuses, but is never stored. */
   pauseReason: string | undefined;
   readonly #components: StandingStopsComponents;
-  /** Stand although they are not on the disk yet, or could not be written there. */
+  /** Active stops that are not on disk yet, or could not be written. */
   readonly #latched = new Map<string, StandingStop>();
-  /** Of this node, in its document as far as it knows. */
+  /** This node's own stops that it believes to be in its document. */
   readonly #own = new Map<string, EmergencyStop>();
-  /** MACs of those of this node that were cleared, or are about to be. */
+  /** MACs of this node's stops that were cleared or are being cleared. */
   readonly #cleared = new Set<string>();
   #storing: Promise<void> = Promise.resolve();
   #removing = 0;
@@ -46,12 +46,11 @@ export class StandingStops {
     this.#components = components;
   }
 
-  /** The oldest that stands; undefined: outputs may be driven. */
+  /** The oldest active stop; undefined if outputs may be driven. */
   get current(): EmergencyStop | undefined {
     return this.#current;
   }
 
-  /** Those of this node alone, or of all nodes. */
   of(scope: StopScope): readonly EmergencyStop[] {
     const stored = scope === "mesh" ? this.#components.settings.stops() : [...this.#own.values()];
     const latched = [...this.#latched.values()].filter((each) => each.scope === scope);
@@ -69,16 +68,17 @@ export class StandingStops {
     return scopes.flatMap((scope) => this.of(scope).map((stop) => ({ scope, stop }))).slice(0, MAX_NOTED);
   }
 
-  /** Those that this node can end: its own, and those of all nodes that no document here has. */
+  /** The stops that this node can clear: its own, and mesh-wide ones that are in no local document. */
   clearable(): readonly EmergencyStop[] {
     const stored = this.#components.settings.stops();
     return this.all().filter((stop) => !stored.some(({ id }) => id === stop.id));
   }
 
   /**
-   * Takes those of this node from its disk.
+   * Loads this node's stops from disk.
    *
-   * @param noted those that stood when this process ended: what no document has of them stands until one does
+   * @param noted the stops that were active when the last run ended; any that no document has stay latched until one
+   *   does
    */
   open(noted: readonly StandingStop[]): void {
     const { settings, stored } = this.#components;
@@ -92,7 +92,7 @@ export class StandingStops {
     this.look();
   }
 
-  /** @returns whether there is one that was not there at the last look */
+  /** @returns whether a stop has appeared since the last call */
   look(): boolean {
     const { own, sealed } = this.#components;
     for (const [id, { record, mac }] of sealed.in(own)) {
@@ -106,14 +106,18 @@ export class StandingStops {
     return isNew;
   }
 
-  /** Stands from now on. */
+  /** Activates a stop immediately, in memory. */
   latch(stop: EmergencyStop, scope: StopScope): void {
     if (scope === "node") this.#cleared.delete(this.#components.sealed.close(stop).mac);
     this.#latched.set(stop.id, { stop, scope });
     this.look();
   }
 
-  /** Stands after a restart, too. @throws as `WritableDocument.transact`: then it stands until a restart */
+  /**
+   * Persists a stop.
+   *
+   * @throws as `WritableDocument.transact`; the stop then lasts only until a restart
+   */
   async store(stop: EmergencyStop, scope: StopScope): Promise<void> {
     const { own, settings, sealed } = this.#components;
     if (scope === "mesh") {
@@ -130,9 +134,9 @@ export class StandingStops {
   }
 
   /**
-   * Writes down what stands in memory alone, since the disk did not take it before.
+   * Persists the stops that are only in memory because an earlier write failed.
    *
-   * @throws as `WritableDocument.transact`, and MeshError UNAVAILABLE while some are being ended: then try again
+   * @throws as `WritableDocument.transact`; MeshError UNAVAILABLE while stops are being cleared, in which case retry
    */
   async storeLatched(): Promise<void> {
     for (const { stop, scope } of [...this.#latched.values()]) {
@@ -143,14 +147,18 @@ export class StandingStops {
     }
   }
 
-  /** Ends stops of this node. @throws as `WritableDocument.transact`: then they stand */
+  /**
+   * Clears this node's stops.
+   *
+   * @throws as `WritableDocument.transact`; they then remain active
+   */
   async remove(ids: readonly string[]): Promise<void> {
     const { own, sealed } = this.#components;
     this.#removing++;
     const macs = this.of("node").flatMap((stop) => (ids.includes(stop.id) ? [sealed.close(stop).mac] : []));
     for (const mac of macs) this.#cleared.add(mac);
     try {
-      // Else it would come after this, and stand again.
+      // Otherwise a pending write could land afterwards and revive the stop.
       await this.#storing.catch(() => undefined);
       await own.transact((transaction) => {
         for (const id of ids) transaction.delete(sealed.collection, id);
@@ -169,7 +177,7 @@ export class StandingStops {
     this.look();
   }
 
-  /** Whether the own document says something else than this node does. */
+  /** Whether this node's document differs from its in-memory state. */
   get isDocumentChanged(): boolean {
     const { own, sealed } = this.#components;
     const stored = sealed.in(own);
@@ -180,7 +188,11 @@ export class StandingStops {
     );
   }
 
-  /** Undoes what others did to the own document. @throws as `WritableDocument.transact` */
+  /**
+   * Undoes others' changes to this node's document.
+   *
+   * @throws as `WritableDocument.transact`
+   */
   async repair(): Promise<void> {
     const { own, sealed } = this.#components;
     await own.transact((transaction) => {
@@ -192,7 +204,7 @@ export class StandingStops {
     });
   }
 
-  /** @param macOf of what the document has */
+  /** @param macOf returns the MAC of the record in the document */
   #lost(macOf: (id: string) => string | undefined): readonly EmergencyStop[] {
     return [...this.#own.values()].filter((stop) => {
       const { mac } = this.#components.sealed.close(stop);
@@ -211,7 +223,7 @@ export class StandingStops {
     }
   }
 
-  /** Why nothing is driven. */
+  /** The error for writes while outputs are stopped or paused. */
   refusal(): MeshError | undefined {
     const stop = this.#current;
     if (stop === undefined) {

@@ -8,19 +8,19 @@ import type { PinOwner } from "../pin-owner.ts";
 import type { Reservation } from "../reservation.ts";
 import { guarded } from "./guard.ts";
 
-/** For requests that were let in. */
+/** For requests that have already been admitted. */
 export type BusAccess = Pick<PinOwner, "i2c" | "spi" | "scan">;
 
 /**
- * Transactions with devices on buses. Each bus has a line of its own here, so that the lease is looked at when the
- * turn has come, and not when the request came.
+ * Transactions with bus devices. Each bus has its own queue, so that the lease is checked when a transaction runs, not
+ * when it arrives.
  */
 export function busAccess({ hardware, calls, registry, stops, machineTime }: OwnerParts): BusAccess {
   const queues = new Map<string, SerialQueue>();
-  /** Buses that have not answered what was asked of them last, however long nobody waits for it any more. */
+  /** Buses whose last call is still outstanding, even if its caller has timed out. */
   const busy = new Set<string>();
 
-  /** @param call of the driver, made when the turn has come */
+  /** @param call the driver call, made when it reaches the head of the queue */
   function inTurn<T>(bus: string, call: () => Promise<T>): Promise<T> {
     let queue = queues.get(bus);
     if (queue === undefined) {
@@ -28,7 +28,7 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
       queues.set(bus, queue);
     }
     return queue.run(async () => {
-      // The driver would do it whenever the bus answers again, be the lease over by then or not.
+      // The driver would run it whenever the bus recovers, possibly after the lease has ended.
       if (busy.has(bus)) throw new MeshError("UNAVAILABLE", `${bus} is not responding`);
       const answer = call();
       busy.add(bus);
@@ -59,7 +59,7 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
   }
 
   return {
-    /** Under an emergency stop devices are still read by register. */
+    /** Register reads are still allowed during an emergency stop. */
     async i2c(id, transaction, context) {
       const { token, operations } = transaction;
       const writes = operations.some(({ op }) => op === "write" || op === "write-register");
@@ -71,7 +71,7 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
       return { results: results.map((bytes) => bytes && [...bytes]) };
     },
 
-    /** Nobody knows what a transfer does to a device: none under an emergency stop. */
+    /** Any transfer could change a device's state, so none is allowed during an emergency stop. */
     async spi(id, transaction, context) {
       const { token, transfers, ...settings } = transaction;
       const device = check(id, token, "spi", true, context).record.resource.replace("spi-", "");
@@ -83,7 +83,7 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
       return { results: results.map((read) => [...read]) };
     },
 
-    /** For somebody who may. */
+    /** The caller is already authorised. */
     async scan(bus) {
       if (!hardware.i2c.buses().includes(bus)) {
         throw new MeshError("NOT_FOUND", `This node has no I2C bus ${bus}`);
@@ -93,7 +93,7 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
   };
 }
 
-/** @param reservation of a resource as `i2c-1:0x48` */
+/** Parses a resource such as `i2c-1:0x48`. */
 function i2cDeviceOf({ record }: Reservation): { readonly bus: number; readonly address: number } {
   const [bus = "", address = ""] = record.resource.slice("i2c-".length).split(":");
   return { bus: Number(bus), address: Number(address) };

@@ -6,7 +6,7 @@ import type { OwnerParts } from "../parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Writes } from "./writes.ts";
 
-/** Reservations whose last value is remembered: far more than a board has. */
+/** How many reservations' last deferred writes are remembered; far more than a board has. */
 const MAX_REMEMBERED = 1_024;
 
 export interface DesiredWatch {
@@ -15,14 +15,14 @@ export interface DesiredWatch {
 }
 
 /**
- * Writes what users left in the mesh document for this node while it was away. Any member can put something there, so
- * only what a user has signed counts, and it has to pass the checks that any write does.
+ * Applies the deferred writes that users left in the mesh document while this node was unreachable. Any member can
+ * write there, so each needs a user's signature, and must pass the same checks as a direct write.
  */
 export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
   const { node, mesh, evidence, registry, records, events, clock, trustedNow, onError } = parts;
   /**
-   * What some user did sign, and was looked at last for each reservation. Putting it, or an older one, into the
-   * document again does not bring it back over what was written since.
+   * The last validly signed write processed for each reservation. Prevents replaying it, or an older one, over later
+   * writes.
    */
   const done = new RecentMap<string, Pick<DesiredRecord, "signature" | "writtenAt">>(MAX_REMEMBERED);
   let unsubscribe: Unsubscribe | undefined;
@@ -32,7 +32,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
     const collection = mesh.collection(desiredCollection);
     for (const desired of collection.all()) {
       if (reconciler.isStopped) return;
-      // The key that it is under is not its own: a hostile record, and not to be found again by its id.
+      // A record whose key differs from its id is hostile, and cannot be looked up by id.
       const isItself = collection.get(desired.id)?.signature === desired.signature;
       if (desired.node !== node || !isItself) continue;
       try {
@@ -52,13 +52,15 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
     }
     await writeDown(desired);
     await mesh.transact((transaction) => {
-      // One that was written over it meanwhile stays to be looked at.
+      // If it was replaced in the meantime, keep the new one for the next pass.
       const current = transaction.get(desiredCollection, id);
       if (current?.signature === signature) transaction.delete(desiredCollection, id);
     });
   }
 
-  /** So that a restart does not make it new to this node. Never of what nobody has signed. */
+  /**
+   * Persists that a write was processed, so that it is not replayed after a restart. Only for validly signed writes.
+   */
   async function writeDown({ id, signature, writtenAt }: DesiredRecord): Promise<void> {
     const reservation = registry.get(id);
     if (reservation === undefined || done.get(id)?.signature !== signature) return;
@@ -66,7 +68,10 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
     await records.change([reservation], (record) => ({ ...record, desiredAt: writtenAt }));
   }
 
-  /** @returns why it was not written. @throws MeshError when that may be otherwise later */
+  /**
+   * @returns why the value was not written
+   * @throws MeshError for a transient failure
+   */
   async function refusal(desired: DesiredRecord): Promise<string | undefined> {
     const { id, token, value, signature, writtenAt, applyBefore } = desired;
     if (trustedNow() >= Date.parse(applyBefore)) return "too late";
@@ -78,7 +83,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
       if (writtenAt < before) return "older than what was written or looked at before it";
       const isOverwritten = Date.parse(writtenAt) < (registry.get(id)?.valueOfMs ?? 0);
       if (isOverwritten) return "older than what was written since";
-      // The very same, from before a restart: it was taken then.
+      // The same write was already processed before a restart.
       if (writtenAt === before && !done.has(id)) return undefined;
       const context = { requester, correlationId: id, idempotencyKey: undefined };
       const [result] = await writes.write([{ id, token, value }], context, Date.parse(writtenAt));
@@ -117,7 +122,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
   };
 }
 
-/** Whether it may be otherwise before the value is too late. */
+/** Whether a retry might succeed before the write's deadline. */
 function isTransient(code: string): boolean {
   return code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED" || code === "RESOURCE_EXHAUSTED";
 }

@@ -146,7 +146,7 @@ describe("values that were written while the owner was away", () => {
       expect(machine.level(18)).toBe("low");
       expect(collection().all()).toEqual([]);
       expect(discarded()).toMatchObject([{ reason: expect.stringContaining("older") as string }]);
-      // Of two that were signed before they came, the later one counts.
+      // When two writes were both signed before either arrived, the later one wins.
       await machine.run(1_000);
       const first = { writtenAt: new Date(machine.clock.now() - 500).toISOString() };
       await leave(first);

@@ -5,11 +5,11 @@ import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
 
 /**
- * Whether somebody may do something with a reservation now. It stands before each call of a driver, with nothing
- * awaited in between: what it lets pass reaches the hardware before anything that ends the lease.
+ * Checks whether the requester may use a reservation now. It runs before every driver call with no await in between, so
+ * an accepted call reaches the hardware before anything that ends the lease.
  *
- * @param nowMs of the machine's monotonic clock
- * @returns the reservation, or why not: NOT_FOUND, PERMISSION_DENIED, ABORTED, UNAVAILABLE
+ * @param nowMs on the machine's monotonic clock
+ * @returns the reservation, or an error: NOT_FOUND, PERMISSION_DENIED, ABORTED, UNAVAILABLE
  */
 export function guarded(
   registry: Registry,
@@ -40,12 +40,12 @@ export function guarded(
   );
 }
 
-/** Not written for longer than its holder has agreed to. */
+/** Whether the watchdog has expired. */
 function isStarved({ record, lastWriteMs }: Reservation, nowMs: number): boolean {
   return record.watchdogMs !== null && nowMs >= lastWriteMs + record.watchdogMs;
 }
 
-/** By id where the user has one: names can be given anew. */
+/** Compares by id if the user has one, because names can be reused. */
 export function isHolder(
   { record: { holder } }: { readonly record: Pick<ReservationRecord, "holder"> },
   { userId, userName }: Requester,
@@ -54,7 +54,7 @@ export function isHolder(
 }
 
 /**
- * @param name id of the reservation that it is about, as rules with `names` have it; undefined for one that is not yet
+ * @param name the reservation id, for rules with `names`; undefined for a new reservation
  * @throws MeshError PERMISSION_DENIED
  */
 export function demandRight(requester: Requester, verb: Verb, namespace: string, name?: ReservationId): void {
@@ -62,7 +62,7 @@ export function demandRight(requester: Requester, verb: Verb, namespace: string,
   demand(requester, name === undefined ? access : { ...access, name });
 }
 
-/** What is said of a reservation that is not there, or not any more. */
+/** The error for an unknown or ended reservation. */
 function absent(registry: Registry, id: ReservationId): MeshError {
   const reason = registry.endOf(id);
   return reason === undefined
@@ -70,7 +70,7 @@ function absent(registry: Registry, id: ReservationId): MeshError {
     : new MeshError("ABORTED", `The reservation ${id} has ended: ${reason}`);
 }
 
-/** For a write with a token that is not, or not any more, the one that counts. */
+/** The error for a write whose token is not the current one. */
 export function staleToken({ record }: Reservation): MeshError {
   return new MeshError(
     "ABORTED",

@@ -2,11 +2,11 @@ import type { Clock, Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
 /**
- * Calls that drive pins and have no answer yet. Drivers let 256 signals wait, and 1,024 changes of levels: what makes
- * pins safe always finds a place behind these, whatever is written how fast.
+ * Limits on outstanding calls that drive pins. Drivers queue 256 signals and 1,024 level changes, so there is always
+ * room for safe-state calls, however fast clients write.
  */
 const MAX_DRIVING = { signals: 128, levels: 768 } as const;
-/** Longer than any call of a driver takes whose hardware answers at all. */
+/** Longer than any driver call takes on responsive hardware. */
 const TIMEOUT_MS = 5_000;
 
 interface Call {
@@ -15,21 +15,21 @@ interface Call {
 }
 
 /**
- * Lets nobody wait for ever for hardware that hangs. All calls have the same time, so that they fall due in the order
- * in which they were made and one timer does for all: a write costs a place in a set, and no timer of its own.
+ * Times out calls to hung hardware. All calls have the same timeout, so they expire in order and share one timer: a
+ * write costs only an entry in a set.
  */
 export class HardwareCalls {
   readonly #clock: Clock;
   readonly #calls = new Set<Call>();
   #timer: Timer | undefined;
-  /** Those that nobody waits for any more count, too: the driver has still to make them. */
+  /** Includes calls that have timed out, since the driver still has to run them. */
   #unanswered = 0;
 
   constructor(components: { readonly clock: Clock }) {
     this.#clock = components.clock;
   }
 
-  /** Why no more pins are driven before some calls were answered; undefined when they can be. */
+  /** Returns an error while too many calls are outstanding. */
   refusal(what: keyof typeof MAX_DRIVING): MeshError | undefined {
     if (this.#unanswered < MAX_DRIVING[what]) return undefined;
     return new MeshError("RESOURCE_EXHAUSTED", "This hardware is overloaded: try again in a moment", {
@@ -38,9 +38,9 @@ export class HardwareCalls {
   }
 
   /**
-   * Waits for a call that was made.
+   * Waits for a driver call.
    *
-   * @throws MeshError: what the driver threw, or UNAVAILABLE when it threw something else or did not answer
+   * @throws the driver's MeshError; UNAVAILABLE for any other error or a timeout
    */
   answered<T>(call: Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
@@ -82,7 +82,7 @@ export class HardwareCalls {
   }
 }
 
-/** What a driver threw, as the caller is told it. */
+/** Converts a driver error to the one that the caller sees. */
 export function asHardwareError(error: unknown): MeshError {
   if (error instanceof MeshError) return error;
   return new MeshError("UNAVAILABLE", "The hardware has a fault", { cause: error });
@@ -90,7 +90,7 @@ export function asHardwareError(error: unknown): MeshError {
 
 const REQUESTS_FAULTS = ["OUT_OF_RANGE", "INVALID_ARGUMENT", "UNIMPLEMENTED", "RESOURCE_EXHAUSTED"];
 
-/** Whether it is the request that is wrong, or one too many, and not the hardware. */
+/** Whether the error is due to an invalid request or overload, rather than a hardware fault. */
 export function isRequestsFault({ code }: MeshError): boolean {
   return REQUESTS_FAULTS.includes(code);
 }

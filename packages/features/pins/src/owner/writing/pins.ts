@@ -6,7 +6,7 @@ import type { BaseParts } from "../base-parts.ts";
 import type { LineUse, Reservation } from "../reservation.ts";
 import { asHardwareError, isRequestsFault } from "./hardware-calls.ts";
 
-/** When the hardware takes longer to read a pin, the answer is what was seen last. */
+/** If a read takes longer, the last observed state is returned. */
 const LOOK_TIMEOUT_MS = 300;
 
 type Parts = Pick<BaseParts, "hardware" | "calls" | "changes" | "clock" | "onFault">;
@@ -16,10 +16,10 @@ export interface PinValue {
   readonly value: GpioValue;
 }
 
-/** Sets pins up as their modes say, drives them, and looks at them. */
+/** Configures, drives and reads pins. */
 export class Pins {
   readonly #parts: Parts;
-  /** PWM signals that go on although their lease is over (`hold`), by line. */
+  /** Lines whose PWM signal keeps running after the lease has ended (`hold`). */
   readonly #leftOn = new Set<number>();
 
   constructor(parts: Parts) {
@@ -27,10 +27,10 @@ export class Pins {
   }
 
   /**
-   * Takes a pin for its holder. A device on a bus needs nothing. The call of the driver is made before this returns.
+   * Acquires and configures a pin; bus devices need no setup. The driver call is issued before this returns.
    *
-   * @param value what it drives from the first moment; null: what the mode says
-   * @throws MeshError as the drivers
+   * @param value the initial value; null for the mode's own
+   * @throws MeshError from the drivers
    */
   async setUp(reservation: Reservation, value: GpioValue | null): Promise<void> {
     const { mode } = reservation.record;
@@ -47,10 +47,10 @@ export class Pins {
   }
 
   /**
-   * Drives pins. All calls of drivers are made before this returns: one for all levels of pins that are outputs
-   * already, unless one pin gets several.
+   * Drives pins. All driver calls are issued before this returns. Levels for existing outputs share one call, unless a
+   * pin gets several values.
    *
-   * @returns for each value why it is not driven; empty when all are
+   * @returns for each value, why it was not driven; empty if all were
    */
   async write(values: readonly PinValue[]): Promise<readonly (MeshError | undefined)[]> {
     const groups = groupsOf(values);
@@ -66,7 +66,7 @@ export class Pins {
     return errors.size === 0 ? [] : values.map((value) => errors.get(value));
   }
 
-  /** A PWM signal that nobody holds any more is left on. */
+  /** Records that a PWM signal keeps running without a holder. */
   leaveOn(line: number): void {
     this.#leftOn.add(line);
   }
@@ -81,7 +81,7 @@ export class Pins {
     return new Map(seen.map((reservation, index) => [reservation, levels[index] as Level]));
   }
 
-  /** Makes one call of a driver for all of the group, before it returns. */
+  /** Issues one driver call for the whole group before returning. */
   #send(group: readonly PinValue[]): Promise<MeshError | undefined> {
     const mode = group[0]?.reservation.record.mode;
     const refusal = this.#parts.calls.refusal(mode?.kind === "pwm" ? "signals" : "levels");
@@ -98,7 +98,7 @@ export class Pins {
     return this.#toLevels(group, () => this.#parts.hardware.gpio.write(levels));
   }
 
-  /** Takes lines that are no outputs; they drive the level from the first moment. */
+  /** Configures lines as outputs, with the given level from the start. */
   #makeOutputs(group: readonly PinValue[]): Promise<MeshError | undefined> {
     const lines = new Map<number, LineConfig>();
     for (const { reservation, value } of group) {
@@ -141,7 +141,7 @@ export class Pins {
     } catch (error) {
       const problem = asHardwareError(error);
       this.#failed(reservation, call, problem);
-      // A value that the hardware cannot do changes nothing of the signal.
+      // A value that the hardware rejects leaves the signal unchanged.
       if (pin.isLast(call) && isRequestsFault(problem)) Object.assign(pin, before);
       return problem;
     }
@@ -166,7 +166,7 @@ export class Pins {
   #failed(reservation: Reservation, call: number | undefined, problem: MeshError): void {
     if (isRequestsFault(problem)) return;
     const { pin } = reservation;
-    // It may have lost the line: the next write takes it anew.
+    // The line may have been lost, so the next write acquires it again.
     if (call !== undefined && pin.isLast(call)) pin.use = "none";
     this.#parts.onFault(reservation, problem);
   }
@@ -188,8 +188,8 @@ export class Pins {
 }
 
 /**
- * What one call of a driver can do: levels of lines that are outputs already; lines that are to become outputs; one
- * PWM. Of two values for one pin the later one has to be in a later call, or nobody knows which of them stands.
+ * Groups values by driver call: levels for existing outputs, lines that become outputs, or one PWM signal. A second
+ * value for the same pin must go in a later call, or the result would be undefined.
  */
 function groupsOf(values: readonly PinValue[]): readonly (readonly PinValue[])[] {
   if (values.length === 1) return [values];
@@ -220,20 +220,16 @@ function levelOf(value: GpioValue): Level {
   return "level" in value ? value.level : "low";
 }
 
-/** @returns one that no chip has for what is no pin */
+/** @returns an invalid line number for a bus device */
 function lineOf({ line }: Reservation): number {
   return line ?? -1;
 }
 
-/** A line that is read. */
 function inputConfig({ pull, activeLow, edges, debounceMs }: InputMode): LineConfig {
   return { direction: "input", pull, activeLow, edges, debounceMs };
 }
 
-/**
- * A line that drives a level. Of a PWM, `low` is what a duty cycle of 0 would be: with an inverted one the line is
- * high.
- */
+/** For a PWM mode, `low` matches a duty cycle of 0, so an inverted line is high. */
 export function outputConfig(mode: GpioMode, level: Level): LineConfig {
   if (mode.kind === "output") {
     return { direction: "output", activeLow: mode.activeLow, drive: mode.drive, level };
@@ -242,7 +238,7 @@ export function outputConfig(mode: GpioMode, level: Level): LineConfig {
   return { direction: "output", activeLow, drive: "push-pull", level };
 }
 
-/** What a PWM makes of a value: what that leaves out stays as it is, or as the mode says. */
+/** Applies a value to a PWM setting. Omitted fields keep their current value, or else the mode's. */
 export function pwmSetting(
   mode: PwmMode,
   now: { readonly dutyCycle: number | null; readonly frequencyHz: number | null },

@@ -26,9 +26,9 @@ export class Writes {
   }
 
   /**
-   * As `PinOwner.write`.
+   * Implements `PinOwner.write`.
    *
-   * @param writtenMs wall clock of values that were written before: none older is driven after them
+   * @param writtenMs the original wall-clock time of deferred writes; no older value is driven after them
    */
   async write(
     writes: readonly PinWrite[],
@@ -42,7 +42,7 @@ export class Writes {
       const found = guarded(registry, id, token, requester, nowMs);
       if (found instanceof MeshError) return found;
       const refusal = this.#refusal(found, value, nowMs);
-      // A holder that is refused by an emergency stop is still there: the watchdog must not take the pin away.
+      // A holder refused by an emergency stop is still alive, so the write feeds the watchdog.
       if (refusal === undefined || refusal.code === "FAILED_PRECONDITION") found.lastWriteMs = nowMs;
       if (refusal !== undefined) return refusal;
       found.valueOfMs = Math.max(found.valueOfMs, writtenMs);
@@ -83,17 +83,17 @@ export class Writes {
     );
   }
 
-  /** A value that is kept is acknowledged when it is on the disk. */
+  /** A kept value is acknowledged only once it is on disk. */
   async #keep({ reservation, value: asked }: PinValue): Promise<void> {
     const { records, stops } = this.#parts;
     if (stops.current !== undefined) return;
     const value = keptValue(reservation, asked);
     reservation.kept = value;
-    // Another value that is on its way to the disk would stand there after a crash, though this one was driven later.
+    // Skip only if no write is in flight: after a crash, its older value would be restored instead of this one.
     if (reservation.keeping === 0 && isSame(value, reservation.record.desired)) return;
     reservation.keeping++;
     try {
-      // What was driven last counts, whichever of several writes gets to the disk first.
+      // Store the last driven value, whichever write reaches the disk first.
       await records.change([reservation], (record) => ({
         ...record,
         desired: reservation.kept,
@@ -105,7 +105,7 @@ export class Writes {
   }
 }
 
-/** What has to be known to drive the same again after a restart. */
+/** The complete value needed to restore the output after a restart. */
 function keptValue({ record: { mode }, pin }: Reservation, value: GpioValue): GpioValue {
   if (mode.kind !== "pwm") return value;
   const { dutyCycle, frequencyHz } = pwmSetting(mode, pin.asked ?? mode, value);

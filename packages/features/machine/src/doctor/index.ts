@@ -1,4 +1,4 @@
-// `@pi-controller/machine/doctor`: the checks. An entry of its own, so that a peer loads them only when it is asked.
+// `@pi-controller/machine/doctor`: a separate entry point, so that a peer loads the checks only on demand.
 export { diagnose } from "./diagnose.ts";
 export { examineMachine, type PeerSetup } from "./examine.ts";
 export type { ExaminedMachine } from "./examined-machine.ts";

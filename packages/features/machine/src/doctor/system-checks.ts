@@ -53,7 +53,7 @@ export async function checkDisk({ access, peer }: ExaminedMachine): Promise<Find
   const path = (await access.exists(peer.dataDirectory)) ? peer.dataDirectory : "/var/lib";
   const columns = ["--noheadings", "--bytes", "--output=AVAIL,FS-OPTIONS"];
   const mounts = await outputOf(access, "findmnt", ...columns, "--target", path);
-  // Of several mounts at one place, the last one is visible.
+  // If several mounts share a mount point, the last one is visible.
   const [free = "", options = ""] = mounts.split("\n").at(-1)?.trim().split(/\s+/) ?? [];
   if (options.split(",").some((option) => option === "ro" || option === "emergency_ro")) {
     return failed(

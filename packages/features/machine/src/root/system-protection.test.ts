@@ -15,7 +15,7 @@ describe("the protection of the system partition", () => {
   let root: string;
   let files: LocalFiles;
   let access: RootAccess;
-  /** What the program does that takes the card's settings over. */
+  /** Stands in for the program that applies the card's settings. */
   let takeSettings: () => Promise<void>;
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "pi-controller-protection-"));

@@ -17,8 +17,8 @@ import { type ReadSign, readSign } from "./sign-of-life.ts";
 const KIND = "sign-of-life";
 const METHOD = "identity.sign-of-life";
 /**
- * When a node that has become another run is asked again: one that was merely started anew gives the same answer, and two
- * machines each get their turn, as the second connection to a peer is closed.
+ * Delays for challenging a node again after its run has changed. One that merely restarted keeps giving the same
+ * answer, whereas two machines take turns, because a second connection to a peer is closed.
  */
 const AGAIN_AFTER_MS = [250, 500, 1_000, 2_000, 4_000, 8_000, 12_000];
 const TIMEOUT_MS = 2_000;
@@ -26,7 +26,7 @@ const TIMEOUT_MS = 2_000;
 const questionSchema = z.object({
   kind: z.literal(KIND),
   challenge: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Proof that the node that is asked runs twice, if the asking one has it. */
+  /** Proof that the queried node runs on two machines, if the sender has any. */
   signs: z.array(signOfLifeSchema).max(3).optional(),
 });
 const answerSchema = z.object({ sign: signOfLifeSchema });
@@ -70,7 +70,7 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
     try {
       await meet(peer, ask);
     } catch (error) {
-      // Peers of earlier releases do not know the question.
+      // Earlier releases do not support this request.
       if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
     }
   }
@@ -121,26 +121,26 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
   return { name: "duplicate watch", start: async () => {}, stop, serve, introduce, answer };
 }
 
-/** Nodes whose runs are remembered: a peer is connected to far fewer. */
+/** Limit on the nodes whose runs are remembered. A peer connects to far fewer. */
 const MAX_NODES = 1_000;
 
 /**
- * Which runs of other nodes this peer has met, each challenged with the first sign of the run before. Where an earlier run
- * answers such a challenge, the node runs twice.
+ * Tracks the runs of other nodes that this peer has seen. Each is challenged with the first sign of life of the
+ * previous run. If an earlier run answers such a challenge, the node runs on two machines.
  */
 export class Sightings {
-  /** The first sign of each run, the last two runs of a node. */
+  /** The first sign of life from each of a node's last two runs. */
   readonly #runs = new RecentMap<NodeId, readonly ReadSign[]>(MAX_NODES);
 
-  /** What the node has to sign next. */
+  /** The next challenge for the node to sign. */
   challengeFor(node: NodeId): string {
     return this.#runs.get(node)?.at(-1)?.digest ?? randomBytes(32).toString("hex");
   }
 
   /**
-   * Takes an answer to `challengeFor`.
+   * Records an answer to `challengeFor`.
    *
-   * @returns `another` run than last time; three signs when they prove that both run now
+   * @returns `another` if the run has changed; three signs of life if they prove that two runs overlap
    */
   note(sign: ReadSign): "known" | "another" | readonly SignOfLife[] {
     const { challenge, machine, node } = sign;
@@ -150,7 +150,7 @@ export class Sightings {
       this.#runs.set(node, [sign]);
       return "known";
     }
-    // An answer to an earlier challenge has been on its way for too long to prove anything.
+    // A late answer to an earlier challenge proves nothing.
     if (last.machine.run === machine.run || challenge !== last.digest) return "known";
     const [before] = runs.length > 1 ? runs : [];
     this.#runs.set(node, [last, sign]);

@@ -41,7 +41,7 @@ export interface DuplicatesComponents {
   /** Called only after the documents are open. */
   readonly mesh: () => WritableDocument;
   readonly signer: Pick<SelfReportSigner, "verify">;
-  /** Whether somebody who may revoke the node has signed this. */
+  /** Whether the signer has the right to revoke the node. */
   readonly isSigned: (signature: string, digest: string, node: NodeId) => Promise<boolean>;
   /** Called once when this peer learns that a node runs on several machines. */
   readonly onFound: (duplicate: Duplicate) => void;
@@ -90,12 +90,12 @@ export class Duplicates implements Service {
     this.#checks.stop();
   }
 
-  /** Calls back when a node was found on several machines, or something was decided. */
+  /** Calls back when a duplicate is detected or resolved. */
   observe(listener: () => void): Unsubscribe {
     return this.#changes.on(listener);
   }
 
-  /** Undefined while the node runs once, and after it was decided which machine it is. */
+  /** Undefined if the node runs on one machine, or the conflict has been resolved. */
   of(node: NodeId): Duplicate | undefined {
     const found = this.#duplicates.get(node);
     return found?.machines.some(({ run }) => this.#dismissals.has(run)) ? undefined : found;

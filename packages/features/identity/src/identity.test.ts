@@ -12,10 +12,10 @@ import { makeSign, overlapOf, readSign } from "./sign-of-life.ts";
 const NODE = "12D3KooWNode";
 const MEMBER = "12D3KooWMember";
 const agreeable: Introduction = { introduce: async () => {}, answer: async () => new Uint8Array() };
-/** What was found on two machines, by the member that watches. */
+/** The duplicates that the watching member has detected. */
 const found: (readonly NodeMachine[] | undefined)[] = [];
 let clock: VirtualClock;
-/** What machines take for the time. */
+/** The machines' wall clock. */
 let wallMs = 0;
 let member: DuplicateWatch;
 
@@ -124,7 +124,7 @@ describe("proof of two machines", () => {
       // A restart, and one more.
       [first, second, answerOf("c", second)],
       [first, answerOf("a", first), third],
-      // What another node signs, or said of itself.
+      // Signed by another node, or describing another node.
       [first, second, answerOf("a", second, simulatedSigner(MEMBER))],
       [first, second, answerOf("a", second, signer, MEMBER)],
       [first, second, { ...third, text: third.text.replace("2026", "2027") }],

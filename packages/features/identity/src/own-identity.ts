@@ -31,11 +31,20 @@ export interface OwnIdentityComponents {
   readonly run: OwnRun;
   readonly duplicates: Duplicates;
   readonly signer: Pick<SelfReportSigner, "verify">;
-  /** Asks for a sign of life at the API of a machine. @returns JSON, unchecked. @throws when nobody answers */
+  /**
+   * Requests a sign of life from a machine's API.
+   *
+   * @returns unvalidated JSON
+   * @throws if there is no answer
+   */
   readonly ask: (url: string, question: SignOfLifeQuestion, signal: AbortSignal) => Promise<unknown>;
-  /** Nothing may be driven or acknowledged any more. @param others the machines that are this node as well */
+  /**
+   * From now on, nothing may be driven or acknowledged.
+   *
+   * @param others the other machines with this identity
+   */
   readonly onContested: (others: readonly NodeMachine[]) => void;
-  /** It is decided: this machine stays the node and starts anew, or forgets its identity. */
+  /** Called with the decision: this machine either keeps the identity and restarts, or discards it. */
   readonly onSettled: (outcome: "kept" | "dismissed") => void;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -22,7 +22,7 @@ interface Machine {
   readonly url: string;
   readonly identity: Identity;
   readonly documents: Documents;
-  /** What became of it. */
+  /** The callbacks that it has received. */
   readonly told: string[];
   stop(): Promise<void>;
 }
@@ -43,7 +43,7 @@ describe("two machines with one identity that only see each other", () => {
     rmSync(folder, { recursive: true });
   });
 
-  /** Files are real: they take turns, and no time. */
+  /** Real file I/O takes event loop turns, but no virtual time. */
   async function finish<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = work.finally(() => {
@@ -64,7 +64,7 @@ describe("two machines with one identity that only see each other", () => {
     }
   }
 
-  /** @param disk of a machine that was there before */
+  /** Starts a run of the node on the named machine. */
   async function start(name: string): Promise<Machine> {
     const random = seededRandom(1);
     const hub = new SimulatedNetwork({ clock, random });
@@ -151,7 +151,7 @@ describe("two machines with one identity that only see each other", () => {
     await finish(original.stop());
     const restarted = await start("original");
     expect(restarted.identity.isContested).toBe(true);
-    // By the run that people saw when it was found out.
+    // Uses the run id that users saw when the conflict was detected.
     await keep(copy, original.identity.run);
     await pass(15_000);
     expect(restarted.told).toEqual(["kept"]);

@@ -11,7 +11,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** Keeps this signature apart from all others that the same key makes. */
+/** Domain separation from other signatures by the same key. */
 const DOMAIN = "pi-controller sign of life v1\0";
 
 const QUESTION_DOMAIN = "pi-controller sign of life asked v1\0";
@@ -22,10 +22,10 @@ const contentSchema = z.object({
   machine: nodeMachineSchema,
 });
 
-/** What a machine said of itself, verified. */
+/** A verified sign of life. */
 export interface ReadSign extends z.infer<typeof contentSchema> {
   readonly sign: SignOfLife;
-  /** SHA-256, hexadecimal: a signature of it as a challenge was made later than this. */
+  /** SHA-256, hexadecimal. A signature over it as a challenge must have been made after this sign of life. */
   readonly digest: string;
 }
 
@@ -44,7 +44,7 @@ export function makeQuestion(signer: Pick<SelfReportSigner, "sign">, challenge: 
   return { challenge, signature: Buffer.from(signature).toString("base64url") };
 }
 
-/** Whether a machine asks that has the node's key. */
+/** Whether the question was signed with the node's key. */
 export function isAskedBy(
   signer: Pick<SelfReportSigner, "verify">,
   node: NodeId,
@@ -53,7 +53,7 @@ export function isAskedBy(
   return signer.verify(node, Buffer.from(QUESTION_DOMAIN + challenge), Buffer.from(signature, "base64url"));
 }
 
-/** @returns undefined for what the node did not sign, or what makes no sense */
+/** @returns undefined if the node did not sign it, or it is malformed */
 export function readSign(
   signer: Pick<SelfReportSigner, "verify">,
   node: NodeId,
@@ -66,11 +66,11 @@ export function readSign(
 }
 
 /**
- * Whether three signs of life prove that two machines run as one node at the same time: the second signed the first
- * one's sign, and after that the first signed the second one's. A node that was merely started again cannot do that, as its
- * earlier run signs nothing any more. Clocks and addresses have no part in it.
+ * Whether three signs of life prove that two machines run as one node at the same time: the second machine signed the
+ * first one's sign, and the first then signed the second one's. A node that merely restarted cannot do that, because
+ * its earlier run no longer signs anything. The proof relies on neither clocks nor addresses.
  *
- * @returns both machines; undefined when it proves nothing
+ * @returns both machines; undefined if the signs prove nothing
  */
 export function overlapOf(
   signer: Pick<SelfReportSigner, "verify">,

@@ -5,14 +5,14 @@ import type { NodeId, NodeView, NodeWear } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import * as contract from "./contract/index.ts";
 
-/** Admission and revocation are asked for elsewhere, and reach the roster through the use cases of enrolment. */
+/** Admission and revocation reach the roster through the enrolment use cases instead. */
 export type ServedNodes = Omit<NodeUseCases, "admit" | "all" | "forget" | "merge">;
 
 export interface NodeProceduresComponents {
   readonly nodes: ServedNodes;
   readonly events: Pick<EventLog, "query">;
   readonly clock: Pick<Clock, "now">;
-  /** Of this node's own disk. */
+  /** Wear statistics for this node's disk. */
   readonly wear: { current(): Promise<Omit<NodeWear, "node">> };
   /** Supplies `NodeView.activity`. */
   readonly activityOf?: (node: NodeId) => string | undefined;

@@ -13,7 +13,7 @@ import {
 import type { ServedNodes } from "../procedures.ts";
 import { meshView, metricsSample, nodeView } from "./samples.ts";
 
-/** The use cases of nodes over a map, for tests of the edges: it has the answers and errors, and no mesh. */
+/** In-memory node use cases for edge tests: realistic responses and errors, but no mesh. */
 export class MemoryNodes implements ServedNodes {
   readonly #nodes = new Map<NodeId, { value: NodeView; revision: string }>();
   #writes = 0;

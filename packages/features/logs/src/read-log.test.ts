@@ -68,7 +68,7 @@ describe("the log of a peer", () => {
     expect(later.missed).toBe(true);
     expect(later.items.at(-1)?.message).toBe("more 49");
     expect(later.items.length).toBeLessThan(20);
-    // The cursor is of the run before: all of this one is new.
+    // The cursor is from the previous run, so all of this run's entries are new.
     expect((await read({ after: "6.999999" })).items.length).toBe(later.items.length);
   });
 

@@ -13,7 +13,7 @@ const entry = (second: number, message: string, fields: LogEntry["fields"] = {})
   fields,
 });
 
-/** Nodes by their ids, each with what it answers, one after the other; then nothing new. */
+/** A client that returns each node's scripted answers in order, and then no new entries. */
 function clientOf(pages: Readonly<Record<string, readonly (Partial<LogPage> | MeshError)[]>>) {
   const asked: Record<string, unknown>[] = [];
   const turns = new Map<string, number>();

@@ -27,7 +27,7 @@ export const defaultOperationsOptions: OperationsOptions = {
   refusedMs: 60_000,
 };
 
-/** Long changes of many nodes, put together; answers other peers at once, and does nothing before it is started. */
+/** Assembles the operations service. It answers other peers immediately, but initiates nothing until it is started. */
 export function createOperations(
   components: OperationsComponents,
   options: OperationsOptions = defaultOperationsOptions,

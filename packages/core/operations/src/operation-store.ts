@@ -20,37 +20,37 @@ export interface StoredOperation extends Omit<OperationRecord, "plan" | "parts">
   readonly plan: OperationRecord["plan"] & { readonly steps: readonly PlannedStep[] };
 }
 
-/** Characters of the steps in one record, which may have 64 Ki in all. */
+/** Limit on the steps' characters in one record, which may hold 64 Ki in total. */
 const PART_CHARACTERS = 32 * 1024;
 
 export class OperationStore {
   readonly #documents: OperationsComponents["documents"];
-  /** Put together once; the record is another object as soon as it changes. */
+  /** Cache of assembled operations. A changed record is a new object, so entries never go stale. */
   readonly #whole = new WeakMap<OperationRecord, StoredOperation>();
 
   constructor(documents: OperationsComponents["documents"]) {
     this.#documents = documents;
   }
 
-  /** Whether the peer of another node can coordinate an operation, and do its steps. */
+  /** Whether a node's peer can coordinate an operation and run its steps. */
   takesPart(node: NodeId, operation: StoredOperation): boolean {
     const participant = this.#documents.node(node).collection(participantsCollection).get(node);
     return participant !== undefined && sees(participant, operation);
   }
 
-  /** Tells others that this node takes part. */
+  /** Announces that this node takes part in operations. */
   async takePart(self: NodeId): Promise<void> {
     const participants = this.#documents.own.collection(participantsCollection);
     if (participants.get(self)?.seesAll !== true) await participants.put(self, { node: self, seesAll: true });
   }
 
-  /** @returns undefined also while parts of it have not come yet */
+  /** @returns undefined also while parts of the plan are still missing */
   get(id: string): StoredOperation | undefined {
     const record = this.#documents.mesh.collection(operationsCollection).get(id);
     return record === undefined ? undefined : this.#wholeOf(record);
   }
 
-  /** Ordered by id, and so by their beginning. */
+  /** Ordered by id, and therefore by creation time. */
   all(): readonly StoredOperation[] {
     const records = this.#documents.mesh.collection(operationsCollection).all();
     return records.flatMap((record) => this.#wholeOf(record) ?? []);
@@ -64,7 +64,7 @@ export class OperationStore {
     return this.#documents.mesh.collection(cancellationsCollection).get(id);
   }
 
-  /** What the step's node has written of it. */
+  /** The outcome that the step's node has recorded. */
   outcome(operation: string, { id, node }: { readonly id: string; readonly node: NodeId }) {
     return this.#documents.node(node).collection(outcomesCollection).get(partKey(operation, id));
   }
@@ -78,7 +78,7 @@ export class OperationStore {
     return found;
   }
 
-  /** @param check runs in the same transaction; what it throws keeps the operation out */
+  /** @param check runs in the same transaction, and aborts it by throwing */
   async add({ plan, ...record }: StoredOperation, check: () => void): Promise<void> {
     const { steps, ...head } = plan;
     const parts = partsOf(steps);
@@ -101,14 +101,18 @@ export class OperationStore {
     });
   }
 
-  /** Changes what its coordinators have written. @param change gets it as it is now */
+  /**
+   * Updates the coordinators' record.
+   *
+   * @param change receives the current record
+   */
   async changeRun(id: string, change: (run: OperationRun | undefined) => OperationRun): Promise<void> {
     await this.#documents.mesh.transact((transaction) =>
       transaction.put(runsCollection, id, change(transaction.get(runsCollection, id))),
     );
   }
 
-  /** Calls back with the ids of operations of which something in the mesh's document has changed. */
+  /** Calls back with the ids of operations that have changed in the mesh document. */
   observe(listener: (ids: readonly string[]) => void): readonly Unsubscribe[] {
     const { mesh } = this.#documents;
     const tell = (changes: readonly { readonly id: string }[]) =>

@@ -15,7 +15,7 @@ export interface ViewFacts {
   readonly isAway: (node: NodeId) => boolean;
 }
 
-/** Pure: an operation as people see it. */
+/** Builds the user-facing view of an operation. */
 export function operationView(
   { by, createdAt, id, plan }: Pick<StoredOperation, "by" | "createdAt" | "id" | "plan">,
   { cancellation, isAway, nameOf, outcomes, progressOf, run: written }: ViewFacts,
@@ -51,8 +51,8 @@ export function operationView(
 }
 
 /**
- * Peers of earlier versions write that all has failed when a step fails on a node that was left out. Nobody takes anything back for that, and
- * the next coordinator of this version writes how it is.
+ * Earlier versions record the whole operation as failed when a step fails on a skipped node. That triggers no rollback,
+ * and the next coordinator of this version corrects the record.
  */
 function standing(
   { steps }: Pick<StoredOperation["plan"], "steps">,
@@ -104,13 +104,13 @@ function isBusy({ state }: Pick<OperationStepView, "state">): boolean {
   return state === "running" || state === "undoing";
 }
 
-/** A step that cannot go on before its node is back. */
+/** Marks a step as waiting for its node to return. */
 function awaited(view: OperationStepView): OperationStepView {
   const message = view.message === null ? "" : `${view.message}. `;
   return { ...view, message: `${message}${view.nodeName} is offline: waiting for it`.slice(0, 1_000) };
 }
 
-/** A step that the operation has gone on without. */
+/** Marks a step as skipped. */
 function withoutNode(view: OperationStepView): OperationStepView {
   const message = `${view.nodeName} did not respond, and was left out`;
   const advice = "Start again when it is back";

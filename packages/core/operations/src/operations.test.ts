@@ -143,7 +143,7 @@ describe("an operation", () => {
     await world.until("it has failed", () => world.of(0).get(id).state === "failed", 600_000);
     expect(world.of(0).get(id).problem).toMatchObject({ message: "node-c did not respond for 2 minutes" });
     expect(world.of(0).get(id).problem?.advice).toContain("Some changes may remain on node-c");
-    // What was half done there is taken back when it returns.
+    // The partial work there is rolled back when the node returns.
     await world.finish(world.begin(gone));
     await world.until("nothing is left", () => gone.things.size === 0);
   });
@@ -243,7 +243,7 @@ describe("an operation", () => {
         () => world.of(0).get(id).steps[2]?.state === "running",
         600_000,
       );
-      // It has gone back by itself meanwhile.
+      // It has rolled itself back in the meantime.
       await world.finish(world.begin(gone));
       const own = gone.process?.documents.own.collection(outcomesCollection);
       const key = partKey(id, "make-1");
@@ -254,7 +254,7 @@ describe("an operation", () => {
       expect(world.of(0).get(id).steps[1]?.problem?.message).toBe("node-b did not respond, and was left out");
       await world.clock.advance(60_000);
       expect(wholes(world)).toEqual([1, 0, 1, 1]);
-      // What a peer of an earlier version makes of that when it is elected; then another one is.
+      // Simulates what an earlier version writes when it is elected, before another peer takes over.
       const runs = gone.process?.documents.mesh.collection(runsCollection);
       const run = runs?.get(id);
       if (runs === undefined || run === undefined) throw new Error("It has run");

@@ -10,20 +10,20 @@ export interface ProgressNewsComponents extends Pick<OperationsComponents, "goss
 }
 
 const INTERVAL_MS = 1_000;
-/** Of steps; the one that was quiet for longest is forgotten. */
+/** Limit on tracked steps; the least recently updated is evicted. */
 const MAX_KEPT = 2_000;
 
 /**
- * What steps say of themselves while they run, told to all peers, so that every page shows the same bar. It is in
- * memory alone: a card would wear out, and after the step's end nobody asks for it.
+ * Progress of running steps, broadcast so that every peer shows the same progress bar. It is kept in memory only:
+ * storing it would wear out the card, and it is not needed once the step has ended.
  */
 export interface ProgressNews {
-  /** Tells everybody, once a second at most for each step. */
+  /** Broadcasts progress, at most once a second per step. */
   report(progress: StepProgress): void;
   get(operation: string, step: string): StepProgress | undefined;
 }
 
-/** Listens from now on. May be called before the network starts. */
+/** Subscribes immediately. May be called before the network starts. */
 export function progressNews({ clock, gossip, logger, store }: ProgressNewsComponents): ProgressNews {
   const latest = new RecentMap<string, StepProgress>(MAX_KEPT);
   const unsent = new Map<string, StepProgress>();
@@ -32,7 +32,7 @@ export function progressNews({ clock, gossip, logger, store }: ProgressNewsCompo
     const told = readPayload(progressSchema, payload);
     if (told === undefined) return;
     const step = store.get(told.operation)?.plan.steps.find(({ id }) => id === told.step);
-    // Only the node of a step speaks for it.
+    // Only a step's own node may report its progress.
     if (step?.node === from) latest.set(partKey(told.operation, told.step), told);
   });
   return {

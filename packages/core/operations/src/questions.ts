@@ -14,10 +14,12 @@ type Answer = Parameters<Operations["handle"]>[1];
 
 const IN_FLIGHT = { perSender: 8, inAll: 128 };
 const TIMEOUT_MS = 30_000;
-/** The node that is asked may hear a moment later that the step runs. */
+/** The queried node may learn only a little later that the step is running. */
 const PATIENCE_MS = 15_000;
 
-/** What running steps ask other nodes for, as a join token: it goes from one to the other, and into no document. */
+/**
+ * Lets running steps request data such as a join token directly from other nodes, so that it is never in a document.
+ */
 export class Questions {
   readonly #components: QuestionsComponents;
   readonly #answers = new Map<string, Answer>();
@@ -33,7 +35,7 @@ export class Questions {
     return () => void this.#answers.delete(question);
   }
 
-  /** @throws MeshError what the other node refuses with; UNAVAILABLE when it is out of reach */
+  /** @throws the other node's MeshError; UNAVAILABLE if it is unreachable */
   async ask(
     from: { readonly operation: string; readonly step: string },
     node: NodeId,
@@ -56,7 +58,7 @@ export class Questions {
     }
   }
 
-  /** Answers only nodes whose step runs or is being undone, in an operation that somebody with the right has signed. */
+  /** Answers only nodes whose step is running or being undone, in an operation signed by an authorised user. */
   answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
     if (payload.byteLength > MAX_MESSAGE_BYTES) {
       throw new MeshError("INVALID_ARGUMENT", `The question is longer than ${MAX_MESSAGE_BYTES} bytes`);
@@ -73,10 +75,10 @@ export class Questions {
   }
 
   /**
-   * A step runs only until its operation has ended. It may be undone later than that: its node was away, or another
-   * part of the mesh had come to another end.
+   * A step runs only until its operation ends. It may be undone later, if its node was unreachable or another side of a
+   * partition reached a different result.
    *
-   * @throws MeshError PERMISSION_DENIED; UNAVAILABLE when it may have begun already
+   * @throws MeshError PERMISSION_DENIED; UNAVAILABLE if the step may already have started
    */
   async #activeStep(
     from: NodeId,

@@ -49,7 +49,7 @@ describe("random lives of a mesh", () => {
         .get(id)
         .steps.filter(({ state }) => state === "waiting").length;
     const expected = () => 8 - (given.onAway === undefined ? 0 : leftOut());
-    // Where two sides came to different ends, they settle on one.
+    // If the two sides reached different results, they converge on one.
     const isSettled = () =>
       new Set(states()).size === 1 &&
       (states()[0] === "done"

@@ -13,15 +13,15 @@ const plannedStepSchema = z.object({
 });
 
 /**
- * What an operation takes a right on. Also resources of later versions, of which nothing is known here: a peer that did not see
- * such operations would not coordinate them when it is elected.
+ * The resource that an operation needs a right to. Accepts the unknown resources of later versions, since a peer that
+ * could not see such operations would fail to coordinate them when elected.
  */
 const anyResourceSchema = z.string().max(64);
 
-/** Peers of versions before that see none of operations on these. */
+/** Earlier versions cannot see operations on these resources. */
 const laterResources: ReadonlySet<string> = new Set(["logs", "upgrades", "backups"]);
 
-/** All of a plan but its steps: those of many nodes are longer than a record may be. */
+/** A plan without its steps, which can exceed the record size limit when there are many nodes. */
 const planHeadSchema = z.object({
   kind: z.string().min(1).max(80),
   title: z.string().max(200),
@@ -38,20 +38,20 @@ const planHeadSchema = z.object({
 
 export const planSchema = planHeadSchema.extend({ steps: z.array(plannedStepSchema).min(1).max(2_000) });
 
-/** Some of the steps of an operation. */
+/** A chunk of an operation's steps. */
 const planPartSchema = z.object({ steps: z.array(plannedStepSchema) });
 
-/** What somebody has asked for. Written once, by the peer that was asked; never changed. */
+/** The user's request. Written once by the peer that received it, and never changed. */
 const operationRecordSchema = z.object({
   id: operationIdSchema,
   plan: planHeadSchema,
-  /** How many records its steps are in. */
+  /** The number of records that hold its steps. */
   parts: z.int().positive().max(64),
   by: z.string(),
   createdAt: timestampSchema,
-  /** Finds it again when the same request comes to another peer; null without an idempotency key. */
+  /** Detects a retry of the request at another peer; null without an idempotency key. */
   requestKey: z.string().nullable(),
-  /** The user's, of `planDigest`: without it no node does anything. */
+  /** The user's signature of `planDigest`. No node acts without it. */
   signature: z.string(),
 });
 export type OperationRecord = z.infer<typeof operationRecordSchema>;
@@ -60,7 +60,7 @@ const cancellationSchema = z.object({
   id: operationIdSchema,
   by: z.string(),
   at: timestampSchema,
-  /** The user's, of `cancellationDigest`. */
+  /** The user's signature of `cancellationDigest`. */
   signature: z.string(),
 });
 export type Cancellation = z.infer<typeof cancellationSchema>;
@@ -68,25 +68,25 @@ export type Cancellation = z.infer<typeof cancellationSchema>;
 const stepProblemSchema = operationProblemSchema.extend({ step: stepIdSchema.nullable() });
 export type StepProblem = z.infer<typeof stepProblemSchema>;
 
-/** How far its coordinators have come; written by them alone. */
+/** An operation's progress. Only its coordinators write it. */
 const runSchema = z.object({
   id: operationIdSchema,
   term: z.int().positive(),
   coordinator: nodeIdSchema,
   /** Set as soon as it cannot succeed any more. */
   problem: stepProblemSchema.nullable(),
-  /** Steps that were not done because their nodes stayed away. */
+  /** Steps that were skipped because their nodes stayed unreachable. */
   leftOut: z.array(stepIdSchema).exactOptional(),
   end: z.object({ state: z.enum(["done", "failed", "cancelled"]), at: timestampSchema }).nullable(),
 });
 export type OperationRun = z.infer<typeof runSchema>;
 
-/** What became of a step: in the document of its node, written by that node when its state changes. */
+/** A step's outcome. Its node writes it to its own document on each state change. */
 export const outcomeSchema = z.object({
   operation: operationIdSchema,
   step: stepIdSchema,
   state: z.enum(["running", "done", "failed", "undoing", "undone", "stuck"]),
-  /** Of the coordinator that had it begun: lower ones are refused, also after a restart. */
+  /** The term of the coordinator that started the step. Lower terms are refused, even after a restart. */
   term: z.int().positive(),
   coordinator: nodeIdSchema,
   problem: operationProblemSchema.nullable(),
@@ -106,8 +106,8 @@ export const runsCollection = defineCollection({ name: "operation-runs", schema:
 export const outcomesCollection = defineCollection({ name: "operation-steps", schema: outcomeSchema });
 
 /**
- * In the own document of each node whose peer takes part in operations. Peers of the first release do not: were one of
- * them elected, nobody would coordinate.
+ * Each node that takes part in operations says so in its own document. First-release peers do not take part, and
+ * electing one would leave the operation without a coordinator.
  */
 export const participantsCollection = defineCollection({
   name: "operation-participants",
@@ -118,7 +118,7 @@ export const participantsCollection = defineCollection({
   }),
 });
 
-/** Whether a peer that said this of itself can coordinate an operation. */
+/** Whether a peer with this participant record can coordinate the operation. */
 export function sees(
   participant: { readonly seesAll?: boolean },
   { plan }: { readonly plan: Pick<OperationRecord["plan"], "access"> },
@@ -126,7 +126,7 @@ export function sees(
   return participant.seesAll === true || !laterResources.has(plan.access.resource);
 }
 
-/** Of a step's outcome, or of a part of a plan. */
+/** The record key of a step outcome or a plan part. */
 export function partKey(operation: string, part: string | number): string {
   return `${operation}/${part}`;
 }

@@ -13,10 +13,10 @@ export interface SignaturesComponents extends Pick<OperationsComponents, "eviden
 }
 
 /**
- * Whether a user stands behind an operation. Any member can write into the mesh's document, so each node asks this for
- * itself before it does anything.
+ * Verifies that a user authorised the operation. Any member can write to the mesh document, so each node checks this
+ * itself before acting.
  *
- * @returns why nothing of it may be done; undefined when it may
+ * @returns why the operation must not run; undefined if it may
  */
 export function objectionTo(
   components: SignaturesComponents,
@@ -25,7 +25,7 @@ export function objectionTo(
   return refusalOf(components, operation, operation.signature, planDigest(operation));
 }
 
-/** Whether somebody who may has cancelled it. */
+/** Whether an authorised user has cancelled the operation. */
 export async function isCancelled(
   components: SignaturesComponents,
   operation: StoredOperation,
@@ -50,13 +50,17 @@ async function refusalOf(
   }
 }
 
-/** What a user signs who starts an operation: all that it does, and nothing else. @returns SHA-256, hexadecimal */
+/**
+ * The digest that a user signs to start an operation. It covers exactly what the operation does.
+ *
+ * @returns SHA-256, hexadecimal
+ */
 export function planDigest(operation: Pick<OperationRecord, "id" | "plan" | "createdAt">): string {
   const { id, createdAt, plan } = operation;
   return hash("sha256", canonicalJson({ kind: "operation", id, createdAt, plan }));
 }
 
-/** What a user signs who cancels one. */
+/** The digest that a user signs to cancel an operation. */
 export function cancellationDigest(id: string): string {
   return hash("sha256", canonicalJson({ kind: "cancellation of an operation", id }));
 }

@@ -3,11 +3,11 @@ import * as z from "zod";
 import { operationIdSchema, stepIdSchema } from "./contract/index.ts";
 import { outcomeSchema } from "./records.ts";
 
-/** A coordinator has a step done, and hears what became of it. */
+/** A coordinator requests a step and receives its outcome. */
 export const STEP_METHOD = "operations.step";
-/** A running step asks another node for what must not stand in a document. */
+/** A running step asks another node for data that must not be stored in a document. */
 export const ASK_METHOD = "operations.ask";
-/** Topic of what steps say of themselves while they run. */
+/** Gossip topic for the progress of running steps. */
 export const PROGRESS_TOPIC = "operation-progress";
 export const MAX_MESSAGE_BYTES = 256 * 1024;
 
@@ -22,11 +22,11 @@ export const stepRequestSchema = z.strictObject({
 export type StepRequest = z.infer<typeof stepRequestSchema>;
 
 export const stepAnswerSchema = z.discriminatedUnion("kind", [
-  /** As it is now; `running` and `undoing` ones are asked for again. */
+  /** The current outcome; `running` and `undoing` are polled again. */
   z.object({ kind: z.literal("outcome"), outcome: outcomeSchema }),
   /** The node follows another coordinator. */
   z.object({ kind: z.literal("superseded"), term: z.int(), coordinator: nodeIdSchema }),
-  /** Not now: the node does not know enough yet, or does not believe it. */
+  /** Refused for now: the node lacks information, or cannot verify the request. */
   z.object({ kind: z.literal("refused"), reason: z.string().max(1_000) }),
 ]);
 export type StepAnswer = z.infer<typeof stepAnswerSchema>;
@@ -46,15 +46,15 @@ export const progressSchema = z.strictObject({
 });
 export type StepProgress = z.infer<typeof progressSchema>;
 
-/** Above what coordinators reach who take over from each other in turns, even with clocks that differ by minutes. */
+/** More than coordinators reach by repeatedly taking over from each other, even with minutes of clock skew. */
 const ROOM = 1_000;
 
 /**
- * The highest term that an operation can have by now. Any member can claim a term; with this bound one that was made up
- * is passed within seconds, and does not lock out everybody else for good.
+ * The highest term that an operation can have reached by now. Any member can claim a term; this bound lets a forged one
+ * be overtaken within seconds, instead of locking everyone else out forever.
  *
- * @param createdAt when the operation was created, as its user has signed it
- * @param nowMs wall clock, ms since 1970
+ * @param createdAt the operation's creation time, as signed by its user
+ * @param nowMs Unix time in ms
  */
 export function highestTerm(createdAt: string, nowMs: number): number {
   return ROOM + Math.max(0, Math.floor((nowMs - Date.parse(createdAt)) / 1_000));

@@ -6,7 +6,7 @@ import { electCoordinator, leftBehind, reversibleSteps } from "./decisions.ts";
 import { Drive, type DriveComponents, type DriveOptions } from "./drive.ts";
 
 export interface CoordinatorsComponents extends DriveComponents {
-  /** Forgets what this node has written of operations that are gone. */
+  /** Deletes this node's records of operations that no longer exist. */
   readonly forget: (olderThanMs: number) => Promise<void>;
 }
 

@@ -4,10 +4,10 @@ import type { OperationRun, StepOutcome, StepProblem } from "../records.ts";
 import type { PlannedStep } from "../use-cases.ts";
 
 /**
- * Who coordinates an operation: the same everywhere where the same members are believed to be alive, and another one
- * for few operations when one of them goes.
+ * Elects an operation's coordinator. Peers with the same view of the live members agree, and losing a member reassigns
+ * only a few operations.
  *
- * @returns undefined without members
+ * @returns undefined if there are no members
  */
 export function electCoordinator(operation: string, alive: Iterable<NodeId>): NodeId | undefined {
   const [elected] = rendezvousOrder(`${operation}\0`, alive);
@@ -28,14 +28,14 @@ export type Direction = "run" | "undo";
 export interface OperationFacts {
   readonly steps: readonly PlannedStep[];
   readonly onFailure: "undo" | "keep";
-  /** By step; what is not in it was never begun, as far as anybody knows. */
+  /** By step id. A missing step is not known to have started. */
   readonly outcomes: ReadonlyMap<string, Pick<StepOutcome, "state" | "problem">>;
   readonly isCancelled: boolean;
-  /** Why it cannot succeed, when a coordinator has found that out before. */
+  /** The failure that a coordinator has already recorded, if any. */
   readonly problem: StepProblem | null;
-  /** Steps whose node stays away: nobody waits for them any longer. */
+  /** Steps that are no longer awaited, because their node stayed unreachable. */
   readonly abandoned: ReadonlySet<string>;
-  /** Steps that the operation goes on without. */
+  /** Steps that the operation skips. */
   readonly leftOut: ReadonlySet<string>;
   /** See `StepAction.isIrreversible`. */
   readonly isIrreversible: (action: string) => boolean;
@@ -43,14 +43,14 @@ export interface OperationFacts {
 
 export interface Moves {
   readonly direction: Direction;
-  /** Ids of the steps that have to be asked for now; those that run already among them. */
+  /** Ids of the steps to request now, including those that are already running. */
   readonly steps: readonly string[];
   readonly problem: StepProblem | null;
   /** Set when nothing is left to be done. */
   readonly end: "done" | "failed" | "cancelled" | null;
 }
 
-/** Pure: what a coordinator does next. All that know the same facts come to the same moves. */
+/** Decides what a coordinator does next. Pure, so coordinators with the same facts agree. */
 export function nextMoves(facts: OperationFacts): Moves {
   const { isCancelled, leftOut, onFailure, outcomes, steps } = facts;
   const problem = hasSucceeded(steps, outcomes, leftOut) ? null : (facts.problem ?? firstProblem(facts));
@@ -74,8 +74,8 @@ export function nextMoves(facts: OperationFacts): Moves {
 }
 
 /**
- * Whether every node says that its steps are done, but for those that were left out. Then a recorded problem counts for nothing: any member could have
- * written it, and have undone what has succeeded.
+ * Whether the nodes report all steps as done, except skipped ones. A recorded problem is then ignored, because any
+ * member could have written it to roll back a successful operation.
  */
 export function hasSucceeded(
   steps: readonly Pick<PlannedStep, "id">[],
@@ -88,14 +88,14 @@ export function hasSucceeded(
   return steps.some(isDone) && steps.every((step) => isDone(step) || isLeftOut(step));
 }
 
-/** Steps that may have been begun and are not undone, and on which no other one of these depends. */
+/** The steps to undo next: possibly started, not yet undone, and with no such step depending on them. */
 function toUndo({ abandoned, isIrreversible, leftOut, outcomes, steps }: OperationFacts): readonly string[] {
   const isUndone = (id: string) => {
     const state = outcomes.get(id)?.state;
     const isNeverBegun = state === undefined && leftOut.has(id);
     return state === "undone" || state === "stuck" || abandoned.has(id) || isNeverBegun;
   };
-  // One that nobody has heard of may run all the same, unless it still waited for others.
+  // A step without a known outcome may still be running, unless it was waiting for others.
   const mayHaveBegun = ({ id, after }: PlannedStep) =>
     outcomes.has(id) ||
     after.every((before) => outcomes.get(before)?.state === "done" || leftOut.has(before));
@@ -106,7 +106,7 @@ function toUndo({ abandoned, isIrreversible, leftOut, outcomes, steps }: Operati
   return left.filter(({ id }) => !needed.has(id)).map(({ id }) => id);
 }
 
-/** Without undoing, what runs goes to its end, and nothing else is begun. */
+/** Without a rollback, running steps finish and no new ones start. */
 function stillRunning({ abandoned, outcomes, steps }: OperationFacts): readonly string[] {
   return steps
     .filter(({ id }) => outcomes.get(id)?.state === "running" && !abandoned.has(id))
@@ -126,10 +126,10 @@ function isUndoState(state: StepOutcome["state"] | undefined): boolean {
 }
 
 /**
- * Pure: steps of an operation that has ended which are not as its end says. That happens where a node was away, or
- * two parts of a mesh that was cut came to different ends: what failed in one has not succeeded in the other.
+ * Finds the steps of an ended operation whose state contradicts its result. That happens if a node was unreachable, or
+ * the two sides of a partition reached different results, in which case failure wins.
  *
- * @param leftOut steps that the operation went on without: what became of them changes nothing for the others
+ * @param leftOut skipped steps, whose outcomes do not affect the others
  */
 export function leftBehind(
   steps: readonly PlannedStep[],

@@ -14,7 +14,7 @@ export interface DriveComponents
     Pick<OperationsComponents, "nodes" | "action" | "now" | "clock" | "logger"> {
   /** Members that are believed to be alive, this one among them. */
   readonly alive: () => readonly NodeId[];
-  /** Asks the node of a step, this one too. */
+  /** Sends a request to a step's node, which may be this one. */
   readonly send: (node: NodeId, request: StepRequest, signal: AbortSignal) => Promise<StepAnswer>;
   readonly onEnd: (operation: StoredOperation, end: NonNullable<Moves["end"]>) => void;
 }

@@ -19,7 +19,7 @@ export interface StepRunnerComponents
   readonly progress: Pick<ProgressNews, "report">;
 }
 
-/** What a step does at this moment. */
+/** A step's current run or undo. */
 interface Task {
   readonly direction: StepRequest["direction"];
   readonly abort: AbortController;
@@ -31,16 +31,15 @@ interface Coordinator {
   readonly node: NodeId;
 }
 
-/** How often an action that says that it may succeed in a moment is tried, and the pause before each repetition. */
+/** The number of attempts for a retryable failure, and the pause between them. */
 const ATTEMPTS = 4;
 const RETRY_MS = 5_000;
 const UPGRADE = "Upgrade Pi-Controller on this node to the version of the others";
 
 /**
- * Does the steps that are this node's. It follows one coordinator an operation, that with the highest term, and does
- * nothing that no user has signed.
- *
- * What it begins is in its own document first. So a step that was interrupted is known, and so is the term.
+ * Runs this node's steps. It follows one coordinator per operation, the one with the highest term, and runs nothing
+ * without a user's signature. Each step is recorded in this node's document before it starts, so an interrupted step
+ * and its term survive a restart.
  */
 export class StepRunner implements Service {
   readonly name = "operation steps";
@@ -59,7 +58,7 @@ export class StepRunner implements Service {
     this.#isStopping = false;
   }
 
-  /** What runs is interrupted; its coordinator asks for it again when this node is back. */
+  /** Interrupts running steps. Their coordinators request them again when this node is back. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     const tasks = [...this.#tasks.values()];
@@ -67,7 +66,7 @@ export class StepRunner implements Service {
     await Promise.all(tasks.map(({ ended }) => ended));
   }
 
-  /** @throws MeshError INVALID_ARGUMENT for what is no step of this node; UNAVAILABLE while it stops */
+  /** @throws MeshError INVALID_ARGUMENT if the step is not this node's; UNAVAILABLE during shutdown */
   async answer(from: NodeId, request: StepRequest): Promise<StepAnswer> {
     const { clock, now, store } = this.#components;
     const operation = store.get(request.operation);
@@ -76,7 +75,7 @@ export class StepRunner implements Service {
     if (step?.node !== this.#self) throw new MeshError("INVALID_ARGUMENT", "That is no step of this node");
     if (request.term > highestTerm(operation.createdAt, now())) return refused("No term is that high yet");
     const key = partKey(operation.id, step.id);
-    // Between this look at the coordinator and the beginning of the task nothing may be awaited.
+    // Nothing may be awaited between the coordinator check and the start of the task.
     const objection = this.#isSettled(key, request)
       ? undefined
       : await this.#objection(operation, request.direction);
@@ -117,7 +116,7 @@ export class StepRunner implements Service {
     return outcome === undefined ? undefined : { term: outcome.term, node: outcome.coordinator };
   }
 
-  /** @returns why this node does not do it, for people */
+  /** @returns the reason for refusing, for users */
   async #objection(
     operation: StoredOperation,
     direction: StepRequest["direction"],
@@ -128,7 +127,7 @@ export class StepRunner implements Service {
     const run = store.run(operation.id);
     if (direction === "run") return hasEnded(run) ? "The operation has ended" : undefined;
     if (await isCancelled(this.#components, operation)) return undefined;
-    // Nobody takes back what has succeeded, or goes on.
+    // Never roll back an operation that has succeeded or is still in progress.
     const isOver = hasSucceeded(operation.plan.steps, store.outcomes(operation), new Set(run?.leftOut));
     if ((run?.problem ?? null) !== null && !isOver) return undefined;
     return "It knows of no reason to take anything back";
@@ -147,7 +146,7 @@ export class StepRunner implements Service {
     const abort = new AbortController();
     const coordinator = { term, node: from };
     const work = async () => {
-      // Never two at once: the action may need a moment to hear that it has to end.
+      // Never two at once: the earlier action may take a moment to notice the abort.
       await earlier?.ended;
       abort.signal.throwIfAborted();
       const done = { operation: operation.id, step, coordinator, signal: abort.signal };
@@ -176,13 +175,13 @@ export class StepRunner implements Service {
       if (given.signal.aborted) throw error;
       return this.#write(given, "failed", this.#problemOf(error, given));
     }
-    // An action that was told to end, and has not, is left for the task that undoes it.
+    // An action that finished despite an abort is left to the task that undoes it.
     given.signal.throwIfAborted();
     await this.#write(given, "done");
   }
 
   async #undo(given: Given): Promise<void> {
-    // Not begun, and from now on never.
+    // Never started; marking it as undone ensures that it never will.
     if (this.#outcome(keyOf(given)) === undefined) return this.#write(given, "undone");
     await this.#write(given, "undoing");
     try {
@@ -240,7 +239,7 @@ export class StepRunner implements Service {
     return { message: "Unexpected error", advice: "See the log of this node" };
   }
 
-  /** A step that goes on under another coordinator: lower terms are refused after a restart, too. */
+  /** Records a step's new coordinator, so that lower terms are refused even after a restart. */
   async #noteCoordinator(key: string, { term, node }: Coordinator): Promise<void> {
     if ((this.#outcome(key)?.term ?? term) >= term) return;
     await this.#components.documents.own.transact((transaction) => {
@@ -273,7 +272,7 @@ export class StepRunner implements Service {
     logger.info({ operation, step: step.id, state, term: coordinator.term }, `${step.title}: ${state}`);
   }
 
-  /** Deletes what this node wrote of operations that are forgotten. */
+  /** Deletes this node's records of operations that no longer exist. */
   async forget(olderThanMs: number): Promise<void> {
     const { documents, now, store } = this.#components;
     const before = new Date(now() - olderThanMs).toISOString();
@@ -307,7 +306,7 @@ function refused(reason: string): StepAnswer {
   return { kind: "refused", reason };
 }
 
-/** Fails as an action does: the peer here may run an older version than the one that made the plan. */
+/** A stand-in that fails like a real action: this peer may run an older version than the one that made the plan. */
 function unknownAction(name: string): StepAction {
   const fail = async () => {
     throw new StepFailure(`This node does not know the action ${name}`, { advice: UPGRADE });

@@ -21,13 +21,13 @@ import { participantsCollection } from "../records.ts";
 import { StepFailure, stepAction } from "../step-action.ts";
 import type { OperationPlan, Operations, PlannedStep } from "../use-cases.ts";
 
-/** What is on a machine: it outlives the processes of its peer. */
+/** Machine state that survives restarts of its peer. */
 interface Machine {
   readonly id: NodeId;
   readonly disk: SimulatedDisk;
-  /** By name of the thing: what steps have made. */
+  /** The things that steps have created, by name. */
   readonly things: Map<string, "half" | "whole">;
-  /** What acts at this moment, by name of the thing. */
+  /** The names of the things that an action is working on. */
   readonly acting: Set<string>;
   process:
     | {
@@ -41,19 +41,21 @@ interface Machine {
 
 const AWAY_MS = 120_000;
 
-/** Peers with documents and operations, whose steps make things on their machines; their members are known at once. */
+/**
+ * Peers with documents and operations, whose steps create things on their machines. Members are known from the start.
+ */
 export class OperationsWorld {
   readonly clock = new VirtualClock();
   readonly hub: SimulatedNetwork;
   readonly machines: readonly Machine[];
-  /** What must never have happened. */
+  /** Invariant violations seen so far. */
   readonly violations: string[] = [];
   readonly random: Random;
-  /** Those of peers of the version before: they take part, and see no operations on what came later. */
+  /** Machines on the previous version: they take part, but cannot see operations on newer resources. */
   readonly earlier = new Set<NodeId>();
-  /** Things that cannot be made. */
+  /** Things whose creation fails. */
   readonly broken = new Set<string>();
-  /** Ids of machines whose peers are of the first release: they know nothing of operations. */
+  /** Machines on the first release, which has no operations. */
   readonly old = new Set<NodeId>();
   /** The node that a step asks before its thing is deleted again. */
   releasedBy: NodeId | undefined;
@@ -77,7 +79,7 @@ export class OperationsWorld {
     return this;
   }
 
-  /** A new process on a machine. */
+  /** Starts a new peer process on a machine. */
   async begin(machine: Machine): Promise<void> {
     const { disk, id: self } = machine;
     const addressBook = new AddressBook();
@@ -126,7 +128,7 @@ export class OperationsWorld {
       },
       { awayMs: AWAY_MS, leaveOutMs: AWAY_MS / 4, refusedMs: 30_000 },
     );
-    // Notices within seconds who comes and goes, and connects again, as a member does.
+    // Stands in for membership: detects joins and departures within seconds, and reconnects.
     const looking: Service = {
       name: "membership",
       start: async () => {
@@ -187,7 +189,7 @@ export class OperationsWorld {
     return done;
   }
 
-  /** Lets time pass until something is so. */
+  /** Advances time until the condition holds. */
   async until(what: string, isSo: () => boolean, withinMs = 60_000): Promise<void> {
     for (let passedMs = 0; passedMs < withinMs; passedMs += 250) {
       if (isSo()) return;
@@ -232,7 +234,7 @@ export class OperationsWorld {
   }
 }
 
-/** Somebody who may do everything. */
+/** A user with all rights. */
 export const contextOf = (userName = "ada"): CallContext => ({
   requester: { userName, userId: `user-${userName}`, refusal: () => undefined },
   correlationId: "test",

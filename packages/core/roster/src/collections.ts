@@ -9,17 +9,17 @@ import {
 /** The roster, in the mesh document: every node, alive or not, until an operator removes it. */
 export const nodesCollection = defineCollection({ name: "nodes", schema: nodeRecordSchema });
 
-/** What people call the nodes, in the mesh document. */
+/** The nodes' display names, in the mesh document. */
 export const displayNamesCollection = defineCollection({
   name: "display-names",
   schema: nodeDisplayNameSchema,
 });
 
-/** What each peer says of itself, in the mesh document; written by that peer alone. */
+/** Each peer's self-description, in the mesh document. Only that peer writes it. */
 export const announcementsCollection = defineCollection({
   name: "announcements",
   schema: announcementSchema,
 });
 
-/** What each machine is, in its own node's document. */
+/** Each machine's board description, in its node's own document. */
 export const boardsCollection = defineCollection({ name: "board", schema: boardRecordSchema });

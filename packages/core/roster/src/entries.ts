@@ -15,19 +15,17 @@ const MAX_NAME_LENGTH = 63;
 const SUFFIX_LENGTH = 5;
 
 /**
- * A name that no other node has: as wanted, or with the end of the node's id added. Freshly flashed Pis are
- * all called `raspberrypi`.
+ * Makes a name unique by appending the end of the node id if needed. Freshly flashed Pis are all called `raspberrypi`.
  */
 export function uniqueNodeName(wanted: string, id: NodeId, taken: ReadonlySet<string>): string {
   if (!taken.has(wanted)) return wanted;
-  // Ids start alike (the type of the key) and end at random.
+  // Ids share a prefix (the key type), but their ends are random.
   const suffix = toNodeName(id.slice(-SUFFIX_LENGTH));
   return `${wanted.slice(0, MAX_NAME_LENGTH - SUFFIX_LENGTH - 1).replace(/-+$/, "")}-${suffix}`;
 }
 
 /**
- * The revision of a record: the same for the same content on every peer, another one after any change. It
- * needs no counter, which two sides of a partition would count differently.
+ * A record's revision is a hash of its content, so all peers agree on it. A counter would diverge during a partition.
  *
  * @returns 16 hexadecimal digits
  */

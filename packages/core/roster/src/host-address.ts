@@ -1,12 +1,11 @@
-/** A machine with containers may have hundreds; the roster takes so many. */
+/** Limit on a node's addresses in the roster. A machine with containers may have hundreds. */
 export const MAX_ADDRESSES = 32;
 
 /**
- * The host in an address, in one form: what is registered by hand and what a peer says of itself must
- * compare equal.
+ * Extracts and normalises the host, so that manually registered and self-announced addresses compare equal.
  *
  * @param address a multiaddr, a host name or an IP address, with or without a port
- * @returns a host name in lower case or an IP address
+ * @returns a lower-case host name or an IP address
  */
 export function hostOf(address: string): string {
   const host = address.startsWith("/") ? (address.split("/")[2] ?? "") : withoutPort(address);
@@ -22,8 +21,8 @@ function withoutPort(address: string): string {
 }
 
 /**
- * Those of a peer's addresses that are of use to others: no link-local ones, which mean nothing without the name
- * of an interface (RFC 4007), and loopback ones only where there are no others, as among peers of one machine.
+ * The addresses that other peers can use. Link-local ones are dropped, since they need an interface name (RFC 4007).
+ * Loopback ones are kept only if there are no others, as for peers on one machine.
  */
 export function addressesForOthers(addresses: readonly string[]): string[] {
   const global = addresses.filter((address) => !isLinkLocalHost(hostOf(address)));
@@ -35,7 +34,7 @@ function isLinkLocalHost(host: string): boolean {
   return /^fe[89ab][0-9a-f]:/.test(host);
 }
 
-/** Whether a host, as `hostOf` gives it, is the machine that asks, whichever that is. */
+/** @param host as returned by `hostOf` */
 export function isLoopbackHost(host: string): boolean {
   return host === "localhost" || host === "::1" || host.startsWith("127.");
 }

@@ -84,7 +84,7 @@ describe("a peer of a large mesh", () => {
       "mesh.partition.suspected",
       "mesh.partition.healed",
     ]);
-    // Once, to tell of the partition.
+    // Once, to report the partition.
     expect(looked.atAll).toBe(1);
   });
 });

@@ -5,14 +5,14 @@ import type { MembershipState, NodeId } from "@pi-controller/schema";
 import { nodesCollection } from "./collections.ts";
 import type { EventsPort } from "./ports.ts";
 
-/** Members lost within this time of each other are taken to be lost for one reason. */
+/** Members lost within this time of each other are assumed to share a cause. */
 const SAME_CAUSE_MS = 15_000;
-/** One lost member is a failure of its own; from this many on, the network is the likelier cause. */
+/** One lost member is an isolated failure; with this many, the network is the likelier cause. */
 const MINIMUM_LOST = 2;
 
 /** Members that this peer cannot reach, lost together. */
 export interface Partition {
-  /** In ms on the clock of the members' `sinceMs`: when the first of them was lost. */
+  /** When the first of them was lost, on the same clock as the members' `sinceMs`. */
   readonly sinceMs: number;
   readonly unreachable: readonly NodeId[];
 }
@@ -20,15 +20,15 @@ export interface Partition {
 export interface MemberState {
   readonly id: NodeId;
   readonly state: MembershipState;
-  /** In ms, when this peer came to believe so; all members' and the previous partition's on one clock. */
+  /** When this peer saw the state change. All members and the previous partition use the same clock. */
   readonly sinceMs: number;
 }
 
 /**
- * Whether the mesh looks split from here: several members were found dead at about the same time. Nobody can
- * tell a cut from machines that all died together; the answer says what is out of reach, not why.
+ * Detects a suspected partition: several members were declared dead at about the same time. That is indistinguishable
+ * from simultaneous crashes, so the result says what is unreachable, not why.
  *
- * @param previous what was believed before: a partition stands, with the members that are still lost, until none is
+ * @param previous the last result; a partition persists, with the members that are still lost, until none is
  */
 export function detectPartition(
   members: readonly MemberState[],
@@ -56,26 +56,26 @@ export interface MeshWatchComponents {
   readonly events: EventsPort;
   readonly clock: Pick<Clock, "now" | "monotonic">;
   readonly logger: Logger;
-  /** What people call a node, when it is in the roster; the log has its id without. */
+  /** A node's name, if it is in the roster. The log falls back to its id. */
   readonly nameOf?: (id: NodeId) => string | undefined;
 }
 
 export interface MeshWatch extends Service {
-  /** What this peer cannot reach, when it lost several members at once. */
+  /** The unreachable members, if this peer lost several at once. */
   partition(): Partition | undefined;
 }
 
-/** Tells the event log what this peer sees of the others: who came and went, and whether the mesh looks split. */
+/** Emits events for the membership changes and suspected partitions that this peer observes. */
 export function createMeshWatch(
   components: MeshWatchComponents,
   { self }: { readonly self: NodeId },
 ): MeshWatch {
   const { membership, documents, events, clock, logger, nameOf } = components;
-  /** Its time is monotonic: the wall clock may be set meanwhile. */
+  /** Uses monotonic time, since the wall clock may be adjusted. */
   let partition: Partition | undefined;
   /** Members that died while this peer knew of them; those that were dead when it started do not count. */
   const died = new Set<NodeId>();
-  /** What the wall clock shows beyond the monotonic one, at this moment. */
+  /** The current offset of the wall clock from the monotonic clock. */
   const wallClockOffsetMs = () => clock.now() - clock.monotonic();
 
   function onChange(change: MembershipChange): void {
@@ -91,7 +91,7 @@ export function createMeshWatch(
       `${nameOf?.(id) ?? id} is ${member.state}`,
     );
     const { bootEpoch, incarnation } = member;
-    // A member that was unknown until now was found in this state; it has not just gone.
+    // A previously unknown member was discovered in this state, rather than changing to it.
     const isNews = previous !== "unknown";
     const tell: Record<MembershipState, () => unknown> = {
       alive: () =>
@@ -99,7 +99,7 @@ export function createMeshWatch(
       suspect: () => events.emit("cluster.node.suspected", { node: id, data: { previous, reason } }),
       dead: () => isNews && events.emit("cluster.node.failed", { node: id, data: { previous, reason } }),
       left: () => isNews && events.emit("cluster.node.left", { node: id, data: { previous } }),
-      // It was only just entered in the roster: nothing was seen of it yet.
+      // Just added to the roster, and not observed yet.
       unknown: () => {},
     };
     tell[member.state]();
@@ -108,7 +108,7 @@ export function createMeshWatch(
   function updatePartition(): void {
     const before = partition;
     const offsetMs = wallClockOffsetMs();
-    // Only of them: it is done at each change of any member, of which there are many in a large mesh.
+    // Check only the dead members: this runs on every membership change, and a large mesh has many.
     const lost: MemberState[] = [];
     for (const id of died) {
       const member = membership.member(id);
@@ -130,7 +130,7 @@ export function createMeshWatch(
     ...backgroundService("mesh-watch", (subscriptions) =>
       subscriptions.add(
         membership.observe(onChange),
-        // A lost node may be removed instead of coming back, of which membership says nothing.
+        // A lost node may be removed instead of returning, which membership does not report.
         documents.mesh.collection(nodesCollection).observe(updatePartition),
       ),
     ),

@@ -56,19 +56,19 @@ export function listNodes(nodes: readonly NodeView[], query: NodeQuery): NodePag
   };
 }
 
-/** @param part of its name, or of what people call it; in lower case */
+/** @param part a lower-case substring of the name or display name */
 function isCalled({ name, displayName = "" }: NodeView, part: string): boolean {
   return name.includes(part) || displayName.toLowerCase().includes(part);
 }
 
-/** Where a node stands in the order: its sort key, then its id, so that no two stand at one place. */
+/** A node's sort position: its key, then its id to break ties. */
 type Position = readonly [key: SortKey, id: string];
 
 function ordering(sort: string) {
   const descending = sort.startsWith("-");
   const keyOf = sortKeys[descending ? sort.slice(1) : sort] ?? ((node: NodeView) => node.name);
   const compare = ([leftKey, leftId]: Position, [rightKey, rightId]: Position): number => {
-    // What is not known comes last, in either direction.
+    // Unknown values sort last in both directions.
     if (leftKey === null || rightKey === null) {
       return leftKey === rightKey ? compareKeys(leftId, rightId) : leftKey === null ? 1 : -1;
     }
@@ -82,7 +82,7 @@ function compareKeys(a: string | number, b: string | number): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The node of that name alone, whatever others contain it: programs take the first one and drive its pins. */
+/** An exact match excludes partial ones, because programs take the first result and drive its pins. */
 function nameMatcher(nodes: readonly NodeView[], name: string | undefined): (node: NodeView) => boolean {
   if (name === undefined) return () => true;
   const isTaken = nodes.some((node) => node.name === name);
@@ -93,7 +93,7 @@ function labelMatcher(selector: string | undefined): (node: NodeView) => boolean
   if (selector === undefined) return () => true;
   const terms = selector.split(",").map((term) => {
     const [key = "", ...rest] = term.split("=");
-    // Also what Kubernetes would take, as key!=value, but is not built: it would find nothing, and not say why.
+    // Also rejects unsupported Kubernetes syntax such as key!=value, which would silently match nothing.
     if (rest.length > 1 || !typedLabelsSchema.safeParse({ [key]: rest[0] ?? "" }).success)
       throw invalid("label", "must be key=value or key, separated by commas");
     return { key, value: rest[0] };

@@ -28,7 +28,7 @@ export interface NodeViewsComponents {
   readonly clock: Clock;
   /** By how many ms a node's own clock is behind, negative when ahead; 0 when it is right or not known. */
   readonly clockBehindByMs: (id: NodeId) => number;
-  /** The machines that run as a node, when that is not one. */
+  /** The machines that share a node's identity, if there are several. */
   readonly machinesOf?: ((id: NodeId) => readonly NodeMachine[]) | undefined;
 }
 
@@ -38,7 +38,7 @@ export interface NodeViews {
   metrics(id: NodeId): RemoteValue<MetricsSample>;
 }
 
-/** Puts together what is known of a node: agreed in the documents, measured by gossip, believed by membership. */
+/** Builds node views from the documents, gossiped metrics and membership state. */
 export function nodeViews(components: NodeViewsComponents): NodeViews {
   const { network, documents, members, membership, metrics, clock } = components;
 

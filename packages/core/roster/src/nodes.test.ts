@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { nodesCollection } from "./collections.ts";
 import { Fixture, type FixturePeer, PENDING_ADDRESS } from "./testing/nodes.fixture.ts";
 
-/** After this time a new peer that finds nobody has entered itself in the roster. */
+/** After this time, a new peer that finds no others has added itself to the roster. */
 const ALONE_MS = 7_500;
 const context = { correlationId: "request-1" };
 const IDS = ["peer-aaaa1", "peer-bbbb2", "peer-cccc3"] as const;

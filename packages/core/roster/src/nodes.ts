@@ -40,7 +40,7 @@ export interface NodesOptions {
   readonly name: string;
 }
 
-/** A record with its revision: changes with every write, and is what `ETag` and `If-Match` carry. */
+/** A record with its revision, which changes with every write and is used for `ETag` and `If-Match`. */
 export interface Revised<T> {
   readonly value: T;
   readonly revision: string;
@@ -54,17 +54,17 @@ export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "m
   /** @throws MeshError NOT_FOUND */
   get(id: NodeId): Revised<NodeView>;
   /**
-   * @throws MeshError ALREADY_EXISTS when another node has the name, FAILED_PRECONDITION when a peer answers at the
-   *   address that has to be approved, UNAVAILABLE when a member does that is not in the roster yet
+   * @throws MeshError ALREADY_EXISTS if another node has the name; FAILED_PRECONDITION if the peer at the address needs
+   *   approval; UNAVAILABLE if a member answers there but is not in the roster yet
    */
   register(
     registration: NodeRegistration,
     context: RequestContext,
   ): Promise<Revised<NodeView> & { readonly created: boolean }>;
   /**
-   * @param ifMatch revisions that the caller will change; without it, whatever is there is overwritten
-   * @throws MeshError NOT_FOUND, FAILED_PRECONDITION when the revision is another one, ALREADY_EXISTS when
-   *   another node has the name
+   * @param ifMatch the expected revisions; without it, the update is unconditional
+   * @throws MeshError NOT_FOUND; FAILED_PRECONDITION on a revision mismatch; ALREADY_EXISTS if another node has the
+   *   name
    */
   update(
     id: NodeId,

@@ -3,7 +3,7 @@ import type { EventsOf, NodeId, NodeRecord } from "@pi-controller/schema";
 import type { EventBus } from "@pi-controller/telemetry";
 import type { manifest } from "./manifest.ts";
 
-/** Who belongs to the mesh, as verified by the provider of this port; what the documents say is no proof. */
+/** The verified members of the mesh. The documents alone are no proof of membership. */
 export interface MembersPort {
   has(id: NodeId): boolean;
   all(): readonly NodeId[];
@@ -11,8 +11,8 @@ export interface MembersPort {
 }
 
 /**
- * Whether an entry of the roster is shown and acted on: any member may write one, and a peer's means nothing unless
- * it was admitted.
+ * Whether a roster entry is shown and acted on. Any member can write one, so a peer's entry counts only once the peer
+ * has been admitted.
  */
 export function isListed({ id, kind }: NodeRecord, members: Pick<MembersPort, "has">): boolean {
   return kind === "manual" || members.has(id);

@@ -16,15 +16,15 @@ export interface RosterComponents {
 }
 
 export interface Roster extends Service {
-  /** Ids of all nodes that run a peer, in reach or not. */
+  /** Ids of all nodes that run a peer, reachable or not. */
   peers(): readonly NodeId[];
-  /** What people call a node; undefined when it is not in the roster. */
+  /** A node's name; undefined if it is not in the roster. */
   nameOf(id: NodeId): string | undefined;
 }
 
 /**
- * Carries the roster to those who act on it: membership learns which nodes to watch, the address book where they are, and
- * all forget a node that was removed, was revoked or left.
+ * Propagates the roster: membership learns which nodes to watch, and the address book where they are. All consumers
+ * forget a node that was removed or revoked, or has left.
  */
 export function createRoster(components: RosterComponents, { self }: { readonly self: NodeId }): Roster {
   const { documents, membership, addressBook, members, metrics, logger } = components;
@@ -43,7 +43,7 @@ export function createRoster(components: RosterComponents, { self }: { readonly 
     const present = new Set(records.filter((record) => isListed(record, members)).map(({ id }) => id));
     for (const id of known) {
       if (present.has(id)) continue;
-      // A member whose entry somebody took out enters itself again; this node forgets nothing of itself.
+      // A member whose entry was deleted adds itself again, and this node never forgets itself.
       if (id === self || members.has(id)) continue;
       logger.info({ node: id }, "Removed a node from the list of nodes");
       addressBook.remove(id);

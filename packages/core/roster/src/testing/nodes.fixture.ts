@@ -34,16 +34,16 @@ const board: Board = {
 interface PeerOptions {
   readonly name?: string;
   readonly apiUrls?: readonly string[];
-  /** What a peer before this one has left on its disk. */
+  /** The disk from an earlier run. */
   readonly disk?: SimulatedDisk;
 }
 
-/** Where a peer of no mesh answers. */
+/** The address of a peer that belongs to no mesh. */
 export const PENDING_ADDRESS = "127.0.0.77";
 
 export type FixturePeer = Awaited<ReturnType<typeof startPeer>>;
 
-/** Who was admitted, as all peers of a fixture know it. */
+/** The admitted members, shared by all peers of a fixture. */
 class Members implements MembersPort {
   readonly #ids = new Set<NodeId>();
   readonly #changed = new Emitter<void>((error) => {
@@ -150,7 +150,7 @@ async function startPeer(
     watch,
     registration,
     disk,
-    /** What its log says of errors. */
+    /** The errors in its log. */
     errors,
     names: () => nodes.list({ limit: 100, sort: "name" }).items.map((node) => node.name),
     told: (type: string) => log.query({ types: [type] }, { limit: 500 }).items,
@@ -162,7 +162,7 @@ async function startPeer(
   };
 }
 
-/** Peers with all that this package stands on, over a simulated network and a virtual clock. */
+/** Peers with all of this package's dependencies, on a simulated network and a virtual clock. */
 export class Fixture {
   readonly clock = new VirtualClock();
   readonly hub = new SimulatedNetwork({ clock: this.clock, random: seededRandom(1) }, { latencyMs: 2 });

@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 const FULL = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
 const READ_ONLY = new Set(["EROFS", "EACCES", "EPERM"]);
 
-/** What went wrong with the disk, for people; any other error as it is. */
+/** Converts a disk error to one with a message for users. Other errors are returned unchanged. */
 export function diskError(error: unknown): unknown {
   const code = error instanceof Error && "syscall" in error ? errorCode(error) : undefined;
   if (code === undefined) return error;

@@ -40,7 +40,7 @@ describe("the disk of a file store", () => {
     const content = contentOf(MEGABYTE);
     const file = await store.add(chunksOf(content), anySize, patiently());
     await store.stop();
-    // In the middle of adding another one.
+    // Simulates a crash while another file was being added.
     await writeFile(join(path, "0b7c1f5e-2f39-4c5f-8a53-1d6a7f0f4d11.new"), content);
     await writeFile(join(path, "notes.txt"), "not ours");
     const again = await mesh.start("node-disk", path);
@@ -73,7 +73,7 @@ describe("the disk of a file store", () => {
       const file = await store.add(chunksOf(content), anySize, patiently());
       const large = contentOf(9 * MEGABYTE);
       const full = { code: "RESOURCE_EXHAUSTED" };
-      // Known beforehand, found out on the way, and from another node.
+      // Size known in advance, discovered while streaming, and fetched from another node.
       await expect(
         store.add(chunksOf(large), { ...anySize, bytes: large.byteLength }, patiently()),
       ).rejects.toMatchObject(full);

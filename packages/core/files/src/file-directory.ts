@@ -28,9 +28,9 @@ import {
 
 const NAME = /^([0-9a-f]{64})(?:\.(pieces|part|damaged))?$/;
 const FILE_MODE = 0o600;
-/** Always left to all else that the machine does. */
+/** Disk space that is always left free for other uses. */
 const RESERVED_BYTES = 256 * 1024 * 1024;
-/** A transfer that nobody has gone on with for so long is forgotten. */
+/** A partial download is deleted after this long without progress. */
 const PART_MAX_AGE_MS = 7 * 24 * 3_600_000;
 
 interface Entry extends StoredFile {
@@ -38,8 +38,9 @@ interface Entry extends StoredFile {
 }
 
 /**
- * The files on this node's disk: `SHA256`, with the hashes of its pieces in `SHA256.pieces`; `SHA256.part` is still coming,
- * `SHA256.damaged` is no longer what its name says. A file has its name only when it is whole, right and synced.
+ * The files on this node's disk. Each is named `SHA256`, with its piece hashes in `SHA256.pieces`. `SHA256.part` is a
+ * partial download, and `SHA256.damaged` no longer matches its hash. A file gets its final name only once it is
+ * complete, verified and synced.
  */
 export class FileDirectory {
   readonly #clock: Clock;
@@ -63,7 +64,7 @@ export class FileDirectory {
     this.#reservedBytes = options.reservedBytes ?? RESERVED_BYTES;
   }
 
-  /** Finds what is there. A disk that cannot be written or read is logged, and shows when something is to be stored. */
+  /** Scans the directory. An inaccessible disk is logged, and causes an error when a file is stored. */
   async open(): Promise<void> {
     try {
       await mkdir(this.#path, { recursive: true, mode: 0o700 });
@@ -146,7 +147,11 @@ export class FileDirectory {
     }
   }
 
-  /** Gives a synced file its name. @param path in this directory */
+  /**
+   * Renames a synced file to its final name.
+   *
+   * @param path must be in this directory
+   */
   async adopt(path: string, file: StoredFile, pieces: PieceList): Promise<void> {
     const target = this.pathOf(file.sha256);
     await this.#savePieces(file.sha256, pieces);
@@ -170,7 +175,11 @@ export class FileDirectory {
     return loaded;
   }
 
-  /** A piece that is what it was when the file was stored. @throws MeshError NOT_FOUND, also when it turns out damaged */
+  /**
+   * Reads and verifies a piece.
+   *
+   * @throws MeshError NOT_FOUND, also if the file turns out to be damaged
+   */
   async read(sha256: string, piece: number): Promise<Uint8Array> {
     const list = await this.pieces(sha256);
     let content: Uint8Array;
@@ -183,7 +192,7 @@ export class FileDirectory {
     }
     if (await isPiece(list, piece, content)) return content;
     if (!(await this.check(sha256, this.#stopping.signal))) throw missing(sha256);
-    // The file is right, so its list is not: made anew by the next question.
+    // The file is intact, so its piece list is wrong. The next request rebuilds it.
     this.#pieceLists.delete(sha256);
     await rm(`${this.pathOf(sha256)}.pieces`, { force: true });
     throw new MeshError("UNAVAILABLE", "The hashes of the file's pieces are made anew", {
@@ -191,7 +200,11 @@ export class FileDirectory {
     });
   }
 
-  /** Reads a file again. One that is damaged is set aside. @returns whether it is whole */
+  /**
+   * Verifies a file again, and sets it aside if it is damaged.
+   *
+   * @returns whether it is intact
+   */
   async check(sha256: string, signal: AbortSignal): Promise<boolean> {
     const entry = this.#entries.get(sha256);
     if (entry === undefined) return false;
@@ -226,7 +239,7 @@ export class FileDirectory {
     let usedBytes = 0;
     for (const name of await this.#names()) {
       const status = await stat(join(this.#path, name)).catch(() => undefined);
-      // Blocks, since what is still coming has holes.
+      // Count blocks, because partial downloads are sparse.
       usedBytes += (status?.blocks ?? 0) * 512;
     }
     return { freeBytes: Math.max(0, await this.#freeBytes()), usedBytes };
@@ -300,7 +313,7 @@ export class FileDirectory {
     await file.sync();
   }
 
-  /** Has no such file any more: it is damaged, or gone. */
+  /** Drops a file that is damaged or missing. */
   async #lose(sha256: string, error?: unknown): Promise<void> {
     if (!this.#entries.delete(sha256)) return;
     this.#pieceLists.delete(sha256);

@@ -4,17 +4,17 @@ import * as z from "zod";
 import { MAX_FILE_BYTES, type StoredFile } from "./file-store.ts";
 import { HASH_BYTES, type PieceList, pieceCount } from "./pieces.ts";
 
-/** Request methods and the topic of gossip. */
+/** Request methods and the gossip topic. */
 export const HELD_METHOD = "files.held";
 export const PIECES_METHOD = "files.pieces";
 export const READ_METHOD = "files.read";
 export const HELD_TOPIC = "files";
 
 const MAX_QUESTION_BYTES = 16 * 1024;
-/** Most files that one node tells others of. */
+/** Limit on the files that one node announces. */
 export const MAX_FILES = 1_000;
 const MAX_NODES = 1_000;
-/** Most nodes that a question for a piece names. */
+/** Limit on the nodes listed in a piece request. */
 export const MAX_ASKED = 64;
 
 const storedFileSchema = z.strictObject({
@@ -22,14 +22,14 @@ const storedFileSchema = z.strictObject({
   bytes: z.int().positive().max(MAX_FILE_BYTES),
 });
 
-/** What a node has. Of two lists of one node the higher revision is the newer one. */
+/** The files that a node has. A higher revision supersedes a lower one. */
 export const heldListSchema = z.strictObject({
   revision: z.int().nonnegative(),
   files: z.array(storedFileSchema).max(MAX_FILES),
 });
 export type HeldList = z.infer<typeof heldListSchema>;
 
-/** What a node has, and what it has heard of others. */
+/** A node's own files, and what it knows of other nodes' files. */
 export const heldAnswerSchema = z.strictObject({
   own: heldListSchema,
   others: z.array(heldListSchema.extend({ node: nodeIdSchema })).max(MAX_NODES),
@@ -45,12 +45,12 @@ const piecesAnswerSchema = z.strictObject({
 export const readQuestionSchema = z.strictObject({
   sha256: sha256Schema,
   piece: z.int().nonnegative(),
-  /** Who was asked for this piece already, and could not give it. */
+  /** Nodes that have already failed to supply this piece. */
   asked: z.array(nodeIdSchema).max(MAX_ASKED),
 });
 export type ReadQuestion = z.infer<typeof readQuestionSchema>;
 
-/** `ask`: others were given the piece a moment ago; take it from them. */
+/** `ask` redirects to nodes that have recently received the piece. */
 export type ReadAnswer = { readonly content: Uint8Array } | { readonly ask: readonly string[] };
 
 const CONTENT = 0;
@@ -73,7 +73,7 @@ export function encodeReadAnswer(answer: ReadAnswer): Uint8Array {
   return payload;
 }
 
-/** @returns undefined for what is no answer */
+/** @returns undefined for a malformed answer */
 export function decodeReadAnswer(payload: Uint8Array): ReadAnswer | undefined {
   const body = payload.subarray(1);
   if (payload[0] === CONTENT) return { content: body };
@@ -85,7 +85,7 @@ export function encodePieces({ bytes, hashes }: PieceList): Uint8Array {
   return encodeJson({ bytes, hashes: hashes.toString("base64") });
 }
 
-/** @returns undefined for what cannot be the list of this file */
+/** @returns undefined if the payload is not a valid piece list for this file */
 export function decodePieces(payload: Uint8Array, { bytes }: StoredFile): PieceList | undefined {
   const answer = readPayload(piecesAnswerSchema, payload);
   if (answer?.bytes !== bytes) return undefined;

@@ -14,14 +14,14 @@ import {
 } from "./file-messages.ts";
 import { type PieceList, pieceCount } from "./pieces.ts";
 
-/** Pieces read and on their way out at a time, for all who ask. */
+/** Limit on concurrent piece reads, across all requesters. */
 const MAX_READS = 4;
-/** To how many nodes a piece is given before others are sent to those. */
+/** How many nodes receive a piece before later requesters are redirected to them. */
 const COPIES = 2;
-/** For so long after the last question it is remembered who was given what. */
+/** How long after the last request the recipients of each piece are remembered. */
 const MEMORY_MS = 10 * 60_000;
 
-/** A file that is still coming: what is there of it is passed on already. */
+/** A download in progress, whose finished pieces are already served. */
 export interface ComingFile {
   readonly pieces: PieceList;
   /** @returns undefined for a piece that is not there yet */
@@ -41,10 +41,9 @@ export interface FileServerComponents {
 }
 
 /**
- * Gives files to other members, piece by piece. Each piece goes to two nodes; nodes that ask after that are told to take it
- * from these. So a file spreads in a tree, and the one node that had it sends two copies however many want it.
- *
- * Answers from now on, and may be called before the network starts.
+ * Serves files to other members, piece by piece. Each piece goes to two nodes, and later requesters are redirected to
+ * those. A file therefore spreads as a tree, and its origin sends two copies however many nodes want it. Registers its
+ * handlers immediately, and may be called before the network starts.
  */
 export function serveFiles(components: FileServerComponents): readonly Unsubscribe[] {
   const { clock, coming, directory, network } = components;
@@ -66,7 +65,7 @@ export function serveFiles(components: FileServerComponents): readonly Unsubscri
     const others = [...takers].filter((node) => node !== from && !question.asked.includes(node));
     if (others.length >= COPIES) return encodeReadAnswer({ ask: others.slice(0, COPIES) });
     return reads.run(from, async () => {
-      // Before it is read: a node that asks meanwhile is sent to this one.
+      // Recorded before the read, so that concurrent requesters are redirected to this node.
       takers.add(from);
       try {
         return encodeReadAnswer({ content: await contentOf(question) });

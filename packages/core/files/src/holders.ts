@@ -18,17 +18,16 @@ interface Heard extends HeldList {
 }
 
 export interface HoldersComponents extends Omit<MeshFileStoreComponents, "random"> {
-  /** What this node has. */
   readonly own: () => readonly StoredFile[];
 }
 
-/** Changes that come together are told together. */
+/** Delay for batching changes into one announcement. */
 const ANNOUNCE_AFTER_MS = 500;
 const TIMEOUT_MS = 10_000;
 
 export interface Holders {
   start(subscriptions: Subscriptions): void;
-  /** Tells others soon that this node has other files now. */
+  /** Schedules an announcement that this node's files have changed. */
   announce(): void;
   /** Other nodes that say they have a file; alive ones first. */
   of(sha256: string): readonly NodeId[];
@@ -37,8 +36,8 @@ export interface Holders {
 }
 
 /**
- * Which node has which file, as they say. Told when it changes, and asked of each node that connects: it is kept in
- * memory alone, so that it costs nobody's card a write.
+ * Tracks which nodes claim to have which files. Lists are announced on change, and requested from each node that
+ * connects. They are kept in memory only, to spare the memory cards.
  */
 export function fileHolders(components: HoldersComponents, bootEpoch: number): Holders {
   const { clock, gossip, isAlive, isMember, logger, network } = components;
@@ -101,7 +100,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
       const answer = readPayload(heldAnswerSchema, payload);
       if (answer !== undefined) hear(peer, answer);
     } catch (error) {
-      // A peer of an older version, or gone again.
+      // The peer runs an older version, or has disconnected.
       if (!(error instanceof MeshError)) throw error;
       logger.debug({ peer, error }, "A peer did not say which files it has");
     }
@@ -111,7 +110,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
     lists.set(peer, { ...own, isFirstHand: true });
     for (const { node, revision, files } of others) {
       const known = lists.get(node);
-      // Hearsay never stands against a node's own word.
+      // A second-hand list never overrides the node's own.
       if (node === network.self || known?.isFirstHand || !isMember(node)) continue;
       if (known === undefined || known.revision < revision) {
         lists.set(node, { revision, files, isFirstHand: false });

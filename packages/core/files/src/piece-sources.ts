@@ -2,14 +2,14 @@ import { pick, type Random, shuffle } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { MAX_ASKED } from "./file-messages.ts";
 
-/** A piece that is wanted, and what is known of the way to it. */
+/** A missing piece, and what is known about its sources. */
 export interface WantedPiece {
   readonly piece: number;
-  /** Who was given it lately, as somebody said that has it. */
+  /** Nodes that recently received it, according to a holder. */
   hints: readonly NodeId[];
-  /** Who could not give it. */
+  /** Nodes that failed to supply it. */
   asked: readonly NodeId[];
-  /** Of hints that did not have it yet. */
+  /** How often a hinted node did not have it yet. */
   waits: number;
   notBeforeMs: number;
 }
@@ -20,16 +20,16 @@ interface Source {
   notBeforeMs: number;
 }
 
-/** Questions to one node at a time. */
+/** Limit on concurrent requests to one node. */
 const PER_SOURCE = 2;
-/** Pieces looked at for one that can be asked for now. */
+/** How many pieces are scanned for one that can be requested now. */
 const LOOK_AHEAD = 64;
-/** How often a node is asked again for a piece that it is just getting itself. */
+/** Limit on retries at a node that is still downloading the piece itself. */
 const MAX_WAITS = 10;
 const FIRST_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 30_000;
 
-/** Decides which piece to ask for next, and of which node. Does nothing itself; times are monotonic. */
+/** Chooses the next piece to request, and from which node. Does no I/O; times are monotonic. */
 export class PieceSources {
   readonly #random: Random;
   /** Nodes that say they have the whole file. */
@@ -48,7 +48,7 @@ export class PieceSources {
     this.want(pieces);
   }
 
-  /** More pieces, from the same nodes. */
+  /** Adds pieces to fetch from the same sources. */
   want(pieces: readonly number[]): void {
     for (const piece of shuffle(this.#random, pieces))
       this.#wanted.push({ piece, hints: [], asked: [], waits: 0, notBeforeMs: 0 });
@@ -58,7 +58,7 @@ export class PieceSources {
     return this.#wanted.length === 0;
   }
 
-  /** Everybody who says they have the file gave something else. */
+  /** Whether every holder has sent bad data. */
   get isExhausted(): boolean {
     return this.#excluded.size > 0 && this.#holders().every((node) => this.#excluded.has(node));
   }
@@ -87,17 +87,17 @@ export class PieceSources {
     source.failures = 0;
   }
 
-  /** The node knows others who have it. */
+  /** The node redirected the request to others. */
   referred(wanted: WantedPiece, node: NodeId, hints: readonly NodeId[]): void {
     this.#source(node).underWay -= 1;
     const unknown = hints.filter((hint) => !wanted.asked.includes(hint) && !this.#excluded.has(hint));
-    // Those that are of no use are named in the next question, so that it is answered.
+    // List the unusable hints in the next request, so that it is not redirected to them again.
     for (const hint of hints) if (!unknown.includes(hint)) remember(wanted, hint);
     wanted.hints = unknown;
     this.#wanted.push(wanted);
   }
 
-  /** The node gives too much to others. */
+  /** The node is overloaded. */
   busy(wanted: WantedPiece, node: NodeId, untilMs: number): void {
     const source = this.#source(node);
     source.underWay -= 1;
@@ -105,7 +105,7 @@ export class PieceSources {
     this.#wanted.push(wanted);
   }
 
-  /** The node is just getting the piece itself. */
+  /** The node is still downloading the piece itself. */
   notYet(wanted: WantedPiece, node: NodeId, untilMs: number): void {
     this.#source(node).underWay -= 1;
     wanted.waits += 1;
@@ -124,7 +124,7 @@ export class PieceSources {
     this.#wanted.push(wanted);
   }
 
-  /** The node gave something else: it is not asked again. */
+  /** The node sent bad data, and is not asked again. */
   wrong(wanted: WantedPiece, node: NodeId): void {
     this.#source(node).underWay -= 1;
     this.#excluded.add(node);

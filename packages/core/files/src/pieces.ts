@@ -5,18 +5,17 @@ import { readAt } from "@pi-controller/runtime";
 import { throwIfCancelled } from "./file-store.ts";
 
 /**
- * What is sent between peers at a time. Small enough that four of them are no burden for a Pi Zero, large enough that the
- * questions cost nothing.
+ * The unit of transfer. Small enough for a Pi Zero to hold four, and large enough to make request overhead negligible.
  */
 export const PIECE_BYTES = 1024 * 1024;
 export const HASH_BYTES = 32;
 /** Hashed in one turn of the event loop: a millisecond on the slowest Pi. */
 const SLICE_BYTES = 64 * 1024;
 
-/** A file in pieces, each with its own hash: so a piece can be judged, and passed on, before the others are there. */
+/** A file's per-piece hashes, which let a piece be verified and served before the rest has arrived. */
 export interface PieceList {
   readonly bytes: number;
-  /** SHA-256 of each piece, one after the other. */
+  /** The concatenated SHA-256 hashes of the pieces. */
   readonly hashes: Buffer;
 }
 
@@ -38,12 +37,12 @@ export async function isPiece(list: PieceList, piece: number, content: Uint8Arra
   return content.byteLength === pieceLength(list.bytes, piece) && expected.equals(await hashPiece(content));
 }
 
-/** @returns fewer bytes than a piece has where the file ends before */
+/** @returns a short piece if the file ends early */
 export function readPiece(file: FileHandle, bytes: number, piece: number): Promise<Uint8Array> {
   return readAt(file, piece * PIECE_BYTES, pieceLength(bytes, piece));
 }
 
-/** The hash of all that is put in, in steps that let others have their turn. */
+/** An incremental hash that yields to the event loop between slices. */
 export class SlowHash {
   readonly #hash = createHash("sha256");
 
@@ -84,7 +83,9 @@ export async function writeAll(file: FileHandle, content: Uint8Array, position: 
   }
 }
 
-/** The same bytes, in pieces. Each one is new memory: it may still be written when the next one is filled. */
+/**
+ * Splits a stream into pieces. Each has its own buffer, since it may still be being written while the next is filled.
+ */
 export async function* inPieces(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let filled = 0;

@@ -23,10 +23,10 @@ export class FilesMesh {
   readonly #hub = new SimulatedNetwork({ clock: this.#clock, random: this.#random }, { latencyMs: 1 });
   readonly #nodes = new Map<string, FilesNode & { readonly addressBook: AddressBook }>();
   readonly #directories: string[] = [];
-  /** Bytes that each node has answered to questions for pieces. */
+  /** The bytes that each node has sent in response to piece requests. */
   readonly sentBytes = new Map<string, number>();
 
-  /** @param path of an earlier life of the node */
+  /** @param path the directory from an earlier run of the node */
   async start(id: string, path?: string): Promise<FilesNode> {
     const directory = path ?? (await this.#directory());
     const addressBook = new AddressBook();
@@ -62,7 +62,7 @@ export class FilesMesh {
     return nodes;
   }
 
-  /** Ends a node's process without a word. */
+  /** Kills a node without notifying its peers. */
   kill(id: string): void {
     this.#hub.kill(id);
   }

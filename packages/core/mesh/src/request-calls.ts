@@ -3,7 +3,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { MAX_REQUEST_BYTES, type RequestOptions } from "./network.ts";
 import { type Answer, failed } from "./request-handlers.ts";
 
-/** The requests that this peer has under way over one connection. Each settles exactly once. */
+/** This peer's outstanding requests on one connection. Each settles exactly once. */
 export class RequestCalls {
   readonly #clock: Clock;
   readonly #outstanding = new Map<number, (answer: Answer) => void>();
@@ -22,11 +22,10 @@ export class RequestCalls {
   }
 
   /**
-   * Opens a request and waits for its answer.
+   * Starts a request and waits for its response.
    *
-   * @param send hands the request to the wire
-   * @param abandon tells the other side that nobody waits any more; called at the deadline and on abort
-   * @throws MeshError DEADLINE_EXCEEDED, CANCELLED, or what the answer says
+   * @param wire `send` transmits the request; `abandon` cancels it remotely, at the deadline or on abort
+   * @throws MeshError DEADLINE_EXCEEDED, CANCELLED, or the error in the response
    */
   run(
     method: string,
@@ -56,17 +55,17 @@ export class RequestCalls {
     });
   }
 
-  /** An answer that nobody waits for any more is dropped. */
+  /** A response to an abandoned request is dropped. */
   settle(id: number, answer: Answer): void {
     this.#outstanding.get(id)?.(answer);
   }
 
-  /** Ends all of them, as when the connection is lost. */
+  /** Fails all outstanding requests, for example when the connection is lost. */
   failAll(error: MeshError): void {
     for (const settle of this.#outstanding.values()) settle(failed(error));
   }
 
-  /** Wraps at 32 bits, past ids still under way. */
+  /** Wraps at 32 bits, skipping ids that are still in use. */
   #nextId(): number {
     do {
       this.#lastId = (this.#lastId + 1) >>> 0;
@@ -87,9 +86,9 @@ export function checkRequest(method: string, payload: Uint8Array, signal: AbortS
 }
 
 /**
- * Waits for what a request needs before it can be sent, which goes on when nobody waits for it any more.
+ * Waits for a prerequisite of a request. The work continues even if the request is cancelled.
  *
- * @throws MeshError CANCELLED as soon as the request is cancelled; what `work` rejects with
+ * @throws MeshError CANCELLED as soon as the request is cancelled, or the error of `work`
  */
 export async function unlessCancelled<T>(
   work: Promise<T>,

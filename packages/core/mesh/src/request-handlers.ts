@@ -2,7 +2,7 @@ import type { Clock, Logger, Timer, Unsubscribe } from "@pi-controller/runtime";
 import { type ErrorCode, type ErrorDetails, MeshError, type NodeId } from "@pi-controller/schema";
 import { type IncomingRequest, MAX_REQUEST_BYTES, type RequestHandler } from "./network.ts";
 
-/** How a request ended, in the form that crosses the wire. */
+/** The outcome of a request, as sent on the wire. */
 export type Answer =
   | { readonly ok: true; readonly payload: Uint8Array }
   | {
@@ -12,7 +12,7 @@ export type Answer =
       readonly details: ErrorDetails;
     };
 
-/** A request as it came in. Its deadline travels as the time that was left when it was sent. */
+/** An incoming request. Its deadline is sent as the time remaining. */
 export interface Call {
   readonly from: NodeId;
   readonly method: string;
@@ -23,8 +23,8 @@ export interface Call {
 }
 
 /**
- * A call as its handler sees it. Most handlers answer at once and never ask for the signal, so that it, and the
- * timer behind it, come to be only when one does: together they cost more than the rest of a probe.
+ * A call as its handler sees it. The signal and its timer are created lazily, because most handlers answer at
+ * once without them, and together they cost more than the rest of a probe.
  */
 class IncomingCall implements IncomingRequest {
   readonly from: NodeId;
@@ -48,7 +48,7 @@ class IncomingCall implements IncomingRequest {
     return this.#signal;
   }
 
-  /** To be called when the handler is done: nothing waits for the deadline any more. */
+  /** Cancels the deadline timer. Call when the handler has finished. */
   end(): void {
     this.#timer?.cancel();
   }
@@ -65,7 +65,7 @@ class IncomingCall implements IncomingRequest {
   }
 }
 
-/** The methods that this peer answers, and the one place where what a handler throws becomes an answer. */
+/** This peer's request handlers, and the only place that turns their exceptions into responses. */
 export class RequestHandlers {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -91,7 +91,7 @@ export class RequestHandlers {
     return [...this.#handlers.keys()].sort();
   }
 
-  /** Runs the handler of a call. Never rejects: whatever happens becomes an answer. */
+  /** Runs the handler for a call. Never rejects: errors are returned as answers. */
   async answer(call: Call): Promise<Answer> {
     const handler = this.#handlers.get(call.method);
     if (handler === undefined) {

@@ -29,39 +29,39 @@ interface Options {
 
 const DIAL_TIMEOUT_MS = 3_000;
 const MAX_DIALS_AT_A_TIME = 8;
-/** How long a peer that was discovered and is in no roster is dialled. */
+/** How long to keep dialling a discovered peer that is not in the roster. */
 const DISCOVERED_LIFETIME_MS = 60_000;
 const MAX_DISCOVERED = 1_000;
-/** A peer that announces itself is dialled anew at most this often. */
+/** Minimum interval between redials triggered by a peer's announcements. */
 const REDISCOVERY_INTERVAL_MS = 2_000;
-/** Of connections to others than neighbours. */
+/** Limits for trimming connections to peers that are not neighbours. */
 const TRIM_LIMITS = { maxConnections: 64, spareLifetimeMs: 60_000 };
-/** A connection that lasted so long was a good one. */
+/** A connection that lasts this long counts as stable. */
 const STABLE_MS = 10_000;
 const NEVER_FAILED: Redial = { failures: 0, dueMs: 0 };
-/** Members that stand in for neighbours and are dialled at a time. */
+/** Maximum number of substitutes for unreachable neighbours to dial at once. */
 const MAX_STAND_INS = 4;
 const MIN_PASS_DELAY_MS = 20;
 const MAX_PASS_DELAY_MS = 2_000;
 
-/** How the dials of one peer, which should be connected and is not, stand. */
+/** Retry state of a peer that should be connected but is not. */
 interface Redial {
-  /** Attempts that have failed in a row. */
+  /** Consecutive failed attempts. */
   readonly failures: number;
   /** When to dial next, monotonic ms. */
   readonly dueMs: number;
 }
 
-/** The higher id waits so long for the lower one's dial, so that two rarely dial each other at once. */
+/** The peer with the higher id waits this long for the other to dial, so that simultaneous dials are rare. */
 const TAKEOVER_DELAY_MS = 3_000;
-/** Spreads the dials of many that lost the same peer. */
+/** Spreads out the dials when many peers lose the same peer. */
 const FIRST_DELAY_SPREAD_MS = 200;
-/** Short at most: a cut that has healed should be found soon, and a dial on a LAN costs next to nothing. */
+/** The maximum is low, so that a healed partition is noticed quickly. A dial on a LAN is cheap. */
 const BACKOFF = { initialMs: 1_000, maximumMs: 10_000, jitterFraction: 0.2 } as const;
 
 /**
- * Keeps this peer connected: to its neighbours in the roster, again and again; to those that discovery finds;
- * to where the operator said. Only to peers that the gater lets pass. libp2p itself dials nobody.
+ * Keeps this peer connected to its neighbours in the roster, to discovered peers and to the `--join` targets.
+ * Dials only peers that the gater allows. libp2p itself never dials.
  */
 export class Connector implements Service {
   readonly name = "connector";
@@ -71,11 +71,11 @@ export class Connector implements Service {
   readonly #connected = new Map<NodeId, number>();
   readonly #redials = new Map<NodeId, Redial>();
   readonly #dialling = new Set<NodeId>();
-  /** Peers whose connections end soon after they begin. */
+  /** Peers whose connections close soon after opening. */
   readonly #unstable = new Map<NodeId, Redial>();
-  /** When each was heard of last. */
+  /** When each discovered peer was last seen. */
   readonly #discovered = new Map<NodeId, number>();
-  /** Those that the gater lets pass. */
+  /** The roster members that the gater allows. */
   #members: readonly NodeId[] = [];
   #memberSet: ReadonlySet<NodeId> = new Set();
   #neighbours: ReadonlySet<NodeId> = new Set();
@@ -83,7 +83,7 @@ export class Connector implements Service {
   readonly #nextPass: SingleTimer;
   #running: AbortController | undefined;
 
-  /** @throws MeshError INVALID_ARGUMENT when a place to join at is none */
+  /** @throws MeshError INVALID_ARGUMENT for an invalid join target */
   constructor(components: Components, options: Options = {}) {
     this.#components = components;
     this.#self = components.network.self;
@@ -124,7 +124,9 @@ export class Connector implements Service {
     this.#discovered.clear();
   }
 
-  /** Whether this peer should be connected with another one: as its neighbour, in the place of one, or to get to know it. */
+  /**
+   * Whether a connection to a peer is needed: it is a neighbour, a substitute for one, or not yet a member.
+   */
   isNeeded(peer: NodeId): boolean {
     if (this.#neighbours.has(peer) || !this.#memberSet.has(peer)) return true;
     const others = this.#connected.size - Number(this.#connected.has(peer));
@@ -152,7 +154,7 @@ export class Connector implements Service {
     this.#connected.delete(peer);
     if (nowMs - connectedMs >= STABLE_MS) this.#unstable.delete(peer);
     else {
-      // Somebody closes what we open: dialling at once would go round in circles.
+      // The connection was closed soon after opening, so redialling at once would loop.
       const redial = nextRedial(this.#unstable.get(peer) ?? NEVER_FAILED, nowMs, this.#components.random);
       this.#unstable.set(peer, redial);
       this.#redials.set(peer, redial);
@@ -169,7 +171,7 @@ export class Connector implements Service {
     if (this.#discovered.size >= MAX_DISCOVERED && !this.#discovered.has(peer)) return;
     this.#discovered.set(peer, nowMs);
     if (this.#connected.has(peer)) return;
-    // It is there just now: whatever failed before counts no more.
+    // The peer is up right now, so reset its backoff.
     this.#redials.delete(peer);
     this.#passIn(0);
   }
@@ -191,7 +193,7 @@ export class Connector implements Service {
     if (this.#running !== undefined) this.#nextPass.set(Math.max(delayMs, MIN_PASS_DELAY_MS));
   }
 
-  /** Looks at everything once: what to dial, what to close, when to look again. */
+  /** Runs one pass: dials, trims connections and schedules the next pass. */
   #pass(): void {
     const nowMs = this.#components.clock.monotonic();
     this.#readMembers();
@@ -205,7 +207,7 @@ export class Connector implements Service {
       ...[...this.#redials.values()].map(({ dueMs }) => dueMs),
       nowMs + MAX_PASS_DELAY_MS,
     );
-    // What is due and finds no free place waits for a dial to end, which passes again.
+    // A due dial without a free slot waits for another dial to finish, which triggers a pass.
     this.#passIn(nextMs > nowMs ? nextMs - nowMs : MAX_PASS_DELAY_MS);
   }
 
@@ -221,12 +223,12 @@ export class Connector implements Service {
     this.#neighbours = neighbours(this.#self, members);
   }
 
-  /** Gives each peer that should be connected and is not its next dial, and forgets the others. */
+  /** Schedules a dial for each wanted peer that is not connected, and drops the other retry entries. */
   #schedule(nowMs: number): void {
     for (const [peer, heardMs] of this.#discovered) {
       if (nowMs - heardMs > DISCOVERED_LIFETIME_MS) this.#discovered.delete(peer);
     }
-    // A member that is found need not be connected to unless it is a neighbour.
+    // A discovered member needs no connection unless it is a neighbour.
     const strangers = [...this.#discovered.keys()].filter((peer) => !this.#memberSet.has(peer));
     const wanted = new Set([...this.#neighbours, ...strangers, ...this.#standIns()]);
     for (const peer of this.#redials.keys()) {
@@ -240,8 +242,8 @@ export class Connector implements Service {
   }
 
   /**
-   * A few members more, taken at random, while fewer are connected than should be neighbours: when most of a
-   * large roster is switched off, those that are left may be nobody's neighbours.
+   * Picks a few random extra members while there are fewer connections than neighbours. When most of a large
+   * roster is switched off, the remaining peers may not be each other's neighbours.
    */
   #standIns(): NodeId[] {
     if (this.#connected.size >= this.#neighbours.size) return [];
@@ -263,7 +265,7 @@ export class Connector implements Service {
     if (result.outcome === "connected") this.#redials.delete(peer);
     else if (redial !== undefined) {
       if (redial.failures === 0) logger.info({ peer, ...result }, "Cannot reach a peer; trying again");
-      // One that only stands in makes room for the next.
+      // A failed substitute is dropped, to make room for another.
       if (this.#neighbours.has(peer) || this.#discovered.has(peer)) {
         this.#redials.set(peer, nextRedial(redial, clock.monotonic(), random));
       } else this.#redials.delete(peer);
@@ -276,7 +278,7 @@ export class Connector implements Service {
     const connections = [...this.#connected].map(([peer, connectedMs]) => ({ peer, connectedMs }));
     for (const peer of connectionsToTrim(connections, this.#neighbours, TRIM_LIMITS, nowMs)) {
       logger.debug({ peer }, "Closing a connection that is not needed");
-      // Counts as closed from now on, so that the next pass does not close it again.
+      // Treat it as closed now, so that the next pass does not close it again.
       this.#connected.delete(peer);
       this.#discovered.delete(peer);
       network
@@ -286,13 +288,13 @@ export class Connector implements Service {
   }
 }
 
-/** The first dial of a peer: at once by the lower id, a little later by the higher. */
+/** Schedules the first dial: immediately for the lower id, and a little later for the higher one. */
 function firstRedial(self: NodeId, peer: NodeId, nowMs: number, random: Random): Redial {
   const delayMs = self < peer ? 0 : TAKEOVER_DELAY_MS;
   return { failures: 0, dueMs: nowMs + delayMs + random.next() * FIRST_DELAY_SPREAD_MS };
 }
 
-/** After one more failure. */
+/** Backs off after another failure. */
 function nextRedial(redial: Redial, nowMs: number, random: Random): Redial {
   const failures = redial.failures + 1;
   return { failures, dueMs: nowMs + backoffMs(failures, BACKOFF, random) };

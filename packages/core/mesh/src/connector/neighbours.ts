@@ -29,7 +29,7 @@ interface OpenConnection {
 }
 
 interface Limits {
-  /** Limit on connections to peers that are not neighbours. */
+  /** Limit on all connections. Only those to peers that are not neighbours are closed to meet it. */
   readonly maxConnections: number;
   /** How long a connection to a peer that is not a neighbour is kept, because it was opened for a reason. */
   readonly spareLifetimeMs: number;

@@ -11,14 +11,14 @@ interface Options extends MdnsOptions {
 
 export interface FoundPages {
   readonly pages: readonly Page[];
-  /** Why it could not be asked on some networks. */
+  /** Why the query failed on some interfaces. */
   readonly problems: readonly string[];
 }
 
-/** Anybody can make up pages. */
+/** Bounded, because announcements can be forged. */
 const MAX_PAGES = 1_000;
 
-/** Looks for pages of peers on the local networks. Nothing of what is found is proven. */
+/** Browses the local networks for peers' web pages. The results are unauthenticated. */
 export async function browsePages(
   components: Omit<MdnsComponents, "logger">,
   { forMs, ...options }: Options,

@@ -11,71 +11,74 @@ import {
 } from "./mdns-topic.ts";
 
 export interface HostMesh {
-  /** Members that are alive, but this one. */
+  /** The live members, excluding this peer. */
   readonly alive: () => readonly PageServer[];
-  /** Whether the mesh knows if that one is there: what it announces itself says no more then. */
+  /** Whether membership knows this peer's state, in which case its own announcements are ignored. */
   readonly knows: (peer: NodeId) => boolean;
   readonly observe: (listener: () => void) => Unsubscribe;
 }
 
 interface Options {
   readonly self: NodeId;
-  /** Where this peer's page answers. */
+  /** The URLs of this peer's web page. */
   readonly urls: () => readonly string[];
-  /** None for a peer that belongs to no mesh. */
+  /** Undefined if this peer belongs to no mesh. */
   readonly mesh?: HostMesh;
 }
 
-/** Where those that answer for the name tell each other so. */
+/** The service under which peers announce that they answer for the host name. */
 const HOST_SERVICE = "_pic-host._tcp.local";
-/** A peer that answers already is heard within this time: two questions, and an answer to each. */
+/** Long enough to hear a peer that already answers: two queries and their responses. */
 const LISTEN_MS = 2_500;
-/** Addresses change without a word, and others fall silent. */
+/** Polling is needed because addresses change and peers go silent without notice. */
 const LOOK_INTERVAL_MS = 10_000;
-/** Half as long as records live, so that a peer that answers is never forgotten while it does. */
+/** Half the record TTL, so that the claim of a peer that still answers never expires. */
 const LONGEST_QUESTION_INTERVAL_MS = (TTL_SECONDS * 1_000) / 2;
-/** After a goodbye: the name goes to another one of the same mesh first, or back to a peer that was only restarted. */
+/**
+ * Grace period after a goodbye, so that a member of the same mesh, or the restarted peer, gets the name
+ * first.
+ */
 const SUCCESSION_MS = 5_000;
-/** A member whose turn it is says so at once. One that does not, speaks no multicast DNS. */
+/** The elected member announces itself at once. If it is silent this long, it is assumed not to run mDNS. */
 const PATIENCE_MS = 15_000;
-/** On one network. Anybody can make them up. */
+/** Per network. Bounded, because claims can be forged. */
 const MAX_CLAIMS = 64;
 
 interface Heard extends Claim {
   readonly untilMs: number;
 }
 
-/** What is known of one network. */
+/** The state of one network. */
 interface Place {
   readonly sinceMs: number;
   readonly claims: RecentMap<NodeId, Heard>;
   isAnswering: boolean;
   /** The member that should answer, and since when. */
   turn?: { readonly of: NodeId; readonly sinceMs: number };
-  /** Members whose turn it was, and that did not answer. */
+  /** Members that were elected but did not answer. */
   readonly silent: Set<NodeId>;
 }
 
-/** A member that is alive. */
+/** A live member. */
 interface PageServer {
   readonly id: NodeId;
-  /** Where its page answers. */
+  /** The URLs of its web page. */
   readonly urls: readonly string[];
 }
 
 /** A peer that answers for the name, or could. */
 export interface Claim {
   readonly id: NodeId;
-  /** Of any mesh. */
+  /** Whether it belongs to any mesh. */
   readonly isMember: boolean;
 }
 
 /**
- * Pure: which member of a mesh answers on a network for the name that all share. The same at all members that believe the
- * same of each other.
+ * Elects the member that answers for the shared host name on a network. Pure, so members with the same
+ * membership view agree.
  *
- * @param isThere whether such URLs lead to a machine on that network
- * @returns undefined when none serves a page there
+ * @param isThere whether the URLs point to a machine on that network
+ * @returns undefined if no member serves a page there
  */
 export function answeringMember(
   alive: readonly PageServer[],
@@ -85,8 +88,9 @@ export function answeringMember(
 }
 
 /**
- * Pure: whether a peer leaves the name to one that it has not agreed with, as of another mesh: members go before those
- * of no mesh, and one that answers before one that would like to. Of two that began at the same time one gives way.
+ * Whether a peer yields the name to one outside its election, such as a peer of another mesh. Members beat
+ * unclaimed peers, and a peer that already answers beats a candidate. If both answer, the lower id wins.
+ * Pure.
  */
 export function givesWay(self: Claim & { readonly isAnswering: boolean }, other: Claim): boolean {
   if (self.isMember !== other.isMember) return other.isMember;
@@ -94,12 +98,12 @@ export function givesWay(self: Claim & { readonly isAnswering: boolean }, other:
 }
 
 /**
- * Has the local network find one of those who serve a page under `MESH_HOST_NAME`: answers for it on those networks where
- * it is this peer's turn. This peer's page has to be served already.
+ * Makes `MESH_HOST_NAME` resolve to one peer that serves the web page, by answering for it on the networks
+ * where this peer is elected. The page must already be served.
  */
 export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }: Options): Service {
   const { clock, logger } = components;
-  /** By the name of the interface. */
+  /** Keyed by interface name. */
   const places = new Map<string, Place>();
   const topic: MdnsTopic = {
     longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,

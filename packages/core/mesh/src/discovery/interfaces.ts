@@ -1,30 +1,33 @@
 import { BlockList, isIP } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 
-/** An interface of this machine as one family of addresses has it, on which multicast can be spoken. */
+/** One address family of a local interface that can be used for multicast. */
 export interface LocalInterface {
-  /** As `eth0`. */
+  /** For example `eth0`. */
   readonly name: string;
   readonly family: "IPv4" | "IPv6";
-  /** The one that is spoken from, or over IPv6 one that other machines can dial. */
+  /** The source address or, for IPv6, one that other machines can dial. */
   readonly address: string;
   /** All addresses of that interface, of either family. */
   readonly addresses: readonly string[];
   readonly loopback: boolean;
-  /** As `192.168.1.7/24`; over IPv6 there may be several. */
+  /** For example `192.168.1.7/24`. IPv6 may have several. */
   readonly networks: readonly string[];
-  /** Whether this is IPv6 where there is IPv4 as well: peers that have both are met over IPv4, so that little is said here. */
+  /**
+   * Whether this is the IPv6 side of a dual-stack interface. Dual-stack peers meet over IPv4, so it carries
+   * little traffic.
+   */
   readonly isSecond: boolean;
 }
 
 export type ReadInterfaces = () => NodeJS.Dict<NetworkInterfaceInfo[]>;
 
-/** Most interfaces that are used: machines with containers have hundreds that lead nowhere. */
+/** Bounded, because container hosts can have hundreds of interfaces that lead nowhere. */
 const MAX_INTERFACES = 32;
 
 /**
- * Every IPv4 address of an interface that is up, loopback included: peers on one machine find each other there. And each
- * interface with an address of IPv6 that can be dialled, which those of containers mostly lack.
+ * Lists every IPv4 address of the interfaces that are up, including loopback, where peers on one machine find
+ * each other. Also lists each interface with a dialable IPv6 address, which most container interfaces lack.
  */
 export function usableInterfaces(interfaces: ReturnType<ReadInterfaces>): LocalInterface[] {
   const all = Object.entries(interfaces).map(([name, infos = []]) => ({ name, infos }));
@@ -69,8 +72,8 @@ function isLinkLocal(address: string): boolean {
 }
 
 /**
- * Whether an address is on a network of this interface. A socket of IPv4 hears the packets of all interfaces
- * (IP_MULTICAST_ALL of ip(7)), so that without this each would be answered on each of them.
+ * Whether an address is on one of this interface's subnets. An IPv4 socket receives the packets of all
+ * interfaces (IP_MULTICAST_ALL in ip(7)), so without this check each would be answered on all of them.
  */
 export function isFrom(local: LocalInterface, source: string): boolean {
   if (isIP(source) !== (local.family === "IPv6" ? 6 : 4)) return false;
@@ -84,8 +87,8 @@ export function isFrom(local: LocalInterface, source: string): boolean {
 }
 
 /**
- * Those URLs that lead to a machine on the network of the interface, without path and login. What somebody announces who has
- * proven nothing could name any other service that this machine reaches.
+ * The origins, without path or credentials, of the URLs that point into the interface's subnets. An
+ * unauthenticated announcement could otherwise name any service that this machine can reach.
  */
 export function originsOn(local: LocalInterface, urls: readonly string[]): readonly string[] {
   return urls.flatMap((text) => {
@@ -96,8 +99,8 @@ export function originsOn(local: LocalInterface, urls: readonly string[]): reado
 }
 
 /**
- * Those of this peer's addresses that a machine on the other side of the interface can dial: of the family that is
- * spoken, or where it listens on none of these, of the other one. Behind loopback is this machine, which can dial all.
+ * This peer's addresses that are dialable through the interface: those in its address family, or else those
+ * in the other one. On loopback, all addresses are dialable.
  */
 export function dialableOn(local: LocalInterface, addresses: readonly string[]): readonly string[] {
   if (local.loopback) return addresses;

@@ -15,8 +15,8 @@ import { peerOf, peerTexts, runOf, runTexts, serviceOf, urlsAt } from "./peer-re
 interface Options {
   readonly self: NodeId;
   /**
-   * What the members of the mesh find each other by (see `discoveryTag`), newest first: announced is the newest
-   * one alone, looked for are all. None, and nothing is said or asked.
+   * The mesh's discovery tags (see `discoveryTag`), newest first. Only the newest is announced, but all are
+   * browsed. If empty, nothing is announced or queried.
    */
   readonly tags: () => readonly string[];
   /** Detects another machine with this peer's identity. */
@@ -26,23 +26,23 @@ interface Options {
 export interface DuplicateIdentityOptions {
   /** Identifies this run of the process. */
   readonly run: string;
-  /** Where this peer's API answers. */
+  /** The URLs of this peer's API. */
   readonly urls: () => readonly string[];
   /** Called with the API URLs of a machine that announces this peer's identity with another run id. They are unverified. */
   readonly onFound: (urls: readonly string[]) => void;
 }
 
 export interface MdnsDiscovery extends Discovery {
-  /** To be called when `tags` has changed: says goodbye under the old one, and looks for the new ones at once. */
+  /** Call when `tags` changes. Sends a goodbye for the old tag and queries the new ones at once. */
   retag(): void;
 }
 
-/** After this long without an answer it is said that nobody answers. */
+/** A warning is logged if no peer is found within this time. */
 const PATIENCE_MS = 15_000;
-/** A peer not heard of for so long no longer counts. */
+/** A peer expires after this long without an announcement. */
 const PEER_LIFETIME_MS = 20 * 60_000;
 const MAX_PEERS = 5_000;
-/** Everybody on the LAN sees the tag and can make up peers. */
+/** Anyone on the LAN can see the tag and forge peers. */
 const LOG_RATE = { perSecond: 1, burst: 100, maxSenders: 1 } as const;
 
 /** Finds the peers of one mesh on the local network, by multicast DNS. */
@@ -53,7 +53,7 @@ export function mdnsDiscovery(
   const events = new Emitter<DiscoveredPeer>((error) =>
     logger.error({ error }, "A listener of discovery failed"),
   );
-  /** When each was heard of last, longest ago first. */
+  /** When each peer was last seen, oldest first. */
   const lastHeardMs = new RecentMap<NodeId, number>(MAX_PEERS);
   const rate = new RateLimiter(LOG_RATE);
   let ownAddresses: readonly string[] = [];
@@ -62,7 +62,8 @@ export function mdnsDiscovery(
     announced,
     heard,
     knownCount,
-    // Members that know each other tell who is there; one that has found nobody may be among those without IPv4.
+    // Connected members learn of others from each other. A peer that has found none may be among IPv6-only
+    // peers.
     asksSecond: () => knownCount() === 0,
   };
   const { refresh, ...service } = topicService("discovery", { mdns }, topic, (subscriptions) =>

@@ -10,7 +10,7 @@ const GROUPS = { IPv4: "224.0.0.251", IPv6: "ff02::fb" } as const;
 /** Also the hop limit: RFC 6762 section 11. */
 const TTL = 255;
 
-/** The most that a packet may have (RFC 6762 section 17). */
+/** Maximum packet size (RFC 6762 section 17). */
 const MAX_PACKET_BYTES = 9_000;
 
 interface Components {
@@ -19,26 +19,26 @@ interface Components {
 }
 
 interface Listeners {
-  /** A packet could not leave, or the socket is of no use any more. */
+  /** A send failed, or the socket is unusable. */
   onFailure(error: Error): void;
-  /** A packet has left. */
+  /** A packet was sent. */
   onWorking(): void;
 }
 
-/** One interface and family: a socket, which all topics share. */
+/** The socket for one interface and address family, shared by all topics. */
 export class MdnsLink {
   readonly local: LocalInterface;
   readonly #components: Components;
   readonly #port: number;
   readonly #listeners: Listeners;
   readonly #speakers = new Map<MdnsTopic, MdnsSpeaker>();
-  /** Packets that are on their way out. */
+  /** Sends in progress. */
   readonly #sending = new Set<Promise<void>>();
   #socket: Socket | undefined;
-  /** What does not leave any more is nobody's business. */
+  /** Send results are not reported while closing. */
   #isClosing = false;
 
-  /** @param port 5353, but in tests */
+  /** @param port 5353, except in tests */
   constructor(components: Components, local: LocalInterface, port: number, listeners: Listeners) {
     this.#components = components;
     this.local = local;
@@ -46,7 +46,7 @@ export class MdnsLink {
     this.#listeners = listeners;
   }
 
-  /** @throws the system's error when multicast cannot be spoken there */
+  /** @throws the system error if multicast is unavailable on the interface */
   async open(): Promise<void> {
     const { address, family, name } = this.local;
     const isIpv6 = family === "IPv6";
@@ -54,12 +54,12 @@ export class MdnsLink {
     const socket = createSocket({ type: isIpv6 ? "udp6" : "udp4", reuseAddr: true });
     const where = isIpv6 ? `::%${name}` : address;
     try {
-      // Over IPv4 to all addresses: bound to one of them it would not hear multicast. Over IPv6 to the group on this
-      // interface, so that nothing else is heard.
+      // IPv4 binds to the wildcard address, because a socket bound to one address receives no multicast. IPv6
+      // binds to the group on this interface, so it receives nothing else.
       socket.bind({ port: this.#port, address: isIpv6 ? `${GROUPS[family]}%${name}` : undefined });
       await once(socket, "listening");
       socket.addMembership(GROUPS[family], where);
-      // Sends there without asking the routing table, so that no default route is needed.
+      // Bypasses the routing table, so that no default route is needed.
       socket.setMulticastInterface(where);
       socket.setMulticastTTL(TTL);
       socket.setMulticastLoopback(true);
@@ -72,7 +72,7 @@ export class MdnsLink {
     this.#socket = socket;
   }
 
-  /** Begins with a topic, or takes in what has changed about it. Nothing is said before the link is open. */
+  /** Starts or refreshes a topic. Does nothing until the link is open. */
   speak(topic: MdnsTopic): void {
     if (this.#socket === undefined) return;
     const mouth = {
@@ -85,14 +85,14 @@ export class MdnsLink {
     speaker.refresh();
   }
 
-  /** Says goodbye as to one topic. */
+  /** Ends one topic and sends its goodbye. */
   async silence(topic: MdnsTopic): Promise<void> {
     this.#speakers.get(topic)?.end();
     this.#speakers.delete(topic);
     await Promise.all(this.#sending);
   }
 
-  /** Says goodbye as to all. */
+  /** Sends goodbyes for all topics and closes the socket. */
   async close(): Promise<void> {
     this.#isClosing = true;
     for (const speaker of this.#speakers.values()) speaker.end();
@@ -107,7 +107,7 @@ export class MdnsLink {
     const isNear = isFrom(this.local, source.address);
     const packet = this.local.family === "IPv6" || isNear ? decodePacket(message) : undefined;
     if (packet === undefined) return;
-    // A sender nearby that asks from another port is answered directly.
+    // An on-link sender that queries from another port gets a unicast reply.
     const isDirect = isNear && source.port !== this.#port;
     const reply = isDirect ? (answer: Packet) => this.#send(response(answer), source) : undefined;
     for (const speaker of this.#speakers.values()) speaker.onPacket(packet, reply);
@@ -142,7 +142,7 @@ function response(packet: Packet): Packet {
   return { ...packet, type: "response", flags: AUTHORITATIVE_ANSWER };
 }
 
-/** What is no DNS packet is skipped: anybody on the network can send anything. */
+/** Ignores invalid packets, since anyone on the network can send anything. */
 function decodePacket(message: Buffer): Packet | undefined {
   if (message.byteLength > MAX_PACKET_BYTES) return undefined;
   try {

@@ -4,17 +4,17 @@ import type { Announcement, Telling } from "./mdns-topic.ts";
 
 /** Time to live of records about a host, in s (RFC 6762 section 10). */
 export const TTL_SECONDS = 120;
-/** Of answers to those who will not hear of changes: no more than this. */
+/** Maximum TTL in unicast replies, whose recipients will not see updates. */
 const DIRECT_TTL_SECONDS = 10;
-/** A string in a TXT record has a length of one byte. */
+/** A TXT string has a one-byte length prefix. */
 const MAX_TEXT_BYTES = 255;
 
-/** Who is there? */
+/** Builds a PTR query for the instances of these services. */
 export function question(services: readonly string[]): { questions: { name: string; type: "PTR" }[] } {
   return { questions: services.map((name) => ({ name, type: "PTR" })) };
 }
 
-/** Whether somebody wants to know where a host is. */
+/** Whether a packet queries the address of the announced host. */
 export function isQuestionForHost({ host }: Announcement, packet: Packet): boolean {
   return (packet.questions ?? []).some(
     ({ name, type }) => name.toLowerCase() === host?.name && ["A", "AAAA", "ANY"].includes(type),
@@ -25,7 +25,7 @@ export function isQuestionFor(service: string, packet: Packet): boolean {
   return (packet.questions ?? []).some(({ name, type }) => type === "PTR" && name.toLowerCase() === service);
 }
 
-/** It is there; with `ttlSeconds` 0, that it is no more. */
+/** The records of an announcement. With `ttlSeconds` 0, they are a goodbye. */
 export function records(
   { service, instance, texts, host }: Announcement,
   ttlSeconds = TTL_SECONDS,
@@ -42,9 +42,9 @@ export function records(
 }
 
 /**
- * Where a host is. They take the place of what was known of it (the cache-flush bit of RFC 6762 section 10.2), but not
- * when they are taken back: another one may have announced itself by then. The last one says that there is no more, as
- * others would wait for an address of the family that is missing (section 6.1).
+ * A host's address records. They set the cache-flush bit (RFC 6762 section 10.2), except in a goodbye,
+ * because another peer may have claimed the name by then. The final NSEC record keeps resolvers from waiting
+ * for a missing address family (section 6.1).
  */
 function hostRecords({ name, addresses }: NonNullable<Announcement["host"]>, ttlSeconds: number): Answer[] {
   const common = { name, ttl: ttlSeconds, flush: ttlSeconds > 0 };
@@ -54,10 +54,10 @@ function hostRecords({ name, addresses }: NonNullable<Announcement["host"]>, ttl
 }
 
 /**
- * For somebody who asks for the host from another port than that of mDNS, as phones do: they hear nothing that is
- * multicast, and take what looks like an answer of DNS (RFC 6762 section 6.7).
+ * Builds a legacy unicast response (RFC 6762 section 6.7) to a host query from a port other than mDNS's, as
+ * phones send. Such clients receive no multicast and expect a conventional DNS response.
  *
- * @returns undefined when that is not asked
+ * @returns undefined if the packet does not query the host
  */
 export function directAnswer(announcement: Announcement, question: Packet): Packet | undefined {
   const { host } = announcement;
@@ -69,7 +69,7 @@ export function directAnswer(announcement: Announcement, question: Packet): Pack
   return { id, questions, answers };
 }
 
-/** What a packet tells of instances of a service. Whatever else is in it is skipped. */
+/** Extracts the TXT records of a service's instances from a packet, and ignores the rest. */
 export function tellingsIn(service: string, packet: Packet): Telling[] {
   const tellings: Telling[] = [];
   for (const record of [...(packet.answers ?? []), ...(packet.additionals ?? [])]) {
@@ -80,7 +80,7 @@ export function tellingsIn(service: string, packet: Packet): Telling[] {
   return tellings;
 }
 
-/** The value of the first string `<key>=<value>`: later ones of a key do not count (RFC 6763 section 6.4). */
+/** The value of the first `<key>=<value>` string. Later ones are ignored (RFC 6763 section 6.4). */
 export function valueOf(key: string, texts: readonly string[]): string | undefined {
   return valuesOf(key, texts)[0];
 }

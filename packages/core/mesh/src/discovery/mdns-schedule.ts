@@ -1,30 +1,33 @@
 import { jitter, type Random } from "@pi-controller/runtime";
 
-/** An answer waits this long, at random, so that not all answer at once (RFC 6762 section 6). */
+/**
+ * Responses are delayed randomly within this range, so that peers do not all answer at once (RFC 6762 section
+ * 6).
+ */
 const MIN_ANSWER_DELAY_MS = 20;
 const MAX_ANSWER_DELAY_MS = 120;
-/** With more peers known, answers are spread over a longer time: a hundred a second is what any network can carry. */
+/** Spreads responses over more time as the peer count grows. Any network can carry a hundred per second. */
 const SPREAD_PER_PEER_MS = 10;
-/** The same record is not multicast more often on an interface (RFC 6762 section 6). */
+/** Minimum interval between multicasts of one record on an interface (RFC 6762 section 6). */
 export const MIN_ANSWER_INTERVAL_MS = 1_000;
 
-/** An unasked announcement is repeated after these times (RFC 6762 section 8.3). */
+/** An unsolicited announcement is sent after each of these delays (RFC 6762 section 8.3). */
 export const ANNOUNCEMENT_DELAYS_MS = [0, 1_000, 3_000] as const;
 
 const FIRST_QUESTION_DELAY_MS = 100;
 const SECOND_QUESTION_DELAY_MS = 1_000;
 const MIN_STEADY_INTERVAL_MS = 30_000;
-/** With more peers known, questions come less often: so each question's answers stay a fixed load. */
+/** Queries slow down as the peer count grows, so that the response load stays constant. */
 const INTERVAL_PER_PEER_MS = 1_000;
-/** However many peers are known. */
+/** Upper bound, regardless of the peer count. */
 export const MAX_STEADY_INTERVAL_MS = 10 * 60_000;
 const JITTER_FRACTION = 0.2;
 
 /**
- * When to answer a question, in ms from now.
+ * The delay before answering a query, in ms.
  *
- * @param sinceLastMs how long ago the last answer went out on that interface
- * @param knownPeers that probably answer, too
+ * @param sinceLastMs time since the last response on that interface
+ * @param knownPeers how many peers will probably answer too
  */
 export function answerDelayMs(sinceLastMs: number, random: Random, knownPeers: number): number {
   const spreadMs = Math.max(MAX_ANSWER_DELAY_MS - MIN_ANSWER_DELAY_MS, knownPeers * SPREAD_PER_PEER_MS);
@@ -33,11 +36,11 @@ export function answerDelayMs(sinceLastMs: number, random: Random, knownPeers: n
 }
 
 /**
- * When to ask the next time, in ms from now: soon at first, then twice as late each time, up to an interval
- * that grows with the number of peers. As a question that another peer asked counts as asked (RFC 6762
- * section 7.3), the packets of a mesh grow with its size and not with its square.
+ * The delay before the next query, in ms. It starts short and doubles, up to an interval that grows with the
+ * peer count. Another peer's query suppresses this one's (RFC 6762 section 7.3), so traffic grows linearly
+ * with the mesh, not quadratically.
  *
- * @param longestMs the interval grows no further
+ * @param longestMs upper bound on the interval
  */
 export function questionDelayMs(
   asked: number,

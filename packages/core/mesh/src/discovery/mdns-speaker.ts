@@ -20,16 +20,16 @@ import type { Announcement, MdnsTopic } from "./mdns-topic.ts";
 interface Components {
   readonly clock: Clock;
   readonly random: Random;
-  /** Where packets leave; what comes of it is not this one's business. */
+  /** Sends packets, fire and forget. */
   readonly mouth: { ask(packet: Packet): void; tell(packet: Packet): void };
 }
 
-/** Over IPv6 the first questions are left out: until then IPv4 has found those that have both, some seconds. */
+/** IPv6 skips the first queries, which gives IPv4 a few seconds to find dual-stack peers. */
 const ASKED_OVER_IPV4 = 3;
 
 /**
- * Asks, answers and announces one topic on one interface. Where that is IPv6 beside IPv4, it says nothing unless somebody
- * has asked there, and asks only when the topic wants it.
+ * Queries, answers and announces one topic on one interface. On the IPv6 side of a dual-stack interface, it
+ * stays silent until queried, and queries only if the topic asks for it.
  */
 export class MdnsSpeaker {
   readonly #components: Components;
@@ -40,7 +40,7 @@ export class MdnsSpeaker {
   readonly #answering: SingleTimer;
   #announced: Announcement | undefined;
   #browsed: readonly string[] = [];
-  /** How often the question was asked, by any peer. */
+  /** How many times any peer has sent the query. */
   #asked = 0;
   #askedMs = Number.NEGATIVE_INFINITY;
   #answeredMs = Number.NEGATIVE_INFINITY;
@@ -53,19 +53,19 @@ export class MdnsSpeaker {
     this.#answering = new SingleTimer(components.clock, () => this.#tell());
   }
 
-  /** Begins, or takes in what has changed about the topic. */
+  /** Starts the topic, or picks up its changes. */
   refresh(): void {
     this.#announce(this.#topic.announced?.(this.#local));
     this.#browse(this.#topic.browsed?.() ?? []);
   }
 
-  /** Says goodbye to those who heard of it, and does nothing any more. */
+  /** Sends a goodbye if the topic was announced, and stops. */
   end(): void {
     this.#announce(undefined);
     this.#browse([]);
   }
 
-  /** @param reply to the sender, if it does not hear what is multicast */
+  /** @param reply sends a unicast reply, for a sender that receives no multicast */
   onPacket(packet: Packet, reply?: (packet: Packet) => void): void {
     if (packet.type === "query") {
       const answer = reply && this.#announced && directAnswer(this.#announced, packet);
@@ -86,7 +86,7 @@ export class MdnsSpeaker {
     this.#answering.cancel();
     const isGone = before?.service !== announcement?.service || before?.instance !== announcement?.instance;
     const isHeard = !this.#local.isSecond || this.#answeredMs > Number.NEGATIVE_INFINITY;
-    // It is lost like any packet: nothing depends on it.
+    // The goodbye may be lost like any packet, so nothing depends on it.
     if (before !== undefined && isGone && isHeard) this.#components.mouth.tell(records(before, 0));
     if (announcement === undefined || !isHeard) return;
     for (const delayMs of ANNOUNCEMENT_DELAYS_MS) {
@@ -114,7 +114,7 @@ export class MdnsSpeaker {
       const sinceLastMs = clock.monotonic() - this.#answeredMs;
       this.#answering.set(answerDelayMs(sinceLastMs, random, this.#knownCount));
     }
-    // Everybody answers everybody: once somebody has asked, nobody else needs to for a while.
+    // Responses are multicast, so one peer's query serves all others for a while.
     const isAsked =
       this.#browsed.length > 0 && this.#browsed.every((service) => isQuestionFor(service, packet));
     if (!isAsked || this.#asked === 0) return;
@@ -123,8 +123,8 @@ export class MdnsSpeaker {
   }
 
   /**
-   * What comes so soon after another is this one's own question that it hears, too, or brings no more answers than that
-   * one: where packets are lost, peers that start together would find each other a minute later if each counted.
+   * A query right after another is the echo of our own, or draws no further responses. If each one counted,
+   * peers that start together on a lossy network would find each other a minute later.
    */
   #noteAsked(): void {
     const nowMs = this.#components.clock.monotonic();

@@ -1,63 +1,63 @@
 import { type Clock, type Logger, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { LocalInterface } from "./interfaces.ts";
 
-/** One instance of a DNS-SD service: who offers it, and what is to be known of it. */
+/** One instance of a DNS-SD service, with its metadata. */
 export interface Announcement {
-  /** As `_pic-1a2b3c4d5e._tcp.local`. */
+  /** For example `_pic-1a2b3c4d5e._tcp.local`. */
   readonly service: string;
   /** First label of the instance's name: 63 bytes at most. */
   readonly instance: string;
-  /** Strings of the TXT record, as `id=...`; longer ones than 255 bytes are left out. */
+  /** The TXT strings, such as `id=...`. Those over 255 bytes are omitted. */
   readonly texts: readonly string[];
-  /** A host name that the announcing peer answers for, too, with all addresses that it has on the interface. */
+  /** A host name that the peer also answers for, with all its addresses on the interface. */
   readonly host?: { readonly name: string; readonly addresses: readonly string[] };
 }
 
-/** What somebody told of one instance. Not checked: anybody on the network can tell anything. */
+/** A received announcement of one instance. Unauthenticated: anyone on the network can forge it. */
 export interface Telling {
   readonly texts: readonly string[];
-  /** For how long it holds, in s; 0 to take it back. */
+  /** Time to live in seconds; 0 for a goodbye. */
   readonly ttlSeconds: number;
 }
 
-/** Something to be spoken of by multicast DNS: what to ask for, what to tell, what to make of answers. */
+/** One use of multicast DNS: what to query, what to announce and how to handle responses. */
 export interface MdnsTopic {
-  /** The services to ask for and to listen to; a topic without them only tells. */
+  /** The services to query and listen for. Without any, the topic only announces. */
   browsed?(): readonly string[];
-  /** What to tell on an interface; undefined for nothing. */
+  /** The announcement for an interface, if any. */
   announced?(local: LocalInterface): Announcement | undefined;
-  /** Somebody told of an instance of a service that is browsed. Must not throw. */
+  /** Called for each announcement of a browsed service. Must not throw. */
   heard?(telling: Telling, local: LocalInterface): void;
-  /** How many instances are known: the more there are, the less often it is asked. 0 when left out. */
+  /** The number of known instances; more make queries less frequent. Defaults to 0. */
   knownCount?(): number;
-  /** It is asked at least this often, however many are known; `MAX_STEADY_INTERVAL_MS` when left out. */
+  /** Upper bound on the query interval. Defaults to `MAX_STEADY_INTERVAL_MS`. */
   readonly longestQuestionIntervalMs?: number;
   /**
-   * Whether to ask over IPv6 where there is IPv4, too: only those without IPv4 are found by that, and all answer. No when
-   * left out.
+   * Whether to query over IPv6 on dual-stack interfaces too. That adds only IPv6-only peers, yet all peers
+   * respond. Defaults to false.
    */
   asksSecond?(): boolean;
 }
 
-/** A topic that is being spoken of. */
+/** A handle to an active topic. */
 export interface MdnsTalk {
-  /** To be called when what is browsed or announced has changed. */
+  /** Call when the browsed services or the announcement change. */
   refresh(): void;
-  /** Says goodbye, and ends. */
+  /** Sends a goodbye and stops. */
   end(): Promise<void>;
 }
 
 export interface TopicComponents {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Has to be started, and stopped after this. */
+  /** Must be started, and must be stopped after this service. */
   readonly mdns: { speak(topic: MdnsTopic): MdnsTalk };
 }
 
 /**
- * Speaks of a topic from its start to its stop; `refresh` does nothing at other times.
+ * A service that keeps a topic active while it runs. `refresh` does nothing at other times.
  *
- * @param begin adds what else lasts that long
+ * @param begin adds subscriptions with the same lifetime
  */
 export function topicService(
   name: string,

@@ -29,12 +29,12 @@ export interface MdnsComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** `lastingInterfaces` when left out. */
+  /** Defaults to `lastingInterfaces`. */
   readonly interfaces?: ReadInterfaces;
 }
 
 export interface MdnsOptions {
-  /** 5353 when left out. */
+  /** Defaults to 5353. */
   readonly port?: number;
 }
 

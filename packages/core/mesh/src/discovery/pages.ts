@@ -5,17 +5,17 @@ import { originsOn } from "./interfaces.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
 import { type MdnsTopic, type TopicComponents, topicService } from "./mdns-topic.ts";
 
-/** Where every peer tells people's programs of its page and API, whatever mesh it is of. */
+/** The service under which every peer, of any mesh, announces its web page and API to clients. */
 export const PAGE_SERVICE = "_pi-controller._tcp.local";
-/** A machine with several addresses on one network has a few. */
+/** A machine with several addresses on one network has several URLs. */
 const MAX_URLS = 4;
 
-/** What a peer tells everybody who asks. Nothing of it is proven. */
+/** A peer's public, unauthenticated announcement. */
 export interface Page {
   readonly nodeName: string;
-  /** Null for a peer that belongs to none yet. */
+  /** Null if the peer belongs to no mesh yet. */
   readonly meshName: string | null;
-  /** The best first. */
+  /** In order of preference. */
   readonly urls: readonly string[];
 }
 
@@ -34,10 +34,10 @@ export function pageTexts({ meshName, nodeName, urls }: Page): string[] {
 }
 
 /**
- * Reads that.
+ * Parses the output of `pageTexts`.
  *
- * @param originsOf takes those URLs that may be asked
- * @returns undefined for what makes no sense
+ * @param originsOf selects the URLs that are safe to contact
+ * @returns undefined if it is invalid
  */
 export function pageOf(
   texts: readonly string[],
@@ -52,15 +52,15 @@ export function pageOf(
 
 interface AnnouncerOptions {
   readonly self: NodeId;
-  /** As it is now. Told on each network are the URLs that lead there. */
+  /** Returns the current page. Each network is sent only the URLs on that network. */
   readonly page: () => Page;
-  /** Says when it has changed. */
+  /** Calls back when the page changes. */
   readonly observe?: (listener: () => void) => Unsubscribe;
-  /** How many others probably answer the same question; 0 when left out. */
+  /** How many other peers probably answer the same query. Defaults to 0. */
   readonly otherPeers?: () => number;
 }
 
-/** Makes the page of this peer known to people's programs on the local network. It has to serve already. */
+/** Announces this peer's web page to clients on the local network. The page must already be served. */
 export function pageAnnouncer(components: Pick<TopicComponents, "mdns">, options: AnnouncerOptions): Service {
   const topic: MdnsTopic = {
     announced(local) {

@@ -11,27 +11,29 @@ import {
   pendingPeerOf,
 } from "./pending.ts";
 
-/** Beyond this many, new peers are not taken in, so that a flood does not drive out those that are there. */
+/** New peers beyond this limit are ignored, so that a flood cannot evict known ones. */
 export const MAX_PENDING = 256;
-/** A goodbye counts after this, unless it is contradicted (RFC 6762 section 10.1). */
+/**
+ * A goodbye takes effect after this delay, unless the peer announces itself again (RFC 6762 section 10.1).
+ */
 const GOODBYE_MS = 1_000;
-/** Changes of one peer are told no more often than this. */
+/** Minimum interval between change notifications for one peer. */
 const CHANGE_INTERVAL_MS = 1_000;
 
 interface Entry {
   peer: PendingPeer;
-  /** When each address stops to hold, the one heard longest ago first. */
+  /** The expiry time of each address, least recently seen first. */
   readonly addresses: Map<string, number>;
   expiresMs: number;
   toldMs: number;
-  /** Exists while something is to be told that was not yet. */
+  /** True while a change has not been reported. */
   isChanged: boolean;
 }
 
 /**
- * The unclaimed peers that are there, and what is to be told of them. Times are monotonic, in ms.
+ * Tracks unclaimed peers and their unreported changes. Times are monotonic, in ms.
  *
- * One that speaks on several interfaces tells different addresses on each: they add up.
+ * A peer announces different addresses on each interface, and they are merged.
  */
 export class PendingTable {
   readonly #entries = new Map<NodeId, Entry>();
@@ -45,10 +47,10 @@ export class PendingTable {
   }
 
   /**
-   * Takes in what a peer said of itself.
+   * Records a peer's announcement.
    *
-   * @param ttlSeconds for how long that holds, no longer than the usual time though
-   * @returns false when there is no room for it
+   * @param ttlSeconds capped at `TTL_SECONDS`
+   * @returns false if the table is full
    */
   heard(peer: PendingPeer, ttlSeconds: number, nowMs: number): boolean {
     const entry = this.#entries.get(peer.peer);
@@ -68,13 +70,13 @@ export class PendingTable {
     return true;
   }
 
-  /** A peer said that it is no more. */
+  /** Records a peer's goodbye. */
   goodbye(id: NodeId, nowMs: number): void {
     const entry = this.#entries.get(id);
     if (entry !== undefined) entry.expiresMs = Math.min(entry.expiresMs, nowMs + GOODBYE_MS);
   }
 
-  /** What is to be told by now; it counts as told. */
+  /** Returns the changes that are due, and marks them as reported. */
   changes(nowMs: number): PendingChange[] {
     const changes: PendingChange[] = [];
     for (const [id, entry] of this.#entries) {
@@ -90,7 +92,7 @@ export class PendingTable {
     return changes;
   }
 
-  /** When `changes` has something to say; Infinity while there is nobody. */
+  /** When the next change is due; Infinity if the table is empty. */
   get nextDueMs(): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { expiresMs, isChanged, toldMs } of this.#entries.values()) {
@@ -100,7 +102,7 @@ export class PendingTable {
   }
 }
 
-/** @returns the addresses that hold now; those that were heard of longest ago go when there are too many */
+/** @returns the unexpired addresses; the least recently seen are evicted if there are too many */
 function addressesAfter(
   known: Map<string, number>,
   heard: readonly string[],
@@ -128,14 +130,14 @@ function isSame(one: PendingPeer, other: PendingPeer): boolean {
 }
 
 interface Options {
-  /** This peer was pending once itself. */
+  /** Ignored in announcements, because this peer was once unclaimed itself. */
   readonly self: NodeId;
 }
 
-/** Asked twice in the time for which an announcement holds, so that one lost packet loses nobody. */
+/** Two queries per TTL, so that one lost packet does not expire a peer. */
 const LONGEST_QUESTION_INTERVAL_MS = 45_000;
 const LOG_PERIOD_MS = 60_000;
-/** Anybody can make up unclaimed peers; a room of real ones that are switched on together is told of in full. */
+/** Unclaimed peers can be forged. The burst still covers a roomful of real ones powered on together. */
 const LOG_RATE = { perSecond: 1, burst: 40, maxSenders: 1 } as const;
 
 /** Finds the unclaimed peers on the local network, for a member to show and to admit. */
@@ -153,7 +155,7 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
     longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,
     browsed: () => [PENDING_SERVICE],
     knownCount: () => table.size,
-    // Nobody else tells of them, and few answer.
+    // There is no other way to learn of unclaimed peers, and few respond.
     asksSecond: () => true,
     heard,
   };
@@ -180,7 +182,7 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
     tell();
   }
 
-  /** Tells what is due, and looks again when more is. */
+  /** Emits the changes that are due and schedules the next run. */
   function tell(): void {
     for (const change of table.changes(clock.monotonic())) {
       log(change);

@@ -7,18 +7,18 @@ import { valueOf, valuesOf } from "./mdns-records.ts";
 import { type MdnsTopic, type Telling, type TopicComponents, topicService } from "./mdns-topic.ts";
 import { peerOf, peerTexts } from "./peer-records.ts";
 
-/** A peer on the local network that belongs to no mesh yet. Nothing of it is proven: anybody can announce anything. */
+/** A peer on the local network that belongs to no mesh yet. All fields are unauthenticated. */
 export interface PendingPeer extends DiscoveredPeer {
-  /** What it calls itself: a host name. */
+  /** Its self-reported host name. */
   readonly name: string;
   /** The id of the join token that it carries, if any. */
   readonly joinToken?: string;
-  /** Of its network adapters: others may know the machine by one of them. Left out by earlier versions. */
+  /** The MAC addresses of its adapters, by which others may know the machine. Earlier versions omit them. */
   readonly macAddresses?: readonly string[];
 }
 
 export interface PendingChange {
-  /** `found` also when a peer that was there tells something else of itself. */
+  /** `found` is also emitted when a known peer's announcement changes. */
   readonly kind: "found" | "lost";
   readonly peer: PendingPeer;
 }
@@ -26,20 +26,20 @@ export interface PendingChange {
 /** Port: the unclaimed peers on the local network. */
 export interface PendingDiscovery {
   observe(listener: (change: PendingChange) => void): Unsubscribe;
-  /** Those that are there now, at most 256. */
+  /** The currently known peers, at most 256. */
   pending(): readonly PendingPeer[];
 }
 
-/** Port: makes an unclaimed peer known on the local network, until it is stopped. */
+/** Port: announces an unclaimed peer on the local network until stopped. */
 export interface PendingAnnouncer extends Service {
-  /** Where it can be dialled from now on; nothing is announced before. */
+  /** Sets the dialable addresses. Nothing is announced before the first call. */
   announce(addresses: readonly string[]): void;
 }
 
-/** Where unclaimed peers announce themselves, whatever mesh they will be of. */
+/** The service under which unclaimed peers announce themselves, whichever mesh they will join. */
 export const PENDING_SERVICE = "_pic-pending._tcp.local";
 
-/** Ethernet and Wi-Fi, and some that people have plugged in. */
+/** Enough for Ethernet, Wi-Fi and a few plug-in adapters. */
 const MAX_MAC_ADDRESSES = 4;
 
 const claimSchema = z.object({
@@ -51,14 +51,14 @@ const claimSchema = z.object({
   macAddresses: z.array(z.string().regex(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/)).max(MAX_MAC_ADDRESSES),
 });
 
-/** What an unclaimed peer tells of itself. */
+/** The TXT strings of an unclaimed peer. */
 export function pendingTexts({ peer, addresses, name, joinToken, macAddresses = [] }: PendingPeer): string[] {
   const token = joinToken === undefined ? [] : [`t=${joinToken}`];
   const adapters = macAddresses.slice(0, MAX_MAC_ADDRESSES).map((macAddress) => `m=${macAddress}`);
   return [...peerTexts(peer, addresses), `n=${name}`, ...token, ...adapters];
 }
 
-/** Reads that. @returns undefined for what makes no sense */
+/** Parses the output of `pendingTexts`. @returns undefined if it is invalid */
 export function pendingPeerOf(telling: Telling): PendingPeer | undefined {
   const peer = peerOf(telling);
   const claim = claimSchema.safeParse({
@@ -78,14 +78,14 @@ export function pendingPeerOf(telling: Telling): PendingPeer | undefined {
 
 interface Options {
   readonly self: NodeId;
-  /** What this node calls itself: a host name. */
+  /** This node's host name. */
   readonly name: string;
   /** The id of the join token that it carries: never the token itself. */
   readonly joinToken?: string | undefined;
   readonly macAddresses?: () => readonly string[];
 }
 
-/** Makes an unclaimed peer known to the members of whatever mesh on the local network. */
+/** Announces an unclaimed peer to the members of any mesh on the local network. */
 export function pendingAnnouncer(
   components: Pick<TopicComponents, "mdns">,
   options: Options,

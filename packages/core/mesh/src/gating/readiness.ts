@@ -5,31 +5,31 @@ import type { ConnectionGater, Introduction } from "./ports.ts";
 
 /** The request method over which two peers introduce themselves. */
 export const INTRODUCTION_METHOD = "trust.introduction";
-/** A peer that has not introduced itself by then is not waited for. */
+/** Deadline for the introduction handshake. */
 const INTRODUCTION_TIMEOUT_MS = 5_000;
-/** Most requests of one connection that wait for its introduction. */
+/** Maximum number of requests per connection that may wait for the introduction. */
 const MAX_WAITING = 64;
 
 export interface GatingComponents {
   readonly clock: Clock;
-  /** Who may be connected to, ask, and be heard. */
+  /** Decides which peers may connect, send requests and gossip. */
   readonly gater: ConnectionGater;
-  /** What comes first on each connection; without it, connections are used at once. */
+  /** The handshake on each new connection. Without it, connections are usable immediately. */
   readonly introduction?: Introduction | undefined;
 }
 
-/** Sends one request of the introduction, which must end within the time given. */
+/** Sends one introduction request, with a timeout. */
 type AskPeer = (payload: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
 
 /**
- * Whether one connection may be used: not before this side's introduction has ended, and then until it closes.
- * Without an introduction it is ready from the beginning.
+ * Tracks whether a connection is usable: from the end of this side's introduction until it closes. Without an
+ * introduction, it is ready immediately.
  */
 export class Readiness {
   readonly peer: NodeId;
   readonly #components: GatingComponents;
   readonly #waiting = new Set<(error?: MeshError) => void>();
-  /** Ends this side's introduction when the connection closes. */
+  /** Aborts this side's introduction when the connection closes. */
   #abandon: ((error: MeshError) => void) | undefined;
   #state: "introducing" | "ready" | MeshError;
 
@@ -44,10 +44,10 @@ export class Readiness {
   }
 
   /**
-   * Runs this side's introduction, then lets in what waits. To be called once.
+   * Runs this side's introduction, then releases the waiting requests. Call only once.
    *
-   * @throws MeshError PERMISSION_DENIED when the gater does not let the peer in after it, DEADLINE_EXCEEDED, or
-   *   whatever the introduction threw: the connection must not be used then
+   * @throws MeshError PERMISSION_DENIED if the gater rejects the peer afterwards, DEADLINE_EXCEEDED, or the
+   * introduction's own error. The connection must not be used then
    */
   async introduce(ask: AskPeer): Promise<void> {
     try {
@@ -62,10 +62,10 @@ export class Readiness {
   }
 
   /**
-   * Resolves once it is ready.
+   * Resolves once the connection is ready.
    *
-   * @throws MeshError UNAVAILABLE when it has closed, RESOURCE_EXHAUSTED when too many wait already, CANCELLED
-   *   when the signal aborts
+   * @throws MeshError UNAVAILABLE if it has closed, RESOURCE_EXHAUSTED if too many are waiting, CANCELLED if
+   * the signal aborts
    */
   whenReady(signal?: AbortSignal): Promise<void> {
     if (this.#state === "ready") return Promise.resolve();
@@ -85,7 +85,7 @@ export class Readiness {
     });
   }
 
-  /** Lets nothing in any more: the connection is gone. */
+  /** Marks the connection as closed, and rejects waiting and future requests. */
   close(): void {
     if (this.#state !== "introducing" && this.#state !== "ready") return;
     this.#settle(new MeshError("UNAVAILABLE", `The connection to ${this.peer} was closed`));
@@ -112,12 +112,12 @@ export class Readiness {
   }
 }
 
-/** Never rejects: whatever happens becomes an answer. */
+/** Never rejects: errors are returned as answers. */
 export type GatedRequests = (call: Call, readiness: Readiness) => Promise<Answer>;
 
 /**
- * The one way to the request handlers: asks the gater at each request, and keeps all but the introduction waiting
- * until the connection has been introduced.
+ * The only path to the request handlers. Checks the gater on every request, and holds all but introduction
+ * requests until the connection is ready.
  */
 export function gatedRequests(
   { clock, gater, introduction }: GatingComponents,
@@ -146,7 +146,7 @@ export function gatedRequests(
   }
 }
 
-/** Why nothing is taken from a peer, and nothing sent to it. */
+/** The error for any traffic to or from a peer that the gater rejects. */
 export function notAllowed(peer: NodeId): MeshError {
   return new MeshError("PERMISSION_DENIED", `${peer} is not allowed in this mesh`);
 }

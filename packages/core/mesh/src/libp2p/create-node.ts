@@ -23,13 +23,13 @@ import { networkProtector } from "./network-protector.ts";
 import { frameLimitedYamux } from "./yamux-frame-limit.ts";
 
 export interface NodeOptions {
-  /** Multiaddrs, as `/ip4/0.0.0.0/tcp/4101`; none for a peer that only dials. */
+  /** Multiaddrs such as `/ip4/0.0.0.0/tcp/4101`; empty for a peer that only dials. */
   readonly listen: readonly string[];
-  /** Part of the names of all protocols: peers that use another one are not connected to. */
+  /** Part of every protocol name, so peers with a different mesh name cannot connect. */
   readonly meshName: string;
-  /** No more inbound connections than this. */
+  /** Limit on inbound connections. */
   readonly maxConnections: number;
-  /** No more of them than this from one sender, see `senderOf`; no such limit when left out, as peers may share one. */
+  /** Limit per sender (see `senderOf`). Unlimited by default, because peers may share a host. */
   readonly maxConnectionsOfHost?: number;
 }
 
@@ -39,17 +39,17 @@ interface NodeComponents {
   readonly logger: Logger;
   readonly gater: ConnectionGater;
   readonly networkKeys?: NetworkKeys | undefined;
-  /** Resolves when a connection may carry more than requests, which are let in one by one. */
+  /** Resolves when a connection may carry other streams than requests, which are gated individually. */
   readonly whenReady: (connection: Connection) => Promise<void>;
 }
 
-/** What libp2p listens with. */
+/** The listening part of libp2p's transport manager. */
 interface Listeners {
   getAddrs(): Multiaddr[];
   listen(addresses: Multiaddr[]): Promise<void>;
 }
 
-/** Where a node listens, and what it speaks beside requests: nothing, or gossip and what that needs to know of others. */
+/** A node's listeners and, optionally, gossipsub with the identify service that it depends on. */
 type Services = {
   listeners: Listeners;
   identify?: Identify;
@@ -57,13 +57,16 @@ type Services = {
 };
 export type Node = Libp2p<Services>;
 
-/** How long a stranger may take for the handshake; a machine on the LAN needs milliseconds, a busy Pi a second. */
+/**
+ * Handshake deadline for an unauthenticated peer. A machine on the LAN needs milliseconds, a busy Pi a
+ * second.
+ */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Many peers behind one address are legitimate (simulated ones, and after a power cut all dial at once). */
 const INBOUND_CONNECTIONS_PER_SECOND = 200;
-/** Handshakes under way: enough that a few strangers who never finish theirs do not keep others out. */
+/** Concurrent handshakes. High enough that a few strangers who never finish theirs cannot lock others out. */
 const MAX_PENDING_INBOUND = 256;
-/** Ours are two request streams, two of gossip and now and then one of identify. */
+/** We use two request streams, two gossip streams and occasionally one for identify. */
 const MAX_STREAMS_PER_CONNECTION = 32;
 const STREAM_WINDOW_BYTES = 256 * 1024;
 const STREAM_BUFFER_BYTES = 1024 * 1024;
@@ -81,7 +84,10 @@ const log: Libp2pLogger = Object.assign(() => undefined, {
  */
 const silentLibp2pLogger: ComponentLogger = { forComponent: () => log };
 
-/** A libp2p node that has not started. It speaks what is handled on it later, and gossip when that is asked for. */
+/**
+ * Creates a libp2p node without starting it. It serves the protocols registered later, plus gossip if
+ * enabled.
+ */
 export function createNode(
   { privateKey, clock, logger, gater, networkKeys, whenReady }: NodeComponents,
   options: NodeOptions & { readonly gossip: boolean },
@@ -96,9 +102,9 @@ export function createNode(
     connectionGater: gater,
     ...(networkKeys && { connectionProtector: () => networkProtector({ networkKeys, clock, logger }) }),
     addresses: {
-      // The others follow when its port is known: see `startNode`.
+      // The other addresses are added once this one's port is known; see `startNode`.
       listen: listen.slice(0, 1),
-      // Not those that libp2p would tell: it keeps all that are good on the internet to itself.
+      // Replaces libp2p's own list, which withholds all publicly routable addresses.
       announceFilter: () =>
         lasting(listeners?.getAddrs() ?? [], listen).map((own) => own.encapsulate(`/p2p/${peer}`)),
     },
@@ -106,7 +112,7 @@ export function createNode(
     connectionEncrypters: [noise()],
     streamMuxers: [
       frameLimitedYamux(STREAM_WINDOW_BYTES, {
-        // The request protocol has its own, which also ends connections that are dead.
+        // The request protocol has its own keep-alive, which also closes dead connections.
         enableKeepAlive: false,
         maxInboundStreams: MAX_STREAMS_PER_CONNECTION,
         maxOutboundStreams: MAX_STREAMS_PER_CONNECTION,
@@ -124,16 +130,16 @@ export function createNode(
       inboundUpgradeTimeout: HANDSHAKE_TIMEOUT_MS,
       outboundStreamProtocolNegotiationTimeout: HANDSHAKE_TIMEOUT_MS,
       inboundStreamProtocolNegotiationTimeout: HANDSHAKE_TIMEOUT_MS,
-      // The connector redials; libp2p's own attempts would come on top.
+      // The connector redials, so libp2p's retries would be redundant.
       reconnectRetries: 0,
-      // In the order given: the dial plan knows better which address is likely.
+      // Keep the order of the dial plan, which knows better which address is likely to work.
       addressSorter: () => 0,
     },
-    // It aborts connections of a process that is short of CPU. Membership finds out who is gone.
+    // The monitor aborts the connections of a CPU-starved process. Membership detects failures instead.
     connectionMonitor: { enabled: false },
     services: {
       listeners({ transportManager }) {
-        // Not itself: libp2p would start it once more, as a service.
+        // Wrapped, because libp2p would start the transport manager again as a service.
         listeners = {
           getAddrs: () => transportManager.getAddrs(),
           listen: (addresses) => transportManager.listen(addresses),
@@ -144,7 +150,7 @@ export function createNode(
         identify: (components) =>
           identify({
             protocolPrefix: protocolPrefix(options.meshName),
-            // Run by the gossip overlay, when a connection has been introduced.
+            // The gossip overlay runs identify after the introduction.
             runOnConnectionOpen: false,
           })(holdStreams(components, whenReady)),
         gossipsub: (components) => gossipsub(gossipOptions)(holdStreams(components, whenReady)),
@@ -153,7 +159,10 @@ export function createNode(
   });
 }
 
-/** Without those that change every day and were not asked for: others would have to be told each time. */
+/**
+ * Drops temporary addresses unless they were configured explicitly. They change daily and would have to be
+ * re-announced each time.
+ */
 function lasting(own: readonly Multiaddr[], listen: readonly string[]): Multiaddr[] {
   const asked = new Set(listen.map(machineOf));
   const passing = passingAddresses();
@@ -163,15 +172,15 @@ function lasting(own: readonly Multiaddr[], listen: readonly string[]): Multiadd
   });
 }
 
-/** What the names of all protocols and topics of a mesh begin with, without a slash. */
+/** The prefix of all of a mesh's protocol and topic names, without leading or trailing slash. */
 export function protocolPrefix(meshName: string): string {
   return `pi-controller/${meshName}`;
 }
 
 /**
- * Starts a node. Where any free port will do, it is the same one at all addresses, if possible.
+ * Starts a node. Addresses with port 0 share the same ephemeral port if possible.
  *
- * @throws MeshError FAILED_PRECONDITION when it cannot listen where it should; names the port in use
+ * @throws MeshError FAILED_PRECONDITION if it cannot listen; the message names the port in use
  */
 export async function startNode(node: Node, listen: readonly string[]): Promise<void> {
   const { listeners } = node.services;
@@ -202,18 +211,18 @@ function explainListenError(message: string, listen: readonly string[]): string 
   return `Cannot listen on ${listen.join(", ")}: ${message}`;
 }
 
-/** The part of libp2p's registrar that a service uses to say which protocols it answers. */
+/** The part of libp2p's registrar with which a service registers its protocols. */
 interface Registrar {
   handle(protocol: string, handler: StreamHandler, ...options: never[]): Promise<void>;
 }
 
 /**
- * The components that a libp2p service is made with, changed so that streams which others open to it wait.
+ * Wraps a libp2p service's components so that its inbound streams wait until the connection is ready.
  *
- * libp2p's own means for that, `use`, cannot be taken: it appends the handler to the list of what runs before the
- * handler at each stream, so that the second stream is handled twice (libp2p 3.3.11, connection.ts).
+ * libp2p's `use` middleware does not work for this: it appends the handler to the middleware list on every
+ * stream, so the second stream is handled twice (libp2p 3.3.11, connection.ts).
  *
- * @param whenReady resolves when the connection may carry streams; when it rejects, the stream is aborted
+ * @param whenReady resolves when the connection may carry streams; if it rejects, the stream is aborted
  */
 function holdStreams<Components extends { registrar: object }>(
   components: Components,

@@ -1,15 +1,15 @@
 import { errorCode } from "@pi-controller/runtime";
 import type { DialResult } from "../network.ts";
 
-/** What is known of a peer when it is to be dialled. All addresses are without the peer's id. */
+/** The input for planning a dial. No address includes the peer id. */
 export interface DialKnowledge {
-  /** Announced or told, most recent first. */
+  /** Announced or learnt from others, most recent first. */
   readonly addresses: readonly string[];
-  /** Where it was last reached by a dial. */
+  /** The address of the last successful dial. */
   readonly lastReached: string | undefined;
-  /** Hosts, as `ip4/192.168.1.7`, from which it connected to us. */
+  /** Hosts, such as `ip4/192.168.1.7`, from which it has connected to us. */
   readonly seenHosts: readonly string[];
-  /** Addresses of this peer itself, which say nothing about another one. */
+  /** This peer's own addresses, which cannot lead to another peer. */
   readonly own: readonly string[];
 }
 
@@ -17,20 +17,20 @@ export interface DialCandidate {
   readonly address: string;
   /** True when a refusal there means that the peer's process is gone. */
   readonly decisive: boolean;
-  /** True for IPv6 where both sides have IPv4: it gets the time that the others leave, and takes none of theirs. */
+  /** True for IPv6 if both sides have IPv4. Such an address gets only the time that the others leave over. */
   readonly spare: boolean;
 }
 
 export type DialFailure = "refused" | "unreachable";
 
-/** Most addresses of one peer that one dial tries. */
+/** Maximum number of addresses tried per dial. */
 const MAX_CANDIDATES = 8;
 
 /**
- * Which addresses to try, in which order. The one where the peer was last reached decides whether it is
- * gone; then those on a machine from which it was seen; without either, all that it announces. Loopback
- * addresses belong to every machine: they count only for a peer that announces nothing else. IPv6 comes last where both
- * sides have IPv4, so that nobody waits longer for having both.
+ * Chooses and orders the addresses to try. The last address that worked decides whether the peer is gone;
+ * failing that, those on a host it connected from; failing that, all announced ones. Every machine has
+ * loopback addresses, so they are used only if the peer announces nothing else. IPv6 comes last if both sides
+ * have IPv4, so that dual stack never slows a dial.
  */
 export function planDial(knowledge: DialKnowledge): DialCandidate[] {
   const others = knowledge.addresses.filter((address) => !knowledge.own.includes(address));
@@ -58,7 +58,7 @@ export function planDial(knowledge: DialKnowledge): DialCandidate[] {
     .map((address) => ({ address, decisive: isDecisive(address), spare: isSpare(address) }));
 }
 
-/** The outcome of a dial that reached nobody. */
+/** The result of a dial in which every address failed. */
 export function failedDial(
   failures: readonly { readonly candidate: DialCandidate; readonly failure: DialFailure; reason: string }[],
 ): DialResult {
@@ -68,7 +68,7 @@ export function failedDial(
   return { outcome: refused ? "refused" : "unreachable", reason };
 }
 
-/** The part of a multiaddr that names the machine, as `ip4/192.168.1.7`. */
+/** The host part of a multiaddr, such as `ip4/192.168.1.7`. */
 export function machineOf(address: string): string {
   return address.split("/").slice(1, 3).join("/");
 }
@@ -90,7 +90,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ECONNRESET: "the connection was reset",
 };
 
-/** How libp2p calls it when the other side speaks another protocol, such as HTTP. */
+/** libp2p's error names for a remote end that speaks another protocol, such as HTTP. */
 const NO_PEER_THERE = [
   "EncryptionFailedError",
   "InvalidMessageError",
@@ -99,13 +99,13 @@ const NO_PEER_THERE = [
   "UnexpectedEOFError",
 ];
 
-/** How libp2p calls it when this side's gater does not let it connect. */
+/** libp2p's error names for a connection that the local gater denied. */
 const DENIED = ["ConnectionInterceptedError", "DialDeniedError"];
 
 /**
- * What a failed dial of one address means.
+ * Classifies the failed dial of one address.
  *
- * libp2p passes Node's error on as it is when one address was tried, and wraps several in an AggregateError.
+ * libp2p passes Node's error through if one address was tried, and wraps several in an AggregateError.
  */
 export function explainDialError(error: unknown): { failure: DialFailure; reason: string } {
   const errors = flatten(error);

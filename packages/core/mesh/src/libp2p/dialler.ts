@@ -9,7 +9,7 @@ import type { Node } from "./create-node.ts";
 import { type DialCandidate, explainDialError, failedDial, planDial, withoutPeerId } from "./dial-plan.ts";
 import type { PeerLinks } from "./peer-links.ts";
 
-/** Each address gets its share of the time that is left, but no less than this. */
+/** Each address gets a share of the remaining time, but at least this much. */
 const MIN_ADDRESS_TIMEOUT_MS = 250;
 const NO_ANSWER: DialResult = { outcome: "unreachable", reason: "no answer in time" };
 
@@ -19,14 +19,14 @@ interface Components {
   readonly gater: ConnectionGater;
   readonly links: PeerLinks;
   readonly node: Node;
-  /** Where this peer listens. */
+  /** This peer's listen addresses. */
   readonly own: () => readonly string[];
 }
 
-/** Never throws for what the network does. A dial that is under way already is joined. */
+/** Never throws for network failures. Concurrent dials of one target share an attempt. */
 export type Dial = (target: DialTarget, timeoutMs: number) => Promise<DialResult>;
 
-/** Connects to peers, address by address, and says what came of it. */
+/** Dials a peer's addresses one at a time and reports the outcome. */
 export function dialler({ addressBook, clock, gater, links, node, own }: Components): Dial {
   const underWay = new Map<string, Promise<DialResult>>();
   return (target, timeoutMs) => {
@@ -56,10 +56,11 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
         return { outcome: "connected", peer };
       } catch (error) {
         failures.push({ candidate, ...explainDialError(error) });
-        // Not libp2p's: the peer was reached, and what came of it is the same at each of its addresses.
+        // A MeshError is ours, not libp2p's: the peer was reached, so its other addresses would fail the same
+        // way.
         hopeless = error instanceof MeshError;
       }
-      // The peer may have dialled us meanwhile: then libp2p ends the second connection.
+      // The peer may have dialled us in the meantime, in which case libp2p closes the second connection.
       const connected = connectedTo(target);
       if (connected !== undefined) return connected;
       if (hopeless || clock.monotonic() >= endMs) break;
@@ -89,7 +90,7 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
       const where = "peer" in target ? `${withoutPeerId(address)}/p2p/${target.peer}` : address;
       const connection = await node.dial(multiaddr(where), { signal: deadline.signal });
       const link = await abortable(links.open(connection), deadline.signal);
-      // A dial that ends with a connection that the peer opened has not reached it there.
+      // If the dial returned an inbound connection, it has not shown that the address works.
       if (connection.direction === "outbound") addressBook.reached(link.peer, link.address);
       return link.peer;
     } finally {

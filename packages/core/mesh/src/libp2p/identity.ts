@@ -14,17 +14,17 @@ const MAX_FILE_BYTES = 1024;
 export interface Identity {
   readonly privateKey: Ed25519PrivateKey;
   readonly peer: NodeId;
-  /** True when there was none and this call made it. */
+  /** True if this call generated the key. */
   readonly created: boolean;
 }
 
 /**
- * The key that makes this peer who it is, from `identity.key` in its data directory; made at the first start.
- * The file holds libp2p's protobuf of the private key in base64.
+ * Loads this peer's private key from `identity.key` in its data directory, or generates it on the first
+ * start. The file holds libp2p's protobuf encoding of the key in base64.
  *
- * @param keys how it stands in the file
- * @throws MeshError FAILED_PRECONDITION when the file can be read by others, is no file, or cannot be read or
- *   written; DATA_LOSS when it holds no Ed25519 key. A key that is there is never replaced.
+ * @param keys seals and unseals the file's content
+ * @throws MeshError FAILED_PRECONDITION if the file is readable by others, is not a regular file, or cannot
+ * be read or written; DATA_LOSS if it holds no Ed25519 key. An existing key is never replaced.
  */
 export async function loadOrCreateIdentity(
   dataDirectory: string,
@@ -44,7 +44,7 @@ export async function loadOrCreateIdentity(
   return identityOf(privateKey, true);
 }
 
-/** A key for somebody who need not be known again. */
+/** Generates a key for a throwaway identity. */
 export function temporaryKey(): Promise<Ed25519PrivateKey> {
   return generateKeyPair("Ed25519");
 }

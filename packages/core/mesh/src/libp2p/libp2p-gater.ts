@@ -4,8 +4,8 @@ import type { ConnectionGater } from "../gating/ports.ts";
 
 const LOG_PERIOD_MS = 60_000;
 /**
- * Connections that one peer may have open to this one, dead ones included that are not noticed yet: a member that
- * opens ever more leaves the others their places.
+ * Limit on one peer's connections, including dead ones not yet detected, so that one member cannot use up all
+ * slots.
  */
 const MAX_CONNECTIONS_OF_PEER = 8;
 
@@ -14,13 +14,13 @@ interface Components {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connectionsOf: (peer: PeerId) => number;
-  /** Whether the machine at that address has as many connections as one machine may have. */
+  /** Whether the host at this address has reached its connection limit. */
   readonly isCrowded: (address: string) => boolean;
 }
 
 /**
- * Asks the gater wherever libp2p lets it: before a dial, straight after the handshake has proven who is there and
- * before anything is agreed on, and once more when the connection is ready. Remembers nobody that it turned away.
+ * Consults the gater at every libp2p hook: before a dial, right after the handshake authenticates the peer
+ * and before any negotiation, and again when the connection is ready. Keeps no state about rejected peers.
  */
 export function libp2pGater({ gater, clock, logger, connectionsOf, isCrowded }: Components): Libp2pGater {
   const limited = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
@@ -39,7 +39,7 @@ export function libp2pGater({ gater, clock, logger, connectionsOf, isCrowded }: 
     denyInboundConnection: ({ remoteAddr }) => isCrowded(remoteAddr.toString()),
     denyInboundEncryptedConnection: (peerId) => turnsAway(peerId) || hasEnough(peerId),
     denyInboundUpgradedConnection: (peerId) => denies(peerId) || hasEnough(peerId),
-    // libp2p's default refuses private addresses in browsers only, but asks for every address.
+    // libp2p's default denies private addresses only in browsers, but runs for every address.
     denyDialMultiaddr: () => false,
   };
 }

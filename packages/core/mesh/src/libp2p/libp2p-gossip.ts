@@ -8,7 +8,7 @@ import { protocolPrefix } from "./create-node.ts";
 
 export interface Libp2pGossip extends Gossip {
   topics(): readonly string[];
-  /** Takes up its work on a node that has started. */
+  /** Attaches to the gossipsub service of a started node. */
   attach(gossipsub: GossipSub): void;
   detach(): void;
 }
@@ -45,7 +45,7 @@ export function libp2pGossip(
     subscribe: (topic, listener) => (topics.get(topic) ?? join(topic)).on(listener),
   };
 
-  /** A topic once joined is kept: who listens changes, what a program listens to does not. */
+  /** Topics are never left: listeners come and go, but a program's set of topics does not change. */
   function join(topic: string): Emitter<GossipMessage> {
     const emitter = new Emitter<GossipMessage>((error) =>
       logger.error({ topic, error }, "A listener of gossip failed"),
@@ -61,8 +61,8 @@ export function libp2pGossip(
   }
 
   /**
-   * What is not accepted is neither delivered nor passed on. It is ignored, not rejected: the relaying peer may
-   * only not know yet that its author is no longer allowed, and must not be punished for that.
+   * A message that is not accepted is neither delivered nor forwarded. It is ignored rather than rejected,
+   * because the relaying peer may not know yet that the author was revoked, and must not be penalised.
    */
   function judge(source: PeerId, message: Message): TopicValidatorResult {
     const allowed =

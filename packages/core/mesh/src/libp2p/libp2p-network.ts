@@ -38,14 +38,16 @@ import { type Route, sendRequest } from "./request-sender.ts";
 export interface Libp2pNetworkComponents extends GatingComponents {
   readonly privateKey: PrivateKey;
   readonly addressBook: AddressBook;
-  /** Keys under which all that goes over a connection is enciphered; without it, only Noise does that. */
+  /**
+   * Keys of the network cipher, which encrypts the whole connection. Without them, only Noise encrypts it.
+   */
   readonly networkKeys?: NetworkKeys | undefined;
   readonly logger: Logger;
 }
 
-/** Ours is one; a second one while a peer opens it anew. */
+/** Normally there is one stream, and a second while a peer reopens it. */
 const MAX_REQUEST_STREAMS = 4;
-/** Peers whose malformed frames have been logged; beyond that it starts over. */
+/** Limit on the peers remembered as already logged for malformed frames. The set is cleared when full. */
 const MAX_REMEMBERED_OFFENDERS = 1_000;
 
 interface Running {
@@ -70,7 +72,7 @@ class Libp2pNetwork implements Network {
   readonly #offenders = new Set<NodeId>();
   readonly #subscriptions = new Subscriptions();
   #running: Running | undefined;
-  /** Found out now and then: asking the system takes longer than sending a message. */
+  /** Cached and refreshed periodically, because querying the system takes longer than sending a message. */
   #addresses: readonly string[] = [];
 
   constructor(
@@ -236,7 +238,7 @@ class Libp2pNetwork implements Network {
       .length;
   }
 
-  /** At once and without a word: a peer that is no longer allowed has no say in how its connection ends. */
+  /** Aborts instead of closing gracefully, so that a disallowed peer cannot delay the close. */
   #cutDisallowed(): void {
     const { gater, logger } = this.#components;
     for (const connection of this.#running?.node.getConnections() ?? []) {
@@ -263,9 +265,9 @@ function listenAddresses(node: Node): readonly string[] {
 }
 
 /**
- * The network and gossip of one peer over libp2p. Nothing is opened before `network.start`.
+ * Creates one peer's network and gossip over libp2p. Nothing is opened before `network.start`.
  *
- * @param components.privateKey makes the peer's id; see `loadOrCreateIdentity`
+ * @param components.privateKey determines the peer id; see `loadOrCreateIdentity`
  */
 export function libp2pNetwork(
   components: Libp2pNetworkComponents,
@@ -278,9 +280,8 @@ export function libp2pNetwork(
 }
 
 /**
- * A network of one peer that speaks one protocol of requests and nothing else, neither gossip nor what libp2p
- * has for finding out about others: for peers that do not know each other yet. Nothing is opened before
- * `network.start`.
+ * Creates a network that serves only the request protocol, without gossip or identify, for peers that do not
+ * know each other yet. Nothing is opened before `network.start`.
  */
 export function libp2pRequests(
   components: Libp2pNetworkComponents,

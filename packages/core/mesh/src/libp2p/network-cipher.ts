@@ -1,21 +1,21 @@
 import { createCipheriv, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
 
-/** Chance that makes the keystreams of a connection its own; sent in the clear by each side. */
+/** Each side sends a random salt in the clear, which makes the connection's keystreams unique. */
 export const SALT_BYTES = 32;
 const MARK_BYTES = 16;
-/** What a dialler sends first. */
+/** Size of the dialler's first message. */
 export const HELLO_BYTES = SALT_BYTES + MARK_BYTES;
 const KEY_BYTES = 32;
-/** OpenSSL's ChaCha20 takes the block counter and the nonce as one. Zero: no key is used twice. */
+/** OpenSSL's ChaCha20 takes the block counter and nonce as one IV. Zero is safe because no key is reused. */
 const FIRST_BLOCK = Buffer.alloc(16);
 
-/** One direction of a connection. XOR with a keystream: the same for both sides of it. */
+/** The stream cipher for one direction of a connection. Encryption and decryption are the same XOR. */
 export interface NetworkCipher {
-  /** The bytes that follow the last ones, enciphered or deciphered. */
+  /** Encrypts or decrypts the next bytes of the stream. */
   update(bytes: Uint8Array): Uint8Array;
 }
 
-/** How a dialler begins: what it sends first, and the cipher for all that it sends after that. */
+/** Creates the dialler's hello, and the cipher for everything that it sends afterwards. */
 export function beginCipher(networkKey: Uint8Array): {
   readonly hello: Uint8Array;
   readonly cipher: NetworkCipher;
@@ -26,11 +26,11 @@ export function beginCipher(networkKey: Uint8Array): {
 }
 
 /**
- * Finds out which key a dialler used.
+ * Identifies the key that a dialler used.
  *
  * @param hello HELLO_BYTES bytes
- * @param accepted keys to try, in this order
- * @returns undefined when it is none of them
+ * @param accepted keys to try, in order
+ * @returns undefined if none matches
  */
 export function recogniseKey(
   hello: Uint8Array,
@@ -45,9 +45,9 @@ export function recogniseKey(
 }
 
 /**
- * The cipher of what the listener sends.
+ * The cipher for the listener-to-dialler direction.
  *
- * @param diallerSalt and `listenerSalt`: both count, so that neither side can make the other use a key twice
+ * @param diallerSalt combined with `listenerSalt`, so that neither side can force the other to reuse a key
  */
 export function answerCipher(
   networkKey: Uint8Array,

@@ -21,26 +21,29 @@ import {
   SALT_BYTES,
 } from "./network-cipher.ts";
 
-/** How long a dialler may take for its hello, which it sends in the first packet. */
+/** Deadline for the dialler's hello, which it sends in its first packet. */
 const HELLO_TIMEOUT_MS = 3_000;
-/** More than the hello is what the dialler sends right behind it: no more than the first messages of libp2p. */
+/** Limit on the data right behind the hello, which is only libp2p's first messages. */
 const MAX_EARLY_BYTES = 16 * 1024;
 /**
- * Of one machine: half of the places for handshakes that libp2p has, so that it alone cannot take them all, and
- * more than honest peers behind one address need, who are accepted in one go before the first one is read.
+ * Half of libp2p's handshake slots, so that one host cannot take them all. Still more than legitimate peers
+ * behind one address need, even though they are all accepted before the first hello is read.
  */
 const MAX_WAITING_PER_HOST = 128;
 const LOG_PERIOD_MS = 60_000;
-/** A ring holds one key an epoch whose members have not all fetched the next; more than this is not tried. */
+/**
+ * Limit on the keys tried. The key ring holds one for each epoch whose members have not all fetched the next.
+ */
 const MAX_ACCEPTED_KEYS = 16;
 
 /**
- * The network cipher as libp2p's connection protector, in the manner of its pre-shared keys but with a ring of them, and
- * with a listener that says nothing before it has recognised the key.
+ * The network cipher as a libp2p connection protector. It resembles libp2p's pre-shared key, but uses a key
+ * ring, and the listener sends nothing until it has recognised the key.
  *
- * Dialler: 32 bytes of salt and 16 that only a holder of the key can have derived from it, then everything under
- * ChaCha20 with a key from HKDF-SHA256(network key, salt). Listener: 32 bytes of salt, then the same with a key of
- * both salts. It hides and keeps out; that nothing was changed and who is there is proven by Noise, inside of it.
+ * The dialler sends 32 bytes of salt and a 16-byte tag that only a key holder can derive from it, then
+ * encrypts everything with ChaCha20 under HKDF-SHA256(network key, salt). The listener sends 32 bytes of
+ * salt, then does the same with a key derived from both salts. This layer hides traffic and keeps strangers
+ * out. Noise, inside it, provides integrity and authentication.
  */
 export function networkProtector(components: {
   networkKeys: NetworkKeys;
@@ -57,7 +60,7 @@ export function networkProtector(components: {
       new MeshError("RESOURCE_EXHAUSTED", `Too many connections from ${host} wait for their first message`),
   });
   return {
-    /** @throws MeshError PERMISSION_DENIED for a dialler that knows no key; what libp2p throws when it is too slow */
+    /** @throws MeshError PERMISSION_DENIED for a dialler without a valid key; libp2p's error on a timeout */
     async protect(stream: MessageStream, options: AbortOptions = {}): Promise<MessageStream> {
       // libp2p's upgrader is the only caller and gives it the transport's connection.
       const connection = stream as MultiaddrConnection;
@@ -122,10 +125,10 @@ function peerIn(address: string): string | undefined {
   return /\/p2p\/([^/]+)$/.exec(address)?.[1];
 }
 
-/** Deciphers what arrives; undefined while more is needed to begin. */
+/** Decrypts incoming bytes. Returns undefined until the salt is complete. */
 type Decipher = (bytes: Uint8Array) => Uint8Array | undefined;
 
-/** A connection all of whose bytes go through the network cipher. */
+/** A connection wrapped in the network cipher. */
 class EncipheredConnection extends AbstractMultiaddrConnection {
   readonly #connection: MultiaddrConnection;
   readonly #outgoing: NetworkCipher;

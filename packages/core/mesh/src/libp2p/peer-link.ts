@@ -5,7 +5,7 @@ import { withoutPeerId } from "./dial-plan.ts";
 import type { ByteBudget } from "./request-assembly.ts";
 import { RequestCaller } from "./request-caller.ts";
 
-/** How long the other side may take to agree on the request protocol. */
+/** Deadline for negotiating the request protocol. */
 const OPEN_TIMEOUT_MS = 5_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 
@@ -37,7 +37,7 @@ export class PeerLink {
     this.#tickedMs = components.clock.monotonic();
   }
 
-  /** Without the peer's id. */
+  /** The remote multiaddr, without the peer id. */
   get address(): string {
     return withoutPeerId(this.connection.remoteAddr.toString());
   }
@@ -63,9 +63,9 @@ export class PeerLink {
   }
 
   /**
-   * The request stream; opened anew when the other side has closed it.
+   * Returns the request stream, reopening it if the other side closed it.
    *
-   * @throws what libp2p throws when the peer does not speak the protocol of this mesh, or does not answer
+   * @throws libp2p's error if the peer does not support this mesh's protocol or does not respond
    */
   caller(): Promise<RequestCaller> {
     if (this.openCaller !== undefined) return Promise.resolve(this.openCaller);
@@ -93,7 +93,9 @@ export class PeerLink {
     this.#caller?.ping();
   }
 
-  /** Called at every keep-alive interval: asks for a sign of life, and says whether the peer is long silent. */
+  /**
+   * Call at every keep-alive interval. Sends a ping, and reports whether the peer has been silent too long.
+   */
   tick(): "alive" | "dead" {
     this.#silentIntervals = silentIntervals(this.#silentIntervals, this.heardMs, this.#tickedMs);
     this.#tickedMs = this.#components.clock.monotonic();
@@ -106,7 +108,7 @@ export class PeerLink {
   }
 }
 
-/** In good order when the other side takes part, at once when it does not. */
+/** Closes gracefully if the other side cooperates, and aborts otherwise. */
 export async function closeConnection(connection: Connection): Promise<void> {
   try {
     await connection.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) });
@@ -115,22 +117,22 @@ export async function closeConnection(connection: Connection): Promise<void> {
   }
 }
 
-/** How often a connection is asked for a sign of life. */
+/** Time between pings on a connection. */
 export const KEEP_ALIVE_INTERVAL_MS = 5_000;
-/** After so many intervals without one the connection is given up. */
+/** A connection is closed after this many silent intervals. */
 const MAX_SILENT_INTERVALS = 3;
 
 /**
- * How many intervals in a row a connection has been silent, counted at the end of each one. Intervals are
- * counted, not time: a process that was stopped for a minute counts one, and finds its answers waiting.
+ * Updates the count of consecutive silent intervals at the end of one. Counting intervals rather than time
+ * means that a process suspended for a minute counts only one, and then finds the replies waiting.
  *
- * @param heardMs when something was last heard, and `previousTickMs` when the interval began, both monotonic
+ * @param heardMs when data last arrived, and `previousTickMs` when the interval began, both monotonic
  */
 export function silentIntervals(silentSoFar: number, heardMs: number, previousTickMs: number): number {
   return heardMs >= previousTickMs ? 0 : silentSoFar + 1;
 }
 
-/** Without this a cut link leaves a connection open for as long as TCP repeats itself: a quarter of an hour. */
+/** Without this check, a broken link stays open until TCP stops retransmitting, after about 15 minutes. */
 export function isDead(silentIntervals: number): boolean {
   return silentIntervals >= MAX_SILENT_INTERVALS;
 }
@@ -142,8 +144,8 @@ interface LinkEnds {
 }
 
 /**
- * Which of several connections to one peer both sides keep: the one that the lower peer id dialled, of those
- * the newest. Both sides come to the same answer, so that they don't each close the other's choice.
+ * Chooses which of several connections to one peer to keep: the newest one dialled by the lower peer id. Both
+ * sides get the same result, so neither closes the other's choice.
  */
 export function preferredLink<Link extends LinkEnds>(links: readonly Link[]): Link | undefined {
   return links.toSorted((a, b) => compareText(a.dialler, b.dialler) || b.openedAtMs - a.openedAtMs)[0];

@@ -5,13 +5,13 @@ import { type GatingComponents, INTRODUCTION_METHOD, notAllowed, Readiness } fro
 import { closeConnection, PeerLink, preferredLink } from "./peer-link.ts";
 import { ByteBudget } from "./request-assembly.ts";
 
-/** Bytes of requests and answers being received: from one peer, and from all of them. */
+/** Limits on the bytes of incoming requests and responses: per peer, and in total. */
 const PEER_BUDGET_BYTES = 32 * 1024 * 1024;
 const TOTAL_BUDGET_BYTES = 96 * 1024 * 1024;
-/** How long the kept one of two connections may take to prove that it works. */
+/** How long the preferred one of two connections has to answer a ping. */
 const PROOF_TIMEOUT_MS = 2_000;
 const PROOF_POLL_MS = 100;
-/** How long requests on the other one may take to end. */
+/** How long requests on the other connection have to finish. */
 const RETIRE_TIMEOUT_MS = 10_000;
 
 interface Components extends GatingComponents {
@@ -23,11 +23,11 @@ interface Listeners {
   onReady(link: PeerLink): void;
   onConnected(link: PeerLink): void;
   onDisconnected(peer: NodeId): void;
-  /** One of several connections to a peer has closed; this one stays. */
+  /** A duplicate connection has closed, and `kept` remains. */
   onDuplicateClosed(kept: PeerLink): void;
 }
 
-/** The connections that this peer has, by peer. One is what a peer should have; for a moment it may be more. */
+/** The open connections, by peer. Each peer normally has one, but may briefly have more. */
 export class PeerLinks {
   readonly #components: Components;
   readonly #listeners: Listeners;
@@ -56,14 +56,14 @@ export class PeerLinks {
     return [...this.#ready.values()].flat();
   }
 
-  /** What a connection may hold in memory of requests and answers that arrive. */
+  /** A connection's memory budget for incoming requests and responses. */
   budgetOf(connection: Connection): ByteBudget {
     const budget = this.#budgets.get(connection) ?? new ByteBudget(PEER_BUDGET_BYTES, this.#budget);
     this.#budgets.set(connection, budget);
     return budget;
   }
 
-  /** What a connection may carry to this side: nothing but its introduction until that has ended. */
+  /** The gate that admits only introduction traffic on a connection until the introduction completes. */
   readinessOf(connection: Connection): Readiness {
     const known = this.#readiness.get(connection);
     if (known !== undefined) return known;
@@ -73,18 +73,18 @@ export class PeerLinks {
   }
 
   /**
-   * Takes a new connection. It counts once the peer at its other end speaks the protocol of this mesh and this
-   * side's introduction has ended well.
+   * Sets up a new connection. It is registered once the peer has negotiated this mesh's protocol and this
+   * side's introduction has succeeded.
    *
-   * @throws MeshError PERMISSION_DENIED when the gater does not let the peer in, or what went wrong otherwise; the
-   *   connection is closed then
+   * @throws MeshError PERMISSION_DENIED if the gater rejects the peer, or any other setup error. The
+   * connection is then closed
    */
   open(connection: Connection): Promise<PeerLink> {
     const known = this.#openings.get(connection);
     if (known !== undefined) return known;
     const opening = this.#open(connection);
     this.#openings.set(connection, opening);
-    // A caller that waits for it hears of the failure; none has to wait.
+    // Callers that await it still see the failure, but awaiting is optional.
     opening.catch(() => undefined);
     return opening;
   }
@@ -95,7 +95,7 @@ export class PeerLinks {
     connection.addEventListener("close", () => this.#onClose(link), { once: true });
     try {
       await this.#introduce(link);
-      // Nothing may come between this and the moment when it counts: what closes before that is not noticed.
+      // No await may come between this check and the registration, or a close in between would be missed.
       if (!link.open) throw new Error("the connection was closed at once");
     } catch (error) {
       this.#openings.delete(connection);
@@ -119,7 +119,7 @@ export class PeerLinks {
     );
   }
 
-  /** To be called at every keep-alive interval. */
+  /** Call at every keep-alive interval. */
   tick(): void {
     for (const link of this.all()) {
       if (link.tick() === "alive") this.#reopen(link);
@@ -164,8 +164,8 @@ export class PeerLinks {
   }
 
   /**
-   * Both sides dialled at once, or one side's old connection is dead and it does not know yet: keeps the
-   * preferred one when it works, the others when it does not.
+   * Resolves duplicates, which arise from simultaneous dials or from a dead connection that one side has not
+   * noticed yet. Keeps the preferred connection if it works, and the others if not.
    */
   async #settleDuplicates(peer: NodeId): Promise<void> {
     const links = (this.#ready.get(peer) ?? []).map((link) => ({
@@ -192,7 +192,7 @@ export class PeerLinks {
 
   async #retire(link: PeerLink): Promise<void> {
     const links = this.#ready.get(link.peer) ?? [];
-    // Not when the other side was faster: a connection that is gone must not come back to life here.
+    // The other side may have closed it first, and a closed connection must not be re-added.
     if (!links.includes(link)) return;
     // Moved to the front, so that new requests no longer use it.
     this.#ready.set(link.peer, [link, ...links.filter((other) => other !== link)]);

@@ -109,7 +109,7 @@ class RequestAnswerer {
       timeoutMs: request.timeoutMs,
       signal: cancel.signal,
     });
-    // Nobody waits when it was cancelled, or the stream is gone.
+    // Send nothing if the request was cancelled or the stream has closed.
     if (this.#forget(id)) this.#send(id, answer);
   }
 

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 
-/** How many bytes of something may be held at a time, in all and by each one that shares it. */
+/** A limit on buffered bytes, optionally nested in a shared limit. */
 export class ByteBudget {
   readonly #limitBytes: number;
   readonly #parent: ByteBudget | undefined;
@@ -12,7 +12,7 @@ export class ByteBudget {
     this.#parent = parent;
   }
 
-  /** False, and nothing taken, when it would be too much. */
+  /** Reserves bytes. Returns false, reserving nothing, if a limit would be exceeded. */
   take(bytes: number): boolean {
     if (this.#takenBytes + bytes > this.#limitBytes) return false;
     if (this.#parent?.take(bytes) === false) return false;
@@ -26,7 +26,7 @@ export class ByteBudget {
   }
 }
 
-/** One payload that arrives in parts. Memory is taken as the parts come, not as they are announced. */
+/** Reassembles a payload from parts. The budget is charged as parts arrive, not for the announced size. */
 export class RequestAssembly {
   readonly #budget: ByteBudget;
   readonly #totalBytes: number;
@@ -43,8 +43,8 @@ export class RequestAssembly {
   }
 
   /**
-   * @returns false when there is no memory for it; the payload is then lost
-   * @throws MeshError INVALID_ARGUMENT when more comes than was announced
+   * @returns false if the budget is exhausted, in which case the payload is lost
+   * @throws MeshError INVALID_ARGUMENT if more data arrives than was announced
    */
   add(part: Uint8Array): boolean {
     if (this.#heldBytes + part.byteLength > this.#totalBytes) {
@@ -56,13 +56,13 @@ export class RequestAssembly {
     return true;
   }
 
-  /** The payload, once complete. Its memory counts until `release`. */
+  /** The complete payload. It counts against the budget until `release`. */
   payload(): Uint8Array {
     const [only] = this.#parts;
     if (only !== undefined && this.#parts.length === 1) return only;
     const payload = Buffer.concat(this.#parts);
     this.#parts = [];
-    // A plain view: the receiver may look at the class or at `slice`, where Buffer differs.
+    // Return a plain Uint8Array, because Buffer differs in its class and in the behaviour of `slice`.
     return new Uint8Array(payload.buffer, payload.byteOffset, payload.byteLength);
   }
 

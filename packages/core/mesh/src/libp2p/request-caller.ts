@@ -8,10 +8,10 @@ import { type ByteBudget, RequestAssembly } from "./request-assembly.ts";
 import type { Frame } from "./request-frames.ts";
 import { RequestOutbox, readFrames } from "./request-stream.ts";
 
-/** Most requests to one peer that are under way at a time: as many as it answers. */
+/** Limit on concurrent requests to one peer. Matches the limit on the answering side. */
 const MAX_REQUESTS = 256;
 
-/** Sends this peer's requests over one stream that it opened, and takes the answers. */
+/** Sends requests over one outbound stream and receives the responses. */
 export class RequestCaller {
   readonly #clock: Clock;
   readonly #budget: ByteBudget;
@@ -34,7 +34,7 @@ export class RequestCaller {
     this.#heardMs = components.clock.monotonic();
   }
 
-  /** @param onMalformed told once, when the peer sends what is no frame; the stream is closed then */
+  /** @param onMalformed called once if the peer sends an invalid frame, which closes the stream */
   start(onMalformed: (error: MeshError) => void): void {
     readFrames(this.#stream, {
       onFrame: (frame) => this.#onFrame(frame),
@@ -47,17 +47,17 @@ export class RequestCaller {
     return this.#open;
   }
 
-  /** How many requests wait for their answers. */
+  /** The number of requests awaiting a response. */
   get pending(): number {
     return this.#calls.size;
   }
 
-  /** Of the last ping; null before the first one came back. */
+  /** Round-trip time of the last ping; null until the first pong. */
   get roundTripMs(): number | null {
     return this.#roundTripMs;
   }
 
-  /** When anything was last heard on this stream, in monotonic ms. */
+  /** When the last frame arrived, in monotonic ms. */
   get heardMs(): number {
     return this.#heardMs;
   }
@@ -86,7 +86,7 @@ export class RequestCaller {
     });
   }
 
-  /** Asks for a sign of life; what comes back moves `heardMs` and `roundTripMs`. */
+  /** Sends a ping. The pong updates `heardMs` and `roundTripMs`. */
   ping(): void {
     if (!this.#open || !this.#outbox.accepts(0)) return;
     this.#lastPingId = (this.#lastPingId + 1) >>> 0;
@@ -119,7 +119,7 @@ export class RequestCaller {
     }
   }
 
-  /** What belongs to a request that has been given up is dropped. */
+  /** Parts of the response to an abandoned request are dropped. */
   #add(id: number, part: Uint8Array): void {
     const assembly = this.#answers.get(id);
     if (assembly === undefined) return;

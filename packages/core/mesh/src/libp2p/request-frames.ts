@@ -6,9 +6,9 @@ import { MAX_REQUEST_BYTES } from "../network.ts";
 import type { Answer } from "../request-handlers.ts";
 
 /**
- * What crosses a request stream. The side that opened the stream sends `request`, `more`, `cancel` and
- * `ping`; the other one `answer`, `more`, `error` and `pong`. A payload that does not fit into one frame goes
- * on in `more` frames of the same id until `totalBytes` are there.
+ * A frame on a request stream. The side that opened the stream sends `request`, `more`, `cancel` and `ping`;
+ * the other sends `answer`, `more`, `error` and `pong`. A payload too large for one frame continues in `more`
+ * frames with the same id until `totalBytes` have arrived.
  */
 export type Frame =
   | {
@@ -53,7 +53,7 @@ const errorBodySchema = z.object({
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** @returns the frame with its length in front: u32 length, u8 kind, u32 id, then what the kind carries */
+/** @returns the length-prefixed frame: u32 length, u8 kind, u32 id, then the body for that kind */
 export function encodeFrame(frame: Frame): Uint8Array {
   const body = bodyOf(frame);
   const bytes = new Uint8Array(PREFIX_BYTES + HEADER_BYTES + body.byteLength);
@@ -105,7 +105,7 @@ function encodeError({ code, message, details }: Answer & { ok: false }): Uint8A
   return encodeJson({ code, message: message.slice(0, 1024), details: {} });
 }
 
-/** @throws MeshError INVALID_ARGUMENT for what is no frame; never anything else */
+/** @throws MeshError INVALID_ARGUMENT for a malformed frame, and nothing else */
 function decodeFrame(bytes: Uint8Array): Frame {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const kind = KINDS[view.getUint8(0)];
@@ -168,11 +168,11 @@ function malformed(what: string, cause?: unknown): MeshError {
   return new MeshError("INVALID_ARGUMENT", `The peer sent ${what}`, { cause });
 }
 
-/** Cuts what arrives on a stream into frames. Keeps at most one frame that is not complete. */
+/** Splits a byte stream into frames. Buffers at most one incomplete frame. */
 export class FrameReader {
   readonly #buffer = new Uint8ArrayList();
 
-  /** @throws MeshError INVALID_ARGUMENT for what is no frame; the stream is of no use after that */
+  /** @throws MeshError INVALID_ARGUMENT for a malformed frame, after which the stream is unusable */
   *read(chunk: Uint8Array | Uint8ArrayList): Generator<Frame> {
     this.#buffer.append(chunk);
     while (this.#buffer.byteLength >= PREFIX_BYTES) {

@@ -14,7 +14,7 @@ export interface Route {
 }
 
 /**
- * Finds the way to a peer, dialling when needed, and sends a request on it, all within the request's time.
+ * Sends a request to a peer, dialling first if needed, all within the request's timeout.
  *
  * @throws MeshError as `Network.request`
  */
@@ -30,7 +30,7 @@ export async function sendRequest(
   const endMs = clock.monotonic() + options.timeoutMs;
   let link = linkTo(peer);
   if (link === undefined) {
-    // A dial goes on when nobody waits for it any more: the next request finds its connection.
+    // The dial continues after a cancellation, so that the next request can use the connection.
     const dialled = await unlessCancelled(dial(peer, options.timeoutMs), method, options.signal);
     link = linkTo(peer);
     if (link === undefined) throw notConnected(peer, dialled.reason ?? "it was lost at once");

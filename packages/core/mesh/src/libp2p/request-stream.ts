@@ -4,9 +4,9 @@ import { MeshError } from "@pi-controller/schema";
 import { encodeFrame, FRAME_PAYLOAD_BYTES, type Frame, FrameReader } from "./request-frames.ts";
 
 interface FrameListeners {
-  /** May throw a MeshError INVALID_ARGUMENT for a frame that has no place here. */
+  /** May throw MeshError INVALID_ARGUMENT for an unexpected frame. */
   onFrame(frame: Frame): void;
-  /** The peer sent what is no frame; the stream is closed after this. */
+  /** The peer sent an invalid frame. The stream is closed afterwards. */
   onMalformed(error: MeshError): void;
   onClose(): void;
 }
@@ -24,7 +24,7 @@ export function readFrames(stream: Stream, listeners: FrameListeners): void {
       stream.abort(reason);
     }
   });
-  // The other side never goes on with half a stream: when it has closed its end, so do we.
+  // Half-open streams are never used, so close our end when the other side closes its own.
   stream.addEventListener(
     "remoteCloseWrite",
     () => void stream.close().catch((error: Error) => stream.abort(error)),
@@ -33,10 +33,10 @@ export function readFrames(stream: Stream, listeners: FrameListeners): void {
 }
 
 /**
- * Resolves when the stream takes more, which is when what it holds has gone to the muxer. Its own `onDrain`
- * keeps its first promise for ever, so that it only waits once (@libp2p/utils 7.4.1).
+ * Resolves when the stream has flushed its buffer to the muxer and is writable again. The stream's own
+ * `onDrain` caches its first promise forever, so it waits only once (@libp2p/utils 7.4.1).
  *
- * @throws when the stream closes before
+ * @throws if the stream closes first
  */
 export async function untilWritable(stream: Stream): Promise<void> {
   while (stream.writableNeedsDrain) {
@@ -56,20 +56,20 @@ export async function untilWritable(stream: Stream): Promise<void> {
   }
 }
 
-/** A payload that takes several frames; they are made one by one, as the stream takes them. */
+/** A multi-frame payload. Its frames are generated lazily, as the stream accepts them. */
 interface Bulk {
   readonly id: number;
   readonly frames: Iterator<Frame>;
   readonly bytes: number;
 }
 
-/** Most bytes that wait on one stream, and most small frames: only a peer that does not read makes so many. */
+/** Per-stream limits on queued bytes and small frames. Only a peer that does not read reaches them. */
 const MAX_QUEUED_BYTES = 40 * 1024 * 1024;
 const MAX_QUEUED_FRAMES = 4096;
 
 /**
- * What waits to be sent on one stream, in two lanes: small frames go first, large payloads follow frame by
- * frame in turns, so that a probe never waits for a document.
+ * The send queue of one stream. Small frames go first, and large payloads are interleaved round-robin, so a
+ * probe never waits for a document.
  */
 export class RequestOutbox {
   readonly #stream: Stream;
@@ -82,7 +82,7 @@ export class RequestOutbox {
     this.#stream = stream;
   }
 
-  /** False when the peer reads so slowly that a payload of this size should not wait as well. */
+  /** False if the peer reads too slowly to queue another payload of this size. */
   accepts(bytes: number): boolean {
     return this.#small.length < MAX_QUEUED_FRAMES && this.#queuedBytes + bytes <= MAX_QUEUED_BYTES;
   }
@@ -106,13 +106,13 @@ export class RequestOutbox {
     this.#pump();
   }
 
-  /** Sends no more of a payload that nobody waits for. */
+  /** Stops sending an abandoned payload. */
   drop(id: number): void {
     const index = this.#bulk.findIndex((bulk) => bulk.id === id);
     if (index >= 0) this.#finish(index);
   }
 
-  /** Forgets everything: the stream is closed. */
+  /** Discards the queue once the stream has closed. */
   clear(): void {
     this.#small.length = 0;
     this.#bulk.length = 0;
@@ -134,7 +134,7 @@ export class RequestOutbox {
         if (!this.#stream.send(bytes)) await untilWritable(this.#stream);
       }
     } finally {
-      // In the same turn in which nothing was left: what is queued from now on starts anew.
+      // Reset in the same tick that found the queue empty, so that the next frame restarts the pump.
       this.#sending = false;
     }
   }
@@ -149,7 +149,7 @@ export class RequestOutbox {
       const bulk = this.#bulk[0] as Bulk;
       const next = bulk.frames.next();
       if (next.done !== true) {
-        // In turns: the next frame is of another payload.
+        // Round-robin: the next frame comes from another payload.
         this.#bulk.shift();
         this.#bulk.push(bulk);
         return encodeFrame(next.value);

@@ -7,7 +7,7 @@ const TYPE_OFFSET = 1;
 const LENGTH_OFFSET = 8;
 const TYPE_DATA = 0;
 
-/** Follows the frames of a Yamux connection without keeping their content. */
+/** Tracks the frame boundaries of a Yamux connection without buffering the content. */
 export class YamuxFrameWatch {
   readonly #maxFrameBytes: number;
   readonly #header = new Uint8Array(HEADER_BYTES);
@@ -18,7 +18,7 @@ export class YamuxFrameWatch {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** @returns false when a frame announces more than it may carry */
+  /** @returns false if a frame's declared length exceeds the limit */
   follow(chunk: Uint8Array): boolean {
     for (let position = 0; position < chunk.byteLength; ) {
       if (this.#bodyBytes > 0) {
@@ -62,7 +62,7 @@ export function frameLimitedYamux(
       protocol: factory.protocol,
       createStreamMuxer(connection) {
         const watch = new YamuxFrameWatch(maxFrameBytes);
-        // Before the muxer's own listener, and so before it collects anything.
+        // Registered before the muxer's own listener, so it runs before anything is buffered.
         connection.addEventListener("message", ({ data }) => {
           if (watch.follow(data.subarray())) return;
           connection.abort(new Error("the peer sent a frame that is too large"));

@@ -18,48 +18,49 @@ import { confirmationsWanted, Suspicion } from "./suspicion.ts";
 import type { SwimEffect } from "./swim-types.ts";
 import { minimumSilenceMs, TIMING } from "./timing.ts";
 
-/** News that ride on one message. */
+/** Maximum number of updates piggybacked on one message. */
 const UPDATES_PER_MESSAGE = 16;
-/** What others say of a silence counts for at most this long: the rest this peer wants to see itself. */
+/** Cap on how much of a reported silence counts. This peer must observe the rest itself. */
 const MAXIMUM_HEARSAY_MS = 1_000;
-/** After this process stood still, what others sent meanwhile is read before anybody is judged. */
+/** After this process stalls, verdicts wait this long so that queued messages are read first. */
 const GRACE_AFTER_STALL_MS = 500;
-/** About so many neighbours act on what all of them see at once, however many they are. */
+/** Roughly how many neighbours act on an event that all of them see at once, regardless of their number. */
 const SPOKESMEN = 8;
 
 export interface Inquiry {
-  /** Sends a probe, so that a suspicion is confirmed or denied. */
+  /** Sends a probe to confirm or refute a suspicion. */
   check(id: NodeId, nowMs: number): void;
-  /** Puts an accusation to a member that seems to be alive, so that it can deny it to all. */
+  /** Sends an accusation to a member that seems alive, so that it can refute it to the whole mesh. */
   challenge(id: NodeId, accusation: MemberUpdate | undefined, nowMs: number): void;
   /** Tries to connect to a member that has no connection. */
   dial(id: NodeId, nowMs: number): void;
-  /** Any sign of life; what waits for one is done. */
+  /** Reports a sign of life, which completes all pending probes of the member. */
   heard(id: NodeId, nowMs: number): void;
-  /** Somebody is silent, or is said to be. */
+  /** Reports that a member is silent or is reported to be. */
   alarm(nowMs: number): void;
-  /** Hardly a probe is answered later than after this, in ms. */
+  /** Estimated upper bound on a probe's round-trip time, in ms. */
   roundTripBoundMs(): number;
 }
 
 export interface BeliefsComponents {
   readonly random: Random;
   readonly signer: SelfReportSigner;
-  /** Whether others' word about somebody is taken in at all. */
+  /** Whether to accept other peers' updates about this node. */
   readonly isAllowed: (id: NodeId) => boolean;
   readonly emit: (effect: SwimEffect) => void;
   readonly inquiry: Inquiry;
 }
 
 /**
- * What this peer believes of each member, and how evidence and others' word change it.
+ * This peer's view of each member, and how observations and other peers' updates change it.
  *
- * A member is judged by its silence. Others' word is weighed against this peer's own evidence: where it heard
- * of the accused later than the accuser, it does not join in but asks the accused to deny it.
+ * A member is judged by its silence. Accusations are weighed against local evidence: if this peer heard from
+ * the accused more recently than the accuser did, it asks the accused to refute instead of adopting the
+ * accusation.
  *
- * Every version that is believed in was signed by the member itself, and the signature is passed on with whatever
- * is said of that version. So nobody can call a member gone, or put it beyond its own denials by a version that it
- * never had; a false accusation of the version that it has is denied with the next one.
+ * Every accepted version is signed by the member itself, and the signature travels with every update about
+ * that version. So no peer can claim that a member left, or invent a version that the member cannot refute. A
+ * false accusation against the current version is refuted with the next one.
  */
 export class Beliefs {
   readonly table = new MemberTable();
@@ -68,7 +69,7 @@ export class Beliefs {
   readonly #id: NodeId;
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #news = new Dissemination();
-  /** No suspicion is due before then. */
+  /** No suspicion is due before this time. */
   #nextDueAtMs = Infinity;
 
   constructor(components: BeliefsComponents, options: { readonly self: NodeId; readonly bootEpoch: number }) {
@@ -77,7 +78,10 @@ export class Beliefs {
     this.self = new Self(components.signer, options.self, options.bootEpoch);
   }
 
-  /** News for a message to `recipient`: first what is believed of itself, so that it can deny it. */
+  /**
+   * The updates to piggyback for `recipient`. Any accusation against it comes first, so that it can refute
+   * it.
+   */
   updatesFor(recipient: NodeId): MemberUpdate[] {
     const news = this.#news.take(UPDATES_PER_MESSAGE, this.table.present);
     const member = this.table.get(recipient);
@@ -87,9 +91,9 @@ export class Beliefs {
   }
 
   /**
-   * What this peer believes of the members of some groups, for an exchange of views.
+   * This peer's view of the members in the given buckets, for a view exchange.
    *
-   * @param told what the other one believes: that needs not be said again
+   * @param told the other peer's view; matching entries are omitted
    */
   view(buckets: readonly number[], told: readonly MemberUpdate[]): MemberUpdate[] {
     const wanted = new Set<number | undefined>(buckets);
@@ -106,15 +110,15 @@ export class Beliefs {
   }
 
   /**
-   * A member spoke, to this peer or to a helper.
+   * Records a member's own report, received directly or through a helper.
    *
-   * @returns false when it did not sign what it says, so that it counts as silent
+   * @returns false if its signature is invalid, in which case the member counts as silent
    */
   hear(id: NodeId, report: SelfReport, nowMs: number): boolean {
     if (id === this.#id || !this.table.wouldAdmit(id, null)) return true;
     const known = this.table.get(id);
     if (known?.state === "alive" && report.state === "alive" && compareVersions(report, known) === 0) {
-      // As nearly always.
+      // Fast path: nothing has changed.
       this.table.heard(id, nowMs);
       this.#components.inquiry.heard(id, nowMs);
       return true;
@@ -129,7 +133,10 @@ export class Beliefs {
     return true;
   }
 
-  /** It is there; if it is thought not to be, or to be in a later life, it does not know that yet. */
+  /**
+   * Challenges a live member that does not yet know that it is suspected, declared dead or known under a
+   * later version.
+   */
   #answerFor(id: NodeId, report: SelfReport, nowMs: number): void {
     const member = this.table.get(id);
     if (member === undefined || report.state === "left" || compareVersions(report, member) > 0) return;
@@ -140,15 +147,17 @@ export class Beliefs {
     }
     const { inquiry } = this.#components;
     if (member.state !== "alive") inquiry.challenge(id, undefined, nowMs);
-    // Its counter of starts was set back, and an exchange of views leaves out the two who exchange them.
+    // Its boot counter was rolled back. A view exchange would not reveal that, because it omits both
+    // participants.
     else if (compareVersions(report, member) < 0) inquiry.challenge(id, claim(member, "alive"), nowMs);
   }
 
   /**
-   * Takes in what somebody says of a member.
+   * Applies another peer's update about a member.
    *
-   * @param kind a `view` may be older than what this peer knows, so its accusations are only a reason to ask
-   * @returns false when the member never said what this presupposes: the peer that passed it on does not check
+   * @param kind a `view` may be stale, so its accusations only trigger a challenge
+   * @returns false if the member never signed this version, which means that the relaying peer does not
+   * verify updates
    */
   learn(update: MemberUpdate, kind: "news" | "view", nowMs: number): boolean {
     if (update.id === this.#id) return this.#learnOfSelf(update);
@@ -163,7 +172,7 @@ export class Beliefs {
     return true;
   }
 
-  /** @param update proven, and newer than what is believed */
+  /** @param told a verified update, applied only if it is newer than the local view */
   #takeIn(told: MemberUpdate, kind: "news" | "view", nowMs: number): void {
     const member = this.table.admit(told.id, told, nowMs);
     if (member === undefined || !supersedes(told, member)) return;
@@ -176,7 +185,7 @@ export class Beliefs {
     this.#adopt(update, member, kind, nowMs);
   }
 
-  /** A probe had no answer, or a connection was lost and could not be had again. */
+  /** Handles an unanswered probe, or a lost connection that could not be re-established. */
   noAnswer(id: NodeId, silentSinceMs: number, reason: string, nowMs: number): void {
     const member = this.table.get(id);
     if (member === undefined || !isPresent(member.state)) return;
@@ -194,16 +203,16 @@ export class Beliefs {
     if (!member.connected) this.#components.inquiry.dial(id, nowMs);
   }
 
-  /** The machine answered that no such process runs there. */
+  /** Handles a refused connection, which shows that the member's process is gone. */
   refused(id: NodeId, reason: string, nowMs: number): void {
     const member = this.table.get(id);
     if (member === undefined || member.connected || !isPresent(member.state)) return;
     this.#change(member, "dead", member, reason, nowMs);
-    // All its neighbours find out in the same moment.
+    // All its neighbours notice at the same moment, so only a few announce it.
     if (this.#isSpokesman()) this.#accuse(member, "dead", 0);
   }
 
-  /** Suspicions that have run their time. */
+  /** Acts on the suspicions whose timers have expired. */
   doWhatIsDue(nowMs: number): void {
     if (nowMs < this.#nextDueAtMs) return;
     this.#judge(nowMs);
@@ -211,7 +220,7 @@ export class Beliefs {
     for (const suspicion of this.#suspicions.values()) this.#await(suspicion);
   }
 
-  /** When to call `doWhatIsDue` at the latest. */
+  /** The deadline for the next call of `doWhatIsDue`. */
   get nextDueAtMs(): number {
     return this.#nextDueAtMs;
   }
@@ -233,8 +242,8 @@ export class Beliefs {
   }
 
   /**
-   * This process stood still for a while: others were not silent in that time, it was deaf. They may be about to
-   * declare it dead, and it says that it is not before it even reads what they said.
+   * Handles a stall of this process, which must not count as other members' silence. They may be about to
+   * declare this peer dead, so it refutes that before even reading their messages.
    */
   excuse(lostMs: number, nowMs: number): void {
     if (this.table.present > 0) {
@@ -247,7 +256,7 @@ export class Beliefs {
     }
   }
 
-  /** No verdict before then. */
+  /** Postpones all verdicts until this time. */
   adjourn(untilMs: number): void {
     for (const suspicion of this.#suspicions.values()) {
       suspicion.adjourn(untilMs);
@@ -274,7 +283,7 @@ export class Beliefs {
     return true;
   }
 
-  /** A signature is verified once: from then on the version is known, and so is the word for it. */
+  /** Each version's signature is verified only once, and then remembered. */
   #isProven(update: MemberUpdate, known: Member | undefined): boolean {
     const isKnown =
       known?.signature !== undefined && update.state !== "left" && compareVersions(update, known) === 0;
@@ -283,13 +292,14 @@ export class Beliefs {
 
   #adopt(update: MemberUpdate, member: Member, kind: "news" | "view", nowMs: number): void {
     const teller = update.by === undefined ? "reported by another node" : `reported by ${update.by}`;
-    // A peer that has just started learns of all members at once, which is no news to others: it would repeat that for minutes.
+    // A peer that has just started learns of all members at once. Others know them already, and it would
+    // otherwise retransmit those updates for minutes.
     const isCommon = kind === "view" && member.state === "unknown" && update.state === "alive";
     if (isCommon) this.#news.addCommon(update, this.table.all.size);
     else this.#news.add(update);
     switch (update.state) {
       case "alive":
-        // Only a living member starts anew or denies its death.
+        // Only a live member can restart or refute its death.
         this.table.heard(member.id, nowMs);
         this.#change(member, "alive", update, reasonToLive(update, member), nowMs);
         return;

@@ -22,37 +22,37 @@ const INDIRECT_PROBE = "membership.indirect-probe";
 const COMPARE = "membership.compare";
 const SYNC = "membership.sync";
 
-/** An answer is a sign of life however late it comes: a process that stood still answers when it goes on. */
+/** Even a late response is a sign of life, because a stalled process answers when it resumes. */
 const ANSWER_PATIENCE_MS = 5_000;
 const SYNC_TIMEOUT_MS = 5_000;
-/** Beyond the time that a helper itself takes. */
+/** Added to the helper's own timeout. */
 const HELPER_PATIENCE_MS = 1_000;
-/** At most so many requests wait at once; more means that nobody answers any, and then more do not help. */
+/** Limit on outstanding requests. Reaching it means that none are being answered, so more would not help. */
 const MAX_WAITING = 512;
-/** A peer that sends garbage sends a lot of it. */
+/** Rate-limits the log, because a peer that sends garbage sends a lot of it. */
 const LOG_PERIOD_MS = 10_000;
-/** At most so many probes are made for others at once. */
+/** Limit on concurrent indirect probes on behalf of other peers. */
 const MAX_HELPING = 32;
 
-/** Half of an exchange of views: which groups of members differ, and what is believed of those. */
+/** One half of a view exchange: the buckets that differ, and the sender's view of their members. */
 type SyncMessage = z.infer<typeof syncSchema>;
 export type Comparison = z.infer<typeof compareSchema>;
 export type ComparisonAnswer = z.infer<typeof compareAnswerSchema>;
 
-/** Answers to what others ask. */
+/** Handlers for incoming requests. */
 interface Respondent {
   probed(from: NodeId, message: ProbeMessage): ProbeMessage;
   compared(from: NodeId, message: Comparison): ComparisonAnswer;
   synced(from: NodeId, message: SyncMessage): ProbeMessage;
-  /** What to say to somebody who is probed for another peer. */
+  /** The probe to send on behalf of another peer. */
   helping(target: NodeId): ProbeMessage;
   helped(target: NodeId, answer: ProbeMessage): void;
 }
 
-/** `unsendable`: there is no connection; `silent`: no answer, or none that makes sense. */
+/** `unsendable`: there is no connection. `silent`: no response, or an invalid one. */
 export type Answer<T> = T | "unsendable" | "silent";
 
-/** The requests of the membership protocol, both ways: bytes outside, checked messages inside. */
+/** Sends and serves membership requests, converting between bytes and validated messages. */
 export class Correspondence {
   readonly #network: Network;
   readonly #limitedLogger: Logger;
@@ -65,7 +65,7 @@ export class Correspondence {
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
   }
 
-  /** Answers requests from now on. @returns what stops that */
+  /** Registers the request handlers. @returns the functions that unregister them */
   listen(respondent: Respondent): Unsubscribe[] {
     return [
       this.#network.handle(PROBE, async ({ from, payload }) =>
@@ -84,7 +84,7 @@ export class Correspondence {
     ];
   }
 
-  /** @param timeoutMs give up then; without it, wait for a late sign of life */
+  /** @param timeoutMs defaults to long enough for a late sign of life */
   probe(
     target: NodeId,
     message: ProbeMessage,
@@ -106,7 +106,7 @@ export class Correspondence {
     );
   }
 
-  /** Asks a helper to probe somebody within `timeoutMs`. */
+  /** Asks a helper to probe `target` within `timeoutMs`. */
   askHelper(
     helper: NodeId,
     target: NodeId,
@@ -133,7 +133,7 @@ export class Correspondence {
     }
   }
 
-  /** Without a signal, which costs more than it saves: a peer that has stopped takes no notice of an answer. */
+  /** Uses no abort signal, which would cost more than it saves: a stopped peer ignores responses anyway. */
   async #ask<T>(
     peer: NodeId,
     method: string,

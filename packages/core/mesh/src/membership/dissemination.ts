@@ -1,27 +1,30 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { MemberUpdate } from "./member.ts";
 
-/** Every update is passed on this many times log2 of the number of members (memberlist's RetransmitMult). */
+/** Each update is sent this many times log2 of the member count (memberlist's RetransmitMult). */
 const RETRANSMIT_FACTOR = 4;
-/** What probably everybody knows is passed on this many times. */
+/** Transmissions of an update that all peers probably know already. */
 const REPETITIONS_OF_COMMON = 2;
 
 /**
- * News that ride on probes and their answers: each a number of times that grows with the logarithm of the
- * mesh, which is how often an epidemic has to repeat itself (SWIM, section 4.1). The least repeated go first.
+ * The queue of updates piggybacked on probes and their responses. Each is sent a number of times that grows
+ * with the logarithm of the mesh size, as epidemic dissemination requires (SWIM, section 4.1). The least
+ * transmitted go first.
  */
 export class Dissemination {
-  /** By how often they were passed on. At most one update a member in all of them. */
+  /** Indexed by transmit count. Holds at most one update per member overall. */
   readonly #byCount: Map<NodeId, MemberUpdate>[] = [];
   readonly #countOf = new Map<NodeId, number>();
 
-  /** Replaces older news of the same member. */
+  /** Replaces any older update about the same member. */
   add(update: MemberUpdate): void {
     this.remove(update.id);
     this.#put(update, 0);
   }
 
-  /** As `add`, for what is new to this peer and probably to nobody else: comes last, and a few times only. */
+  /**
+   * Like `add`, for an update that is probably new only to this peer. It is sent last, and only a few times.
+   */
   addCommon(update: MemberUpdate, members: number): void {
     this.remove(update.id);
     this.#put(update, Math.max(0, repetitionsIn(members) - REPETITIONS_OF_COMMON));
@@ -34,7 +37,7 @@ export class Dissemination {
     this.#countOf.delete(id);
   }
 
-  /** The next updates to pass on; counts them as passed on once more. */
+  /** Returns the next updates to send, and increments their transmit counts. */
   take(limit: number, members: number): MemberUpdate[] {
     if (this.#countOf.size === 0) return [];
     const taken = this.#leastRepeated(limit);

@@ -9,19 +9,19 @@ import {
 } from "./member.ts";
 import { ViewDigest } from "./view-digest.ts";
 
-/** More members than any mesh has; what is beyond is not taken in. */
+/** Larger than any real mesh. Further members are ignored. */
 const MAX_MEMBERS = 5_000;
-/** So many removals are remembered. */
+/** Limit on remembered removals. */
 const MAX_FORGOTTEN = 1_000;
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-/** Everyone this peer knows of except itself, and those it was told to forget. */
+/** All members known to this peer, excluding itself and those it was told to forget. */
 export class MemberTable {
   readonly #members = new Map<NodeId, Mutable<Member>>();
   readonly #connected = new Set<NodeId>();
   readonly #forgotten = new RecentMap<NodeId, Version>(MAX_FORGOTTEN);
-  /** Of all that is believed of them. */
+  /** Digest of the states and versions of all members. */
   readonly digest = new ViewDigest();
   #roster: ReadonlySet<NodeId> = new Set();
   #present = 0;
@@ -34,7 +34,7 @@ export class MemberTable {
     return this.#connected;
   }
 
-  /** How many are alive or suspect. */
+  /** The number of alive or suspect members. */
   get present(): number {
     return this.#present;
   }
@@ -47,7 +47,7 @@ export class MemberTable {
     return isPresent(this.#members.get(id)?.state);
   }
 
-  /** Whether `admit` would make someone known for this reason. */
+  /** Whether `admit` would accept the member, given this update. */
   wouldAdmit(id: NodeId, update: MemberUpdate | null): boolean {
     if (this.#members.has(id)) return true;
     if (update !== null) {
@@ -59,11 +59,11 @@ export class MemberTable {
   }
 
   /**
-   * Makes someone known. What was forgotten stays so for anything but a newer life sign than the one that
-   * was known when it was removed.
+   * Adds a member. Other peers' updates restore a forgotten one only if they report it alive in a newer
+   * version than at its removal.
    *
-   * @param update the reason to know them: null when they connected or spoke themselves
-   * @returns undefined when they are to stay unknown, or the table is full
+   * @param update the reason to add it; null if it connected or sent a message itself
+   * @returns undefined if it is not admitted or the table is full
    */
   admit(id: NodeId, update: MemberUpdate | null, nowMs: number): Member | undefined {
     const known = this.#members.get(id);
@@ -84,7 +84,7 @@ export class MemberTable {
     return member;
   }
 
-  /** @returns what is to be told to listeners, if anything */
+  /** @returns the change to report to listeners, if any */
   change(
     id: NodeId,
     state: MembershipState,
@@ -118,11 +118,11 @@ export class MemberTable {
     const member = this.#members.get(id);
     if (member === undefined) return;
     member.connected = connected;
-    // Someone who connected, said nothing and went is nobody.
+    // Drop a peer that connected and left without ever reporting its state.
     if (!connected && member.state === "unknown" && !this.#roster.has(id)) this.#members.delete(id);
   }
 
-  /** @returns who is no longer in the roster and was forgotten */
+  /** @returns the members that were removed from the roster and forgotten */
   setRoster(ids: ReadonlySet<NodeId>, self: NodeId, nowMs: number): NodeId[] {
     const removed = [...this.#roster].filter((id) => !ids.has(id));
     this.#roster = ids;
@@ -143,7 +143,7 @@ export class MemberTable {
   }
 }
 
-/** Whether a member in this state takes part in the mesh as far as is known. */
+/** Whether a member in this state is believed to take part in the mesh. */
 export function isPresent(state: MembershipState | undefined): boolean {
   return state === "alive" || state === "suspect";
 }

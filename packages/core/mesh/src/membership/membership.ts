@@ -21,26 +21,26 @@ import { Swim } from "./swim.ts";
 import type { SwimEffect, SwimInput } from "./swim-types.ts";
 
 const TOPIC = "membership";
-/** To connect, or to learn that nobody is there. */
+/** Time allowed to connect, or to find out that the peer is gone. */
 const DIAL_TIMEOUT_MS = 1_000;
-/** How long `leave` waits to be heard. */
+/** How long `leave` waits for acknowledgements. */
 const FAREWELL_TIMEOUT_MS = 500;
-/** A peer that sends garbage sends a lot of it. */
+/** Rate-limits the log, because a peer that sends garbage sends a lot of it. */
 const LOG_PERIOD_MS = 10_000;
-/** So many neighbours are told of the departure in person; the rest hear it from them. */
+/** Maximum number of neighbours notified directly on leaving. They inform the rest. */
 const FAREWELLS = 64;
 
-/** What this peer believes of one member. */
+/** This peer's view of one member. */
 export interface MemberView {
   readonly id: NodeId;
   readonly state: MembershipState;
-  /** When it came to believe so: wall clock, ms since 1970. */
+  /** When this peer saw it enter the state: wall clock, ms since 1970. */
   readonly sinceMs: number;
   readonly incarnation: number;
   readonly bootEpoch: number;
   /** Last sign of life: wall clock, ms since 1970; null when there was none since this peer started. */
   readonly lastHeardMs: number | null;
-  /** The same on the monotonic clock, for ages. */
+  /** The same on the monotonic clock, for computing ages. */
   readonly lastHeardMonotonicMs: number | null;
 }
 
@@ -48,17 +48,17 @@ export interface MembershipChange {
   readonly id: NodeId;
   readonly previous: MembershipState;
   readonly member: MemberView;
-  /** Why, as a phrase for logs and people. */
+  /** A human-readable phrase, for logs and users. */
   readonly reason: string;
 }
 
 interface Components {
   readonly network: Network;
   readonly gossip: Gossip;
-  /** Who can be a member: what others say of anybody else is left out. */
+  /** Decides who can be a member. Updates about other nodes are ignored. */
   readonly gater: ConnectionGater;
   readonly signer: SelfReportSigner;
-  /** Whether somebody should be connected with this peer; everybody, when left out. */
+  /** Whether this peer should be connected to another. Defaults to always. */
   readonly isNeeded?: (peer: NodeId) => boolean;
   readonly clock: Clock;
   readonly random: Random;
@@ -66,13 +66,13 @@ interface Components {
 }
 
 interface Options {
-  /** Grows with every start of this peer. */
+  /** Increases with every start of this peer. */
   readonly bootEpoch: number;
 }
 
 /**
- * Who is in the mesh, and who is alive. `Swim` decides; this carries its questions over the network, and what
- * happens there to it.
+ * Tracks who is in the mesh and who is alive. `Swim` makes the decisions; this class performs its effects on
+ * the network and feeds it the results.
  */
 export class Membership implements Service {
   readonly name = "membership";
@@ -85,7 +85,7 @@ export class Membership implements Service {
   #roster: ReadonlySet<NodeId> | undefined;
   readonly #subscriptions = new Subscriptions();
   readonly #timer: SingleTimer;
-  /** When the timer fires; no earlier than the machine last wished, or it is set anew. */
+  /** When the timer fires. It is reset only if the state machine needs to wake earlier. */
   #timerAtMs = Infinity;
   #running = false;
 
@@ -152,7 +152,7 @@ export class Membership implements Service {
     this.#subscriptions.end();
   }
 
-  /** All members with what is believed of them, this peer included. */
+  /** The view of all members, including this peer. */
   members(): ReadonlyMap<NodeId, MemberView> {
     const offsetMs = this.#wallOffsetMs();
     const views = new Map<NodeId, MemberView>([[this.#components.network.self, this.#self()]]);
@@ -160,28 +160,25 @@ export class Membership implements Service {
     return views;
   }
 
-  /** How many `members()` has, without the cost of all. */
+  /** The size of `members()`, without building the map. */
   get size(): number {
     return this.#swim.members.size + 1;
   }
 
-  /** One of `members()`, without the cost of all. */
+  /** One entry of `members()`, without building the map. */
   member(id: NodeId): MemberView | undefined {
     if (id === this.#components.network.self) return this.#self();
     const member = this.#swim.members.get(id);
     return member === undefined ? undefined : viewOf(member, this.#wallOffsetMs());
   }
 
-  /**
-   * Says which nodes there should be. New ones are `unknown` until something is heard of them; ones that were
-   * there before and no longer are, are forgotten.
-   */
+  /** Sets the expected nodes. New ones are `unknown` until heard from, and removed ones are forgotten. */
   setRoster(ids: Iterable<NodeId>): void {
     this.#roster = new Set(ids);
     this.#handle({ kind: "roster", ids: this.#roster });
   }
 
-  /** Forgets a member. What others still say of its past does not bring it back; its own word does. */
+  /** Forgets a member. Stale updates from other peers do not restore it, but its own messages do. */
   forget(id: NodeId): void {
     this.#handle({ kind: "forget", id });
   }
@@ -190,12 +187,14 @@ export class Membership implements Service {
     return this.#changes.on(listener);
   }
 
-  /** How far this peer doubts itself: 0 is healthy, 8 the most (Lifeguard's local health). */
+  /** Lifeguard's local health score, from 0 (healthy) to 8. */
   localHealth(): number {
     return this.#swim.localHealth;
   }
 
-  /** Tells the mesh that this peer leaves. Resolves when neighbours know, at the latest after half a second. */
+  /**
+   * Announces that this peer is leaving. Resolves once its neighbours know, or after half a second at most.
+   */
   async leave(): Promise<void> {
     const { network } = this.#components;
     if (!this.#running || this.#swim.report.state === "left") return;
@@ -211,11 +210,11 @@ export class Membership implements Service {
   #handle(input: SwimInput): void {
     if (!this.#running) return;
     const effects = this.#swim.handle(input, this.#components.clock.monotonic());
-    // Most of what happens plans nothing earlier: then the timer stays, and finds perhaps that nothing is due.
+    // Most inputs schedule nothing earlier. The timer is then left alone, and may fire with nothing to do.
     const wakeAtMs = this.#swim.nextWakeAtMs;
     if (wakeAtMs < this.#timerAtMs) {
       this.#timerAtMs = wakeAtMs;
-      // In whole ms: Node's timers leave out the rest, and would fire once more for it.
+      // Round up, because Node's timers truncate fractions of a ms and would have to fire again.
       this.#timer.set(Math.ceil(wakeAtMs - this.#components.clock.monotonic()));
     }
     for (const effect of effects) this.#perform(effect);
@@ -252,7 +251,7 @@ export class Membership implements Service {
     }
   }
 
-  /** What fails in the network is an answer; anything that still throws must not take the process down. */
+  /** Network failures are returned as results. Anything that still throws must not crash the process. */
   #run(work: Promise<unknown>): void {
     work.catch((error: unknown) => this.#limitedLogger.warn({ error }, "Membership could not do something"));
   }
@@ -276,7 +275,7 @@ export class Membership implements Service {
     this.#handle({ ...result, kind: "dialled", peer });
   }
 
-  /** Most of the time two peers agree; then a digest says all. */
+  /** Two peers usually agree, in which case comparing digests is enough. */
   async #sync(peer: NodeId): Promise<void> {
     const comparison = { report: this.#swim.report, digest: this.#swim.digest(peer) };
     const theirs = await this.#correspondence.compare(peer, comparison);
@@ -296,7 +295,7 @@ export class Membership implements Service {
     return { report: this.#swim.report, updates };
   }
 
-  /** Nodes of the roster that were never heard of stay: some are registered by hand and run no peer. */
+  /** Keeps roster nodes that were never heard from, because some are registered manually and run no peer. */
   #forgetDisallowed(): void {
     const { gater } = this.#components;
     for (const { id, state } of [...this.#swim.members.values()]) {
@@ -336,7 +335,7 @@ export class Membership implements Service {
     return viewOf({ id: network.self, state, bootEpoch, incarnation, ...times }, this.#wallOffsetMs());
   }
 
-  /** From monotonic time to the wall clock as it is now: right also when that was set meanwhile. */
+  /** Offset from monotonic time to the current wall clock, so results stay correct after the clock is set. */
   #wallOffsetMs(): number {
     const { clock } = this.#components;
     return clock.now() - clock.monotonic();

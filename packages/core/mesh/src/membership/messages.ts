@@ -6,9 +6,9 @@ import { type MemberUpdate, VERSION_LIMIT } from "./member.ts";
 import type { SelfReport } from "./self.ts";
 import { VIEW_BUCKETS } from "./view-digest.ts";
 
-/** A probe with all the news it may carry is far smaller. */
+/** Far larger than a probe with the maximum number of updates. */
 const MAX_MESSAGE_BYTES = 64 * 1024;
-/** A view of the largest mesh. */
+/** Fits a view of the largest mesh. */
 export const MAX_VIEW_BYTES = 2 * 1024 * 1024;
 const MAX_UPDATES = 64;
 const MAX_VIEW_UPDATES = 5_000;
@@ -35,7 +35,7 @@ const updateSchema = z.object({
 
 const reportSchema = z.object({ state: z.enum(["alive", "left"]), ...version });
 
-/** Probes and their answers: what the sender is, and news. */
+/** A probe or its response: the sender's own report, and piggybacked updates. */
 const probeSchema = z.object({
   report: reportSchema,
   updates: z.array(updateSchema).max(MAX_UPDATES),
@@ -43,43 +43,43 @@ const probeSchema = z.object({
 
 const digestSchema = z.string().regex(/^[0-9a-f]{16}$/, "must be 16 hexadecimal digits");
 
-/** Asks whether two peers believe the same of all others. */
+/** Asks whether two peers have the same view of all other members. */
 export const compareSchema = z.object({ report: reportSchema, digest: digestSchema });
 
-/** A digest of each group of members when they do not; null when they do. */
+/** `buckets` has one digest per bucket if the views differ, and is null if they match. */
 export const compareAnswerSchema = z.object({
   report: reportSchema,
   buckets: z.array(digestSchema).length(VIEW_BUCKETS).nullable(),
 });
 
-/** What is believed of the members of the groups that differ. */
+/** The sender's view of the members in the buckets that differ. */
 export const viewSchema = z.object({
   report: reportSchema,
   updates: z.array(updateSchema).max(MAX_VIEW_UPDATES),
 });
 
-/** The same, and which groups: the answer is of these. */
+/** A view, plus the buckets that the response should cover. */
 export const syncSchema = viewSchema.extend({
   buckets: z.array(z.int().nonnegative().lt(VIEW_BUCKETS)).max(VIEW_BUCKETS),
 });
 
-/** Broadcast. */
+/** A gossip message. */
 export const newsSchema = z.object({ updates: z.array(updateSchema).min(1).max(MAX_UPDATES) });
 
-/** Asks a helper to probe somebody. */
+/** Asks a helper for an indirect probe. */
 export const helpRequestSchema = z.object({
   target: nodeIdSchema,
-  /** The helper gives up then, and says so. */
+  /** After this time, the helper gives up and reports no response. */
   timeoutMs: z.number().positive().max(MAX_HELPER_TIMEOUT_MS),
 });
 
-/** What the target said to the helper; null when it did not answer. */
+/** The target's report; null if it did not answer the helper. */
 export const helpAnswerSchema = z.object({ report: reportSchema.nullable() });
 
 /**
- * Reads a message from another peer.
+ * Decodes a message from another peer.
  *
- * @throws MeshError INVALID_ARGUMENT when it is too large, no JSON or not of this form
+ * @throws MeshError INVALID_ARGUMENT if it is too large, is not JSON or fails the schema
  */
 export function decode<Schema extends z.ZodType>(
   schema: Schema,
@@ -104,14 +104,14 @@ export interface ProbeMessage {
   readonly updates: readonly MemberUpdate[];
 }
 
-/** So many peers' last messages are kept; more than a peer has connections. */
+/** Number of peers whose last message is cached; more than a peer has connections. */
 const MAX_KEPT = 256;
-/** A message without news is smaller. */
+/** Larger than any message without updates. */
 const MAX_KEPT_BYTES = 512;
 
 /**
- * Probes and their answers as bytes. Ten times a second each peer says to another one, mostly, what it said
- * before; so one's own last message without news is kept, and each other peer's.
+ * Encodes and decodes probes and their responses. Each peer sends ten probes a second, mostly identical, so
+ * the last message without updates is cached for this peer and for each other one.
  */
 export class ProbeCodec {
   #own: { readonly report: SelfReport; readonly bytes: Uint8Array } | undefined;
@@ -119,7 +119,7 @@ export class ProbeCodec {
     MAX_KEPT,
   );
 
-  /** @returns bytes that nobody may change */
+  /** @returns shared bytes, which must not be modified */
   encode(message: ProbeMessage): Uint8Array {
     if (message.updates.length > 0) return encodeJson(message);
     if (this.#own?.report !== message.report) {
@@ -134,7 +134,7 @@ export class ProbeCodec {
     if (last !== undefined && Buffer.compare(last.bytes, payload) === 0) return last.message;
     const message = decode(probeSchema, payload);
     if (message.updates.length === 0 && payload.byteLength <= MAX_KEPT_BYTES) {
-      // A copy: what arrives may be a part of a much larger buffer.
+      // Copied, because the payload may be a view into a much larger buffer.
       this.#last.set(from, { bytes: new Uint8Array(payload), message });
     }
     return message;

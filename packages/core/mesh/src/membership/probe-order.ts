@@ -2,8 +2,8 @@ import { type Random, randomInteger, shuffle } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 
 /**
- * Whose turn it is: everyone once a round, in a random order that changes every round, so that the time until
- * a member is probed is bounded (SWIM, section 4.3). Costs O(1) a turn on average.
+ * Randomised round-robin: each member is probed once per round, reshuffled every round, which bounds the time
+ * until it is probed (SWIM, section 4.3). Amortised O(1) per turn.
  */
 export class ProbeOrder {
   #round: NodeId[] = [];
@@ -14,7 +14,7 @@ export class ProbeOrder {
     this.#random = random;
   }
 
-  /** Gives a newcomer a random place in the rest of this round. */
+  /** Inserts a new member at a random position in the rest of this round. */
   add(id: NodeId): void {
     const place = this.#next + randomInteger(this.#random, this.#round.length - this.#next + 1);
     const displaced = this.#round[place];
@@ -23,9 +23,9 @@ export class ProbeOrder {
   }
 
   /**
-   * @param all the members of a new round
-   * @param eligible whether someone may have their turn now; those who left since the round began may not
-   * @returns undefined when nobody is eligible
+   * @param all the members for a new round
+   * @param eligible whether a member may be probed now; one that left during the round may not
+   * @returns undefined if no member is eligible
    */
   take(all: () => Iterable<NodeId>, eligible: (id: NodeId) => boolean): NodeId | undefined {
     // The rest of this round, then at most one whole new one.
@@ -40,7 +40,7 @@ export class ProbeOrder {
     return undefined;
   }
 
-  /** Up to `count` different members at random, without using up their turns. */
+  /** Picks up to `count` distinct random members, without using up their turns. */
   sample(count: number, eligible: (id: NodeId) => boolean): NodeId[] {
     const chosen = new Set<NodeId>();
     if (this.#round.length <= count * 4) {

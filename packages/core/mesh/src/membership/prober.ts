@@ -8,24 +8,24 @@ import { directTimeoutMs, LocalHealth, probeIntervalMs, RoundTrip, TIMING } from
 
 /** How many helpers are asked (SWIM's k). */
 const HELPERS = 3;
-/** Helpers get this share of the time, so that "no answer" arrives before the one who asked gives up. */
+/** The share of the timeout that helpers get, so that their nack arrives before the requester gives up. */
 const HELPER_SHARE = 0.7;
 /**
- * One probe in so many goes to a member without a connection. That costs a handshake, and all that two peers tell each
- * other at the beginning; and a member that falls silent is missed by those connected to it. So it is rare in quiet times:
- * each member is asked so once in 5 s on average, by somebody. While members fall silent it is not: those that were
- * connected to one may have gone with it; and after a short cut both sides have open connections to members that they
- * believe dead. So the alarm lasts longer than a connection does that carries nothing.
+ * One in this many probes goes to an unconnected member. That costs a handshake and the initial exchanges,
+ * and a silent member is noticed by its connected peers anyway. So such probes are normally rare: each member
+ * receives one every 5 s on average. They become frequent while members are failing, because a member's
+ * neighbours may have failed with it, and after a short partition both sides have open connections to members
+ * that they believe dead. The alarm therefore lasts longer than a silent connection stays open.
  */
 const STRANGER_EVERY = 50;
 const STRANGER_EVERY_IN_ALARM = 8;
 const ALARM_MS = 30_000;
-/** So many members that a view accuses are asked at a time; the rest wait for the next turn. */
+/** Maximum number of accused members challenged per turn. The rest wait for the next one. */
 const CHALLENGES_PER_TURN = 10;
-/** The same member is challenged at most this often. */
+/** Minimum interval between challenges to the same member. */
 const CHALLENGE_INTERVAL_MS = 300;
 
-/** `turn`: the regular one. `check`: of someone under suspicion, to confirm it or let them deny it. */
+/** `turn`: a regular probe. `check`: a probe of a suspect, to confirm the suspicion or let it refute. */
 type ProbePurpose = "turn" | "check";
 
 interface Probe {
@@ -33,9 +33,11 @@ interface Probe {
   readonly target: NodeId;
   readonly purpose: ProbePurpose;
   readonly sentAtMs: number;
-  /** Set once there was no direct answer: how many helpers were asked, and who has not answered yet. */
+  /**
+   * Set once the direct probe has timed out: how many helpers were asked, and which have not answered yet.
+   */
   helpers?: { readonly asked: number; readonly waiting: Set<NodeId> } | undefined;
-  /** When to go on to the next stage without an answer. */
+  /** When the current stage times out. */
   dueAtMs: number;
 }
 
@@ -43,21 +45,21 @@ interface Components {
   readonly random: Random;
   readonly table: MemberTable;
   readonly emit: (effect: SwimEffect) => void;
-  /** What a message to this recipient should carry. */
+  /** The updates to piggyback on a message to this recipient. */
   readonly updatesFor: (recipient: NodeId) => MemberUpdate[];
   readonly onSilence: (target: NodeId, sinceMs: number, nowMs: number) => void;
 }
 
-/** Which member to probe when, how long to wait, and whether to believe the outcome. */
+/** Decides which member to probe when, how long to wait, and whether to trust the outcome. */
 export class Prober {
   readonly #components: Components;
-  /** Those that wait for an answer, by number: few at any time, since each ends within a second or so. */
+  /** Outstanding probes by number. There are few at a time, since each ends within about a second. */
   readonly #probes = new Map<number, Probe>();
   readonly #neighbours: ProbeOrder;
   readonly #strangers: ProbeOrder;
   readonly health = new LocalHealth();
   readonly #roundTrip = new RoundTrip();
-  /** Members to be challenged, with what is to be put to them. */
+  /** Members to challenge, with the accusation to send. */
   readonly #accused = new Map<NodeId, MemberUpdate | undefined>();
   readonly #challengedAtMs = new Map<NodeId, number>();
   #lastNumber = 0;
@@ -69,7 +71,7 @@ export class Prober {
     this.#components = components;
     this.#neighbours = new ProbeOrder(components.random);
     this.#strangers = new ProbeOrder(components.random);
-    // Peers that started together must not probe in step.
+    // Peers that started together must not probe in lockstep.
     this.#turnAtMs = nowMs + TIMING.probeIntervalMs * components.random.next();
   }
 
@@ -84,7 +86,7 @@ export class Prober {
   }
 
   doWhatIsDue(nowMs: number): void {
-    // Collected first: what is done about one may send others.
+    // Collect first, because handling one probe may send others.
     const due: Probe[] = [];
     for (const probe of this.#probes.values()) if (probe.dueAtMs <= nowMs) due.push(probe);
     for (const probe of due) this.#overdue(probe, nowMs);
@@ -109,13 +111,13 @@ export class Prober {
     this.#components.emit({ kind: "probe", probe: number, target, updates });
   }
 
-  /** Puts to a member, soon, what is said of it or believed of it here. */
+  /** Queues a probe that shows a member an accusation, or this peer's view of it. */
   challenge(id: NodeId, accusation: MemberUpdate | undefined, nowMs: number): void {
     this.#accused.set(id, accusation ?? this.#accused.get(id));
     if (accusation === undefined) this.#challengeOne(id, nowMs);
   }
 
-  /** @returns someone to exchange views with */
+  /** @returns a peer to exchange views with */
   pickNeighbour(): NodeId | undefined {
     return this.#neighbours.sample(1, (id) => this.#isNeighbour(id))[0];
   }
@@ -124,12 +126,15 @@ export class Prober {
     this.#neighbours.add(peer);
   }
 
-  /** Somebody is silent, or is said to be: others may be too, unnoticed. */
+  /**
+   * Probes unconnected members more often for a while, because one failure suggests others that went
+   * unnoticed.
+   */
   alarm(nowMs: number): void {
     this.#alarmEndsMs = nowMs + ALARM_MS;
   }
 
-  /** Any sign of life answers every question about being alive. */
+  /** Any sign of life completes all outstanding probes of that member. */
   heard(id: NodeId): void {
     for (const probe of this.#probes.values()) {
       if (probe.target !== id) continue;
@@ -138,10 +143,10 @@ export class Prober {
     }
   }
 
-  /** The answer to one probe; to be told before `heard`. */
+  /** Records the response to a probe. Call before `heard`. */
   answered(number: number, nowMs: number): void {
     const probe = this.#probes.get(number);
-    // With a connection only: the time to connect is no round trip.
+    // Sample only connected targets, because connection setup is not part of the round trip.
     if (probe !== undefined && this.#components.table.connected.has(probe.target)) {
       this.#roundTrip.add(nowMs - probe.sentAtMs);
     }
@@ -152,21 +157,21 @@ export class Prober {
     if (probe !== undefined && probe.helpers === undefined) this.#overdue(probe, nowMs);
   }
 
-  /** @returns the member that a helper has answered about, while that is still asked */
+  /** @returns the probe's target, if the probe is still outstanding */
   helped(number: number, helper: NodeId): NodeId | undefined {
     const probe = this.#probes.get(number);
     probe?.helpers?.waiting.delete(helper);
     return probe?.target;
   }
 
-  /** This process stood still: whether answers came in time cannot be said. */
+  /** Discards the outstanding probes after this process stalled, because their timing is meaningless. */
   excuse(nowMs: number): void {
     this.#probes.clear();
     this.health.adjust(1);
     this.#turnAtMs = nowMs + TIMING.probeIntervalMs * this.#components.random.next();
   }
 
-  /** No probe counts as unanswered before then. */
+  /** Postpones all probe timeouts until this time. */
   adjourn(untilMs: number): void {
     for (const probe of this.#probes.values()) probe.dueAtMs = Math.max(probe.dueAtMs, untilMs);
   }
@@ -194,14 +199,14 @@ export class Prober {
     return strangerFirst ? (stranger() ?? neighbour()) : (neighbour() ?? stranger());
   }
 
-  /** Someone who can be asked without connecting first. */
+  /** A member that can be probed without connecting first. */
   #isNeighbour(id: NodeId): boolean {
     const { table } = this.#components;
     const state = table.get(id)?.state;
     return table.connected.has(id) && (state === "unknown" || isPresent(state));
   }
 
-  /** Someone without a connection, or with one although believed dead: it may have come back unheard. */
+  /** An unconnected member, or a connected one that is believed dead and may have come back unnoticed. */
   #isStranger(id: NodeId): boolean {
     const { table } = this.#components;
     return table.connected.has(id) ? table.get(id)?.state === "dead" : table.isPresent(id);
@@ -231,7 +236,7 @@ export class Prober {
     }
     this.#probes.delete(probe.number);
     if (probe.helpers !== undefined) {
-      // Helpers that are silent as well say more of this peer than of the target (Lifeguard's missing nacks).
+      // Silent helpers point to a problem with this peer rather than the target (Lifeguard's missed nacks).
       const { asked, waiting } = probe.helpers;
       this.health.adjust(asked === 0 ? 1 : waiting.size);
     }
@@ -258,7 +263,7 @@ export class Prober {
   }
 }
 
-/** Puts it first, unless worse is to be said of that member: a message has one word about each. */
+/** Prepends the accusation unless an existing update outranks it. A message has one update per member. */
 function withAccusation(news: MemberUpdate[], accusation: MemberUpdate | undefined): MemberUpdate[] {
   if (accusation === undefined) return news;
   const believed = news.find(({ id }) => id === accusation.id);

@@ -1,33 +1,33 @@
 import type { NodeId } from "@pi-controller/schema";
 import { compareVersions, type MemberUpdate, type Version, versionAfter } from "./member.ts";
 
-/** Bytes of a signature, as Ed25519's (RFC 8032). */
+/** The size of an Ed25519 signature (RFC 8032). */
 export const SIGNATURE_BYTES = 64;
 
-/** Port: a peer signs what it says of itself with the key that its id is made of, so that others can pass it on. */
+/** Port: signs a peer's reports about itself with the key behind its id, so that others can relay them. */
 export interface SelfReportSigner {
-  /** Signs as this peer. @returns `SIGNATURE_BYTES` bytes, always the same ones for the same bytes */
+  /** Signs as this peer, deterministically. @returns `SIGNATURE_BYTES` bytes */
   sign(bytes: Uint8Array): Uint8Array;
-  /** Whether `node` signed these bytes. False, never an error, for what is no id of a key or no signature. */
+  /** Whether `node` signed these bytes. Returns false, and never throws, for a malformed id or signature. */
   verify(node: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean;
 }
 
-/** What a peer says of itself in each of its messages. */
+/** A peer's own state, included in each of its messages. */
 export interface SelfReport extends Version {
   readonly state: "alive" | "left";
-  /** Of `selfReportBytes`, in base64url. */
+  /** Signature over `selfReportBytes`, in base64url. */
   readonly signature: string;
 }
 
-/** Keeps this signature apart from all others that the same key makes. */
+/** Domain separation from other signatures made with the same key. */
 const DOMAIN = "pi-controller/membership/self-report/1";
 
-/** What a member signs: that it, in this version, is alive or has left. No part can hold a line break. */
+/** The signed bytes: the member's id, version and state. No field can contain a line break. */
 function selfReportBytes(node: NodeId, { bootEpoch, incarnation }: Version, state: SelfReport["state"]) {
   return new TextEncoder().encode([DOMAIN, node, bootEpoch, incarnation, state].join("\n"));
 }
 
-/** Makes the report that others can check and pass on. */
+/** Creates a report that other peers can verify and relay. */
 export function signSelfReport(
   signer: SelfReportSigner,
   node: NodeId,
@@ -39,8 +39,8 @@ export function signSelfReport(
 }
 
 /**
- * Whether the member has said of itself what an update presupposes: for `left` that it left, for all others that
- * it is alive in this version. Only such a version exists.
+ * Whether the member signed the version in an update: as `left` for that state, and as `alive` for all
+ * others. No other version is valid.
  */
 export function isVouchedFor(signer: SelfReportSigner, update: MemberUpdate): boolean {
   const state = update.state === "left" ? "left" : "alive";
@@ -48,13 +48,13 @@ export function isVouchedFor(signer: SelfReportSigner, update: MemberUpdate): bo
   return signer.verify(update.id, bytes, Buffer.from(update.signature, "base64url"));
 }
 
-/** This peer as a member: always alive in its own eyes until it leaves. */
+/** This peer's own membership state, which is always alive until it leaves. */
 export class Self {
   readonly #id: NodeId;
   readonly #signer: SelfReportSigner;
   #version: Version;
   #leaving = false;
-  /** Of this version and state; undefined until somebody asks. */
+  /** Cached report for the current version and state, signed on first use. */
   #report: SelfReport | undefined;
 
   constructor(signer: SelfReportSigner, id: NodeId, bootEpoch: number) {
@@ -78,16 +78,16 @@ export class Self {
     this.#report = undefined;
   }
 
-  /** Denies what others may have come to believe while this process stood still. */
+  /** Moves to a new version, to refute any suspicion that arose while this process was stalled. */
   renew(): void {
     if (!this.#leaving) this.#become(versionAfter(this.#version));
   }
 
   /**
-   * Hears what others say of this peer, and denies it with a higher incarnation when it is wrong.
+   * Handles an update about this peer, and refutes it with a higher incarnation if it is wrong.
    *
-   * @returns `denied` when others must be told, `outdated` when moreover they know a later life of this peer,
-   *   `unproven` when this peer never said what the claim presupposes
+   * @returns `denied` if the refutation must be broadcast; `outdated` if, in addition, others know a later
+   * boot epoch of this peer; `unproven` if this peer never signed the claimed version
    */
   hear(claim: MemberUpdate): "agreed" | "denied" | "outdated" | "unproven" {
     const order = compareVersions(claim, this.#version);

@@ -1,20 +1,20 @@
 import type { NodeId } from "@pi-controller/schema";
 
-/** Lifeguard's K: so many others who get no answer either make a suspicion certain. */
+/** Lifeguard's K: the number of independent confirmations that make a suspicion certain. */
 const CONFIRMATIONS_WANTED = 2;
 
 /** How long a member must have been silent before it is declared dead. */
 export interface SilenceLimits {
-  /** When it is confirmed as often as is wanted. */
+  /** With all wanted confirmations. */
   readonly minimumMs: number;
-  /** When nobody confirms it. */
+  /** With no confirmations. */
   readonly maximumMs: number;
 }
 
 /**
  * Falls from the maximum to the minimum with the logarithm of the confirmations (Lifeguard, section IV-B).
  *
- * @param wanted how many confirmations lead to the minimum; 0 when there is nobody who could confirm
+ * @param wanted the confirmations needed to reach the minimum; 0 if no other peer could confirm
  * @returns how long a member must have been silent, in ms
  */
 export function silenceToDieMs(confirmations: number, wanted: number, limits: SilenceLimits): number {
@@ -23,16 +23,19 @@ export function silenceToDieMs(confirmations: number, wanted: number, limits: Si
   return limits.maximumMs - (limits.maximumMs - limits.minimumMs) * share;
 }
 
-/** @param present members alive or suspect besides this peer, the suspect among them */
+/** @param present the number of alive or suspect members, excluding this peer and including the suspect */
 export function confirmationsWanted(present: number): number {
   return Math.min(Math.max(present - 1, 0), CONFIRMATIONS_WANTED);
 }
 
-/** One member's silence: since when, who noticed, and when it is enough. Times are monotonic, in ms. */
+/**
+ * Tracks one suspect: when it went silent, who noticed, and when the verdict is due. Times are monotonic, in
+ * ms.
+ */
 export class Suspicion {
-  /** When the first probe without an answer was sent, by this peer or by who noticed first. */
+  /** When the first unanswered probe was sent, by this peer or by the first to notice. */
   silentSinceMs: number;
-  /** True once this peer itself had no answer. */
+  /** True once one of this peer's own probes has gone unanswered. */
   witnessed = false;
   verdictAtMs = Infinity;
   #lastChanceGiven = false;
@@ -41,35 +44,38 @@ export class Suspicion {
   readonly #witnesses = new Set<NodeId>();
 
   /**
-   * @param patience share of the silence that this peer waits in addition while it knows only by hearsay, so
-   *   that a large mesh does not announce one death a thousand times
+   * @param patience extra fraction of the timeout to wait while the suspicion is only second-hand, so that a
+   * large mesh does not announce one death a thousand times
    */
   constructor(silentSinceMs: number, patience: number) {
     this.silentSinceMs = silentSinceMs;
     this.#patience = patience;
   }
 
-  /** @returns true when this one had not said so before */
+  /** @returns true if the witness is new */
   addWitness(id: NodeId): boolean {
     const before = this.#witnesses.size;
-    // More than are wanted change nothing, so the set stays small.
+    // Extra witnesses change nothing, so keep the set small.
     if (before <= CONFIRMATIONS_WANTED) this.#witnesses.add(id);
     return this.#witnesses.size > before;
   }
 
-  /** How many confirm what the first one said. */
+  /** The number of witnesses after the first. */
   get confirmations(): number {
     return Math.max(this.#witnesses.size - 1, 0);
   }
 
-  /** Decides anew when the silence is enough; to be called when anything about it has changed. */
+  /** Recomputes the time of the verdict. Call after any change to the suspicion. */
   plan(wanted: number, limits: SilenceLimits): void {
     const silenceMs = silenceToDieMs(this.confirmations, wanted, limits);
     const waitMs = this.witnessed ? silenceMs : silenceMs * (1 + this.#patience);
     this.verdictAtMs = Math.max(this.silentSinceMs + waitMs, this.#notBeforeMs);
   }
 
-  /** What is to be done by now. Says `last-chance` once, and allows at least half of that time for it. */
+  /**
+   * The action that is due. Returns `last-chance` once, and delays the verdict by at least half of
+   * `lastChanceMs` after it.
+   */
   due(nowMs: number, lastChanceMs: number): "last-chance" | "verdict" | undefined {
     if (!this.#lastChanceGiven && nowMs >= this.verdictAtMs - lastChanceMs) {
       this.#lastChanceGiven = true;
@@ -80,26 +86,28 @@ export class Suspicion {
     return this.#lastChanceGiven && nowMs >= this.verdictAtMs ? "verdict" : undefined;
   }
 
-  /** When `due` has something to say. */
+  /** When `due` next returns an action. */
   dueAtMs(lastChanceMs: number): number {
     return this.#lastChanceGiven ? this.verdictAtMs : this.verdictAtMs - lastChanceMs;
   }
 
-  /** A sign of life that is not yet a denial: the silence starts again from here. */
+  /** Restarts the silence after a sign of life that is not yet a refutation. */
   heard(nowMs: number): void {
     this.silentSinceMs = nowMs;
     this.witnessed = false;
     this.#lastChanceGiven = false;
   }
 
-  /** This process stood still: that time does not count, nor is there a verdict before what came in is read. */
+  /**
+   * Discounts the time that this process was stalled, and delays the verdict until queued messages are read.
+   */
   excuse(lostMs: number, notBeforeMs: number): void {
     this.silentSinceMs += lostMs;
     this.#lastChanceGiven = false;
     this.adjourn(notBeforeMs);
   }
 
-  /** No verdict before then. */
+  /** Postpones the verdict until this time. */
   adjourn(notBeforeMs: number): void {
     this.#notBeforeMs = Math.max(this.#notBeforeMs, notBeforeMs);
   }

@@ -3,21 +3,21 @@ import type { DialResult } from "../network.ts";
 import type { MemberChange, MemberUpdate } from "./member.ts";
 import type { SelfReport } from "./self.ts";
 
-/** What a peer says of members. */
+/** Updates received from a peer. */
 export interface Word {
   readonly peer: NodeId;
   readonly updates: readonly MemberUpdate[];
 }
 
-/** What happened. */
+/** An input to the state machine. */
 export type SwimInput =
   /** Time has passed. */
   | { readonly kind: "tick" }
-  /** A message that this peer itself sent; `probe` when it answers that one. */
+  /** A message directly from `peer`. `probe` is set if it answers that probe. */
   | (Word & { readonly kind: "heard"; readonly report: SelfReport; readonly probe?: number | undefined })
-  /** The peer's belief of all members: older news than what travels with probes and gossip. */
+  /** The peer's view of the members, which may be staler than updates from probes and gossip. */
   | (Word & { readonly kind: "view"; readonly report: SelfReport })
-  /** Broadcast news, of which `peer` is the author. */
+  /** Gossiped updates, authored by `peer`. */
   | (Word & { readonly kind: "news" })
   /** The probe could not even be sent. */
   | { readonly kind: "unsendable"; readonly probe: number }
@@ -29,7 +29,7 @@ export type SwimInput =
       readonly report: SelfReport | null;
     }
   | { readonly kind: "connected"; readonly peer: NodeId }
-  /** `isMissed`: it should be connected, so that what the loss means has to be found out. */
+  /** `isMissed`: the peer should be connected, so the cause of the disconnect must be investigated. */
   | { readonly kind: "disconnected"; readonly peer: NodeId; readonly isMissed: boolean }
   | (DialResult & { readonly kind: "dialled"; readonly peer: NodeId })
   /** All nodes that should be known. */
@@ -37,7 +37,7 @@ export type SwimInput =
   | { readonly kind: "forget"; readonly id: NodeId }
   | { readonly kind: "leave" };
 
-/** What is to be done about it. */
+/** An action that the state machine requests. */
 export type SwimEffect =
   | {
       readonly kind: "probe";
@@ -50,16 +50,16 @@ export type SwimEffect =
       readonly probe: number;
       readonly target: NodeId;
       readonly helpers: readonly NodeId[];
-      /** A helper waits this long for the target, and says so in time when there was no answer. */
+      /** How long a helper waits for the target before it reports no response. */
       readonly timeoutMs: number;
     }
-  /** Find out what a lost connection means; the outcome comes back as `dialled`. */
+  /** Investigate a lost connection. The outcome comes back as `dialled`. */
   | { readonly kind: "dial"; readonly peer: NodeId }
   | { readonly kind: "broadcast"; readonly updates: readonly MemberUpdate[] }
   /** Exchange whole views. */
   | { readonly kind: "sync"; readonly peer: NodeId }
   | { readonly kind: "changed"; readonly change: MemberChange }
-  /** `teller` passed on what the member has not said of itself: it and the rest of the message were left out. */
+  /** `teller` relayed an update that the member did not sign. It and the rest of the message were dropped. */
   | { readonly kind: "unproven"; readonly teller: NodeId; readonly update: MemberUpdate }
-  /** Others know a later life of this peer than its own: its boot epoch went back, or its key was copied. */
+  /** Others know a later boot epoch of this peer: its boot counter was rolled back, or its key was copied. */
   | { readonly kind: "outdated"; readonly claim: MemberUpdate };

@@ -11,26 +11,25 @@ import { syncIntervalMs, TIMING } from "./timing.ts";
 interface Options {
   readonly self: NodeId;
   readonly bootEpoch: number;
-  /** That of `TIMING` when left out. */
+  /** Defaults to `TIMING.syncIntervalMs`. */
   readonly syncIntervalMs?: number;
 }
 
 /**
- * Failure detection as a state machine: SWIM (Das et al., 2002) with Lifeguard (arXiv 1707.00788). It knows
- * no clock, socket or timer: it is told what happened and when (monotonic, in ms), and says what is to be
- * done.
+ * Failure detection as a state machine: SWIM (Das et al., 2002) with Lifeguard (arXiv 1707.00788). It has no
+ * clock, socket or timer. It takes inputs with their time (monotonic, in ms) and returns effects.
  */
 export class Swim {
   readonly #options: Options;
   readonly #random: Random;
   readonly #beliefs: Beliefs;
   readonly #prober: Prober;
-  /** When the dials that are under way began. */
+  /** Start times of the dials in progress. */
   readonly #dialsAtMs = new Map<NodeId, number>();
   #effects: SwimEffect[] = [];
   #syncAtMs: number;
   #stalledAtMs = -Infinity;
-  /** Nothing is planned before the first input, however long that takes to come. */
+  /** Nothing is scheduled before the first input, however late it comes. */
   #wakeAtMs = Infinity;
 
   constructor(components: Omit<BeliefsComponents, "emit" | "inquiry">, options: Options, nowMs: number) {
@@ -67,7 +66,7 @@ export class Swim {
     this.#syncAtMs = nowMs + (options.syncIntervalMs ?? TIMING.syncIntervalMs) * random.next();
   }
 
-  /** Everyone known but this peer itself. */
+  /** All known members except this peer. */
   get members(): ReadonlyMap<NodeId, Member> {
     return this.#beliefs.table.all;
   }
@@ -81,32 +80,32 @@ export class Swim {
     return this.#prober.health.score;
   }
 
-  /** When to call `handle` with a tick at the latest. */
+  /** The deadline for the next call of `handle` with a tick. */
   get nextWakeAtMs(): number {
     return this.#wakeAtMs;
   }
 
-  /** News for an answer to `recipient`; what is in it counts as passed on. */
+  /** The updates to piggyback on a response to `recipient`. They are counted as transmitted. */
   updatesFor(recipient: NodeId): MemberUpdate[] {
     return this.#beliefs.updatesFor(recipient);
   }
 
-  /** In short, for `peer` to compare with, what this one believes of others. */
+  /** A digest of this peer's view of the other members, for `peer` to compare. */
   digest(peer: NodeId): string {
     return this.#beliefs.table.digest.total(peer);
   }
 
-  /** The same for each group of members, in order. */
+  /** The digest of each bucket, in order. */
   bucketDigests(peer: NodeId): string[] {
     return this.#beliefs.table.digest.buckets(peer);
   }
 
-  /** What this peer believes of the members of some groups, but for what it was just `told`. */
+  /** This peer's view of the members in the given buckets, omitting entries that match `told`. */
   view(buckets: readonly number[], told: readonly MemberUpdate[] = []): MemberUpdate[] {
     return this.#beliefs.view(buckets, told);
   }
 
-  /** Takes in what happened and does what is due. */
+  /** Processes an input and runs whatever is due. */
   handle(input: SwimInput, nowMs: number): readonly SwimEffect[] {
     this.#effects = [];
     const lateMs = nowMs - this.#wakeAtMs;
@@ -176,9 +175,9 @@ export class Swim {
   }
 
   /**
-   * Bounds what a message can cost: the first word about each member counts, so that nobody has this peer verify
-   * thousands of its own reports; and an honest peer passes on nothing unproven, so the rest of a
-   * message that has such is left out.
+   * Bounds the cost of a message. Only the first update per member counts, so that a peer cannot force the
+   * verification of thousands of its own reports. An honest peer relays only verified updates, so the rest of
+   * a message is dropped after an invalid one.
    */
   #learn(message: Word, kind: "news" | "view", nowMs: number): void {
     if (message.updates.length === 0) return;
@@ -201,13 +200,16 @@ export class Swim {
     table.setConnected(peer, true);
     table.heard(peer, nowMs);
     this.#prober.connected(peer);
-    // One of the two begins, and it is the same one on both sides.
+    // Both sides agree that the lower id starts the exchange.
     if (this.#options.self < peer) this.#effects.push({ kind: "sync", peer });
-    // The other one waits for that, unless it has something to tell.
+    // The other side waits, unless it believes that the peer is not alive.
     else if (member !== undefined && member.state !== "alive") this.#prober.send(peer, "check", nowMs);
   }
 
-  /** A peer that closes a connection which neither side needs is not asked why: it would close the next one, too. */
+  /**
+   * Does not redial a peer that closed a connection which neither side needs, since it would close the next
+   * one too.
+   */
   #disconnected({ peer, isMissed }: SwimInput & { kind: "disconnected" }, nowMs: number): void {
     this.#beliefs.table.setConnected(peer, false);
     if (isMissed && this.#beliefs.table.isPresent(peer)) this.#dial(peer, nowMs);
@@ -234,7 +236,7 @@ export class Swim {
         this.#beliefs.refused(peer, `its machine refuses connections${reason}`, nowMs);
         return;
       case "unreachable":
-        // While this process stands still, everyone is out of reach.
+        // The dial overlapped a stall of this process, which makes every peer seem unreachable.
         if (begunAtMs <= this.#stalledAtMs) this.#dial(peer, nowMs);
         else this.#beliefs.noAnswer(peer, begunAtMs, `it cannot be reached${reason}`, nowMs);
     }
@@ -260,7 +262,7 @@ export class Swim {
     this.#beliefs.excuse(lateMs, nowMs);
   }
 
-  /** Nothing is concluded before what has arrived is read: Node runs timers before it reads. */
+  /** Defers decisions until queued messages are read, because Node runs timers before I/O. */
   #adjourn(untilMs: number): void {
     this.#prober.adjourn(untilMs);
     this.#beliefs.adjourn(untilMs);

@@ -2,10 +2,10 @@ import { hash } from "node:crypto";
 import type { NodeId } from "@pi-controller/schema";
 import type { Member } from "./member.ts";
 
-/** Views are compared in this many groups of members, so that only what differs is sent. */
+/** Views are compared in this many buckets, so that only the differences are sent. */
 export const VIEW_BUCKETS = 64;
 
-/** What is believed of one member, as 64 bits of chance, and the group that it is in. */
+/** A 64-bit hash of one member's state and version, with its bucket. */
 interface Fingerprint {
   readonly bucket: number;
   readonly high: number;
@@ -13,22 +13,22 @@ interface Fingerprint {
 }
 
 /**
- * A short name for all that a peer believes, kept up to date with every change: equal for equal beliefs, whatever
- * the order in which they came about.
+ * An incrementally updated digest of a peer's view. Equal views have equal digests, regardless of update
+ * order.
  *
- * A group is the exclusive or of its members' fingerprints. That guards against chance, not against somebody who
- * searches for members that cancel out: they would need the members' signatures, and gain that news reach others by the
- * other ways only.
+ * A bucket is the XOR of its members' fingerprints. That guards against accidental collisions, not against an
+ * attacker who searches for members that cancel out. Such an attacker would need the members' signatures, and
+ * would only force updates to spread by the other paths.
  */
 export class ViewDigest {
   readonly #fingerprints = new Map<NodeId, Fingerprint>();
-  /** Two words a group. */
+  /** Two 32-bit words per bucket. */
   readonly #words = new Uint32Array(2 * VIEW_BUCKETS);
 
-  /** Takes in what is believed of a member now. */
+  /** Records a member's current state and version. */
   set(member: Pick<Member, "id" | "state" | "bootEpoch" | "incarnation">): void {
     this.delete(member.id);
-    // That nothing is known is a peer's own lack of news, and nothing to tell.
+    // `unknown` is only a local lack of information, and is never shared.
     if (member.state === "unknown") return;
     const fingerprint = fingerprintOf(member);
     this.#fingerprints.set(member.id, fingerprint);
@@ -42,15 +42,15 @@ export class ViewDigest {
     add(this.#words, fingerprint);
   }
 
-  /** Which group a member is in that something is believed of. */
+  /** A member's bucket; undefined while its state is unknown. */
   bucketOf(id: NodeId): number | undefined {
     return this.#fingerprints.get(id)?.bucket;
   }
 
   /**
-   * Of everything, in 16 hexadecimal digits.
+   * The digest of the whole view, as 16 hexadecimal digits.
    *
-   * @param partner the peer that it is for: each of two knows best of itself, so neither counts
+   * @param partner the peer to compare with. Each side knows its own state best, so both are excluded
    */
   total(partner: NodeId): string {
     const words = this.#without(partner);
@@ -63,7 +63,7 @@ export class ViewDigest {
     return digits(high) + digits(low);
   }
 
-  /** Of each group, in the same form, in order. */
+  /** The digest of each bucket, in the same format and in order. */
   buckets(partner: NodeId): string[] {
     const words = this.#without(partner);
     return Array.from(
@@ -81,7 +81,7 @@ export class ViewDigest {
   }
 }
 
-/** Takes away what was added before. */
+/** XOR, so adding a fingerprint again removes it. */
 function add(words: Uint32Array, { bucket, high, low }: Fingerprint): void {
   words[2 * bucket] = (words[2 * bucket] as number) ^ high;
   words[2 * bucket + 1] = (words[2 * bucket + 1] as number) ^ low;

@@ -43,7 +43,7 @@ export async function createTestPeer(
   return { ...ports, addressBook };
 }
 
-/** A peer on loopback that speaks requests only, for tests; not started. */
+/** A requests-only peer on loopback, for tests; not started. */
 export async function createTestRequests(
   meshName: string,
   listen: readonly string[] = ["/ip4/127.0.0.1/tcp/0"],

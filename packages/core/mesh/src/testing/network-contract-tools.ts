@@ -9,24 +9,24 @@ export interface ContractPeer {
   readonly addressBook: AddressBook;
 }
 
-/** Which others a peer lets in, and how. */
+/** A peer's admission settings. */
 export interface ContractTrust {
   readonly gater?: ConnectionGater;
   readonly introduction?: Introduction;
   readonly networkKeys?: NetworkKeys;
 }
 
-/** What the suite needs of an adapter. */
+/** What the suite needs from an adapter. */
 export interface ContractMesh {
-  /** A peer that has not started. Without a gater it lets everybody in. */
+  /** Creates a peer without starting it. Without a gater, it allows all peers. */
   createPeer(trust?: ContractTrust): Promise<ContractPeer>;
-  /** Lets a little time pass: really, or on a virtual clock. */
+  /** Advances real or virtual time. */
   passTime(durationMs: number): Promise<void>;
-  /** An address where a machine answers that nobody listens. */
+  /** An address that refuses connections. */
   refusingAddress(): Promise<string>;
-  /** An address where connections are taken and nothing more is ever heard. */
+  /** An address that accepts connections and never responds. */
   silentAddress(): Promise<string>;
-  /** Releases what is left. */
+  /** Releases the remaining resources. */
   close(): Promise<void>;
 }
 
@@ -50,7 +50,7 @@ export function ask(
   return from.network.request(to.network.self, method, payload, { timeoutMs: TIMEOUT_MS, ...options });
 }
 
-/** A handler that ends only when it is aborted; counts how often it began and was. */
+/** Registers a handler that ends only when aborted, and counts its starts and aborts. */
 export function handleForEver(peer: ContractPeer, method: string): { started: number; count: number } {
   const seen = { started: 0, count: 0 };
   peer.network.handle(method, ({ signal }) => {
@@ -65,7 +65,7 @@ export function handleForEver(peer: ContractPeer, method: string): { started: nu
   return seen;
 }
 
-/** Publishes until what `from` says reaches all of `to`: an overlay takes a moment to form. */
+/** Publishes until `from` reaches all of `to`, because an overlay takes a moment to form. */
 export async function gossipReaches(
   mesh: ContractMesh,
   from: ContractPeer,
@@ -86,7 +86,7 @@ export async function settle<T>(mesh: ContractMesh, promise: Promise<T>): Promis
   const watched = promise.finally(() => {
     state.settled = true;
   });
-  // The caller sees the error; this only keeps it from counting as unhandled before.
+  // The caller still sees the error. This only prevents an unhandled rejection in the meantime.
   watched.catch(() => undefined);
   for (let step = 0; !state.settled && step < 20_000; step++) await mesh.passTime(STEP_MS);
   if (!state.settled) throw new Error("a promise did not settle");

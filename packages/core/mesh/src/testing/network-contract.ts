@@ -24,7 +24,7 @@ interface Pair {
   readonly other: ContractPeer;
 }
 
-/** The promises of the ports Network and Gossip, for every adapter of them. */
+/** The contract tests for every adapter of the Network and Gossip ports. */
 export function describeNetworkContract(name: string, make: () => Promise<ContractMesh>): void {
   describe(`${name} as Network and Gossip`, () => {
     const meshes: ContractMesh[] = [];
@@ -37,7 +37,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
       }
     });
 
-    /** Peers that run, know each other's addresses and are not connected. */
+    /** Starts peers that know each other's addresses but are not connected. */
     async function startPeers(count: number): Promise<{ mesh: ContractMesh; peers: ContractPeer[] }> {
       const mesh = await make();
       meshes.push(mesh);

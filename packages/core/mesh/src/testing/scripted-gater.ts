@@ -1,6 +1,6 @@
 import type { ConnectionGater } from "../gating/ports.ts";
 
-/** Lets all pass but those that the test says. */
+/** Allows all peers except those that the test denies. */
 export class ScriptedGater implements ConnectionGater {
   readonly #denied: Set<string>;
   readonly #listeners = new Set<() => void>();

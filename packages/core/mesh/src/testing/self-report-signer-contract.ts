@@ -7,7 +7,7 @@ export interface SignerUnderTest {
   readonly signer: SelfReportSigner;
 }
 
-/** What every signer of self-reports must do. @param make two different peers */
+/** The contract tests for every self-report signer. @param make creates two different peers */
 export function describeSelfReportSignerContract(
   name: string,
   make: () => Promise<readonly [SignerUnderTest, SignerUnderTest]>,

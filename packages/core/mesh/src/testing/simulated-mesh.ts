@@ -15,11 +15,11 @@ export interface SimulatedMember {
   readonly membership: Membership;
   readonly network: Network;
   readonly gossip: Gossip;
-  /** Every change that it told of, with the time at which it did. */
+  /** Every change that it emitted, with its time. */
   readonly changes: (MembershipChange & { readonly atMs: number })[];
 }
 
-/** A mesh of members on a virtual clock, for tests: all connected, redialled as the real peer does. */
+/** A full mesh on a virtual clock, for tests. Members redial like real peers. */
 export class SimulatedMesh {
   readonly clock = new VirtualClock();
   readonly hub: SimulatedNetwork;
@@ -31,7 +31,7 @@ export class SimulatedMesh {
     this.hub = new SimulatedNetwork({ clock: this.clock, random: this.random }, conditions);
   }
 
-  /** Starts `count` members and waits until all believe all to be alive. */
+  /** Starts `count` members and waits until they all see each other as alive. */
   static async of(
     count: number,
     seed: number,
@@ -87,7 +87,7 @@ export class SimulatedMesh {
     return member;
   }
 
-  /** Lets time pass until something holds. @returns how long that took, in ms */
+  /** Advances time until the condition holds. @returns the elapsed time, in ms */
   async until(condition: () => boolean, limitMs = 60_000): Promise<number> {
     const startMs = this.clock.monotonic();
     while (!condition()) {

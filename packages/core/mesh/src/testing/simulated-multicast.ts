@@ -4,11 +4,11 @@ import type { LocalInterface } from "../discovery/interfaces.ts";
 import { MdnsSpeaker } from "../discovery/mdns-speaker.ts";
 import type { MdnsTalk, MdnsTopic } from "../discovery/mdns-topic.ts";
 
-/** From one machine of a local network to all others. */
+/** Delay from one machine on the local network to all others. */
 const LATENCY_MS = 1;
 
 interface Options {
-  /** Share of what is multicast that each of the other machines misses, as over Wi-Fi; 0 when left out. */
+  /** The fraction of multicast packets that each receiver misses, as on Wi-Fi. Defaults to 0. */
   readonly lossFraction?: number;
 }
 
@@ -17,13 +17,13 @@ interface SimulatedTalk extends MdnsTalk {
   cut(): void;
 }
 
-/** One local network on which all machines hear what is multicast, themselves included. */
+/** A local network on which multicast reaches every machine, including the sender. */
 export class SimulatedMulticast {
   readonly #components: { readonly clock: Clock; readonly random: Random };
   readonly #lossFraction: number;
   readonly #speakers = new Set<MdnsSpeaker>();
   readonly #listeners: ((packet: Packet) => void)[] = [];
-  /** Packets that were multicast: each is heard by every machine. */
+  /** Counts of multicast packets, each of which goes to every machine. */
   readonly sent = { questions: 0, answers: 0 };
 
   constructor(components: { readonly clock: Clock; readonly random: Random }, options: Options = {}) {
@@ -32,10 +32,10 @@ export class SimulatedMulticast {
   }
 
   /**
-   * Has another machine speak of a topic.
+   * Adds a machine that serves a topic.
    *
-   * @param address of the machine, of either family
-   * @param isSecond whether it speaks over IPv4 in another network
+   * @param address the machine's IPv4 or IPv6 address
+   * @param isSecond whether it also uses IPv4, on another network
    */
   speak(topic: MdnsTopic, address: string, isSecond = false): SimulatedTalk {
     const isIpv6 = address.includes(":");
@@ -71,7 +71,7 @@ export class SimulatedMulticast {
     };
   }
 
-  /** Has a machine that says nothing hear all that is multicast. */
+  /** Adds a passive listener that receives all multicast packets. */
   listen(listener: (packet: Packet) => void): void {
     this.#listeners.push(listener);
   }

@@ -3,8 +3,8 @@ import type { NodeId } from "@pi-controller/schema";
 import type { SelfReportSigner } from "../membership/self.ts";
 
 /**
- * Stands in for real keys in simulations and tests, where ids are names: cheap, the same in every run, and wrong
- * for any other node or other bytes. It protects nothing, since everybody can compute it.
+ * Replaces real keys in simulations and tests, where ids are names. Signatures are cheap, deterministic, and
+ * invalid for any other node or bytes. They provide no security, since anyone can compute them.
  */
 export function simulatedSigner(self: NodeId): SelfReportSigner {
   return {

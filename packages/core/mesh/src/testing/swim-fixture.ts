@@ -107,7 +107,7 @@ export class Driver {
   }
 }
 
-/** What somebody says of a member, in a version that the member itself has had. */
+/** An update about a member, in a version that the member has signed. */
 export const about = (
   id: NodeId,
   state: MemberUpdate["state"],

@@ -19,7 +19,7 @@ import {
   until,
 } from "./network-contract-tools.ts";
 
-/** Allows all but those that it was told to refuse. */
+/** Allows all peers except those explicitly refused. */
 class ListedGater implements ConnectionGater {
   readonly #refused = new Set<NodeId>();
   readonly #listeners = new Set<() => void>();
@@ -38,7 +38,7 @@ class ListedGater implements ConnectionGater {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Before those who observe have heard of it. */
+  /** Refuses a peer without notifying observers. */
   refuseQuietly(peer: NodeId): void {
     this.#refused.add(peer);
   }
@@ -56,10 +56,10 @@ function keysOf(...keys: readonly number[]): NetworkKeys {
 }
 
 /**
- * What the network promises of its gater, introduction and network cipher, for every adapter.
+ * The contract tests for every network adapter's gater, introduction and network cipher.
  *
- * @param make a mesh that the caller closes
- * @param started the caller stops what is in it
+ * @param make creates a mesh, which the caller closes
+ * @param started collects the started peers, which the caller stops
  */
 export function describeTrustContract(make: () => Promise<ContractMesh>, started: ContractPeer[]): void {
   async function startPeers(
@@ -180,7 +180,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       for (const [index, peer] of peers.entries()) {
         peer.gossip.subscribe("test.news", ({ payload }) => heard.push(`${index} heard ${text(payload)}`));
       }
-      // In a line, so that each hears only what the one before passes on.
+      // Connect them in a line, so that each receives only what the previous one forwards.
       await settle(mesh, dial(author, friend));
       await settle(mesh, dial(friend, careful));
       await settle(mesh, dial(careful, last));
@@ -190,7 +190,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       await until(mesh, () => heard.includes("1 heard lies"));
       await settle(mesh, friend.gossip.publish("test.news", bytes("truth")));
       await until(mesh, () => heard.includes("3 heard truth"));
-      // A message that was only late would be offered again by now.
+      // A message that was merely delayed would have been advertised again by now.
       await mesh.passTime(1_500);
       expect(heard.filter((line) => line.endsWith("lies"))).toEqual(["1 heard lies"]);
       expect(heard.filter((line) => line.endsWith("truth")).sort()).toEqual([

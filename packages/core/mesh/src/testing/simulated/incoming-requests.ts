@@ -10,7 +10,7 @@ interface Components {
   readonly requests: GatedRequests;
 }
 
-/** Answers what arrives at one process over its connections. */
+/** Answers the requests that arrive at one process. */
 export class IncomingRequests {
   readonly #wire: Wire;
   readonly #requests: GatedRequests;
@@ -20,19 +20,19 @@ export class IncomingRequests {
     this.#requests = components.requests;
   }
 
-  /** @param connection this side's end of the one that it came over */
+  /** @param connection the local end of the connection on which the call arrived */
   async answer(connection: Connection, call: SimulatedCall): Promise<void> {
     const { method, payload, timeoutMs } = call;
     const cancel = new AbortController();
     connection.answering.set(cancel, call);
     const incoming = { from: connection.remote.self, method, payload, timeoutMs, signal: cancel.signal };
     const answer = await this.#requests(incoming, connection.readiness);
-    // Cancelled, or the connection is gone: nobody waits.
+    // Send nothing if the call was cancelled or the connection has closed.
     if (!connection.answering.delete(cancel) || cancel.signal.aborted) return;
     this.#send(connection, call, answer);
   }
 
-  /** The caller waits no more. */
+  /** Handles a cancellation by the caller. */
   cancel(connection: Connection, call: SimulatedCall): void {
     for (const [cancel, answered] of connection.answering) {
       if (answered === call) cancel.abort(cancelled(call.method));

@@ -1,25 +1,25 @@
 import type { Random } from "@pi-controller/runtime";
 
-/** How well messages get from one machine to another. */
+/** The quality of the link from one machine to another. */
 export interface LinkConditions {
   /** One way. */
   readonly latencyMs: number;
   /** The latency varies by at most this much up and down. */
   readonly latencySpreadMs: number;
   /**
-   * Share of requests, answers and copies of gossip that never arrive, 0 to 1. TCP loses nothing: a lost request
-   * stands for one whose stream broke. Connecting and closing are repeated by TCP and do arrive.
+   * The fraction of requests, responses and gossip copies that are lost, 0 to 1. TCP itself loses nothing, so
+   * a lost request models a broken stream. Connects and closes are retransmitted and always arrive.
    */
   readonly lossFraction: number;
-  /** Share of requests and copies of gossip that arrive twice, 0 to 1. */
+  /** The fraction of requests and gossip copies that arrive twice, 0 to 1. */
   readonly duplicateFraction: number;
-  /** Share of requests, answers and copies of gossip that others may overtake, 0 to 1. */
+  /** The fraction of requests, responses and gossip copies that may be reordered, 0 to 1. */
   readonly reorderFraction: number;
-  /** How much later those arrive at most. */
+  /** The maximum extra delay of a reordered message. */
   readonly reorderDelayMs: number;
-  /** What the link carries; what is too much for it waits. */
+  /** Bandwidth. Excess traffic is queued. */
   readonly bytesPerSecond: number;
-  /** With so much waiting for the link, what can be lost is; what can't waits as well. */
+  /** Beyond this queue size, lossy messages are dropped. Reliable ones are still queued. */
   readonly queueLimitBytes: number;
 }
 
@@ -31,22 +31,25 @@ export const PERFECT_LINK: LinkConditions = {
   reorderFraction: 0,
   reorderDelayMs: 20,
   bytesPerSecond: Infinity,
-  // As much as the libp2p adapter lets wait on one stream.
+  // Matches the libp2p adapter's queue limit per stream.
   queueLimitBytes: 40 * 1024 * 1024,
 };
 
-/** Larger payloads go in frames of this size, in turns with what is small, as in the libp2p adapter. */
+/**
+ * Larger payloads are split into frames of this size and interleaved with small ones, as in the libp2p
+ * adapter.
+ */
 const FRAME_BYTES = 32 * 1024;
 
-/** One way between two machines: whether it is open, and what is under way on it. */
+/** One direction of a link between two machines: whether it is open, and its traffic in flight. */
 export class LinkDirection {
   conditions: LinkConditions = PERFECT_LINK;
-  /** Of the conditions above; see `SimulatedLinks`. */
+  /** The version of `conditions`; see `SimulatedLinks`. */
   conditionsVersion = 0;
-  /** What TCP repeats while nothing gets through, and goes on when the link is whole again. */
+  /** Messages that TCP retransmits during a cut. They are sent when the link heals. */
   readonly held: { readonly sinceMs: number; readonly send: () => void }[] = [];
   #cuts = 0;
-  /** Counts how often all cuts were taken back at once: what cut it before has no say any more. */
+  /** Counts the calls of `heal`, each of which invalidates the undo functions of earlier cuts. */
   #healed = 0;
   #cutSinceMs = 0;
   #lastArrivalMs = 0;
@@ -57,12 +60,12 @@ export class LinkDirection {
     return this.#cuts === 0;
   }
 
-  /** Monotonic ms at which the first of the present cuts was made. */
+  /** When the earliest active cut was made, in monotonic ms. */
   get cutSinceMs(): number {
     return this.#cutSinceMs;
   }
 
-  /** @returns takes this very cut back */
+  /** @returns a function that undoes only this cut */
   cut(nowMs: number): () => void {
     if (this.#cuts === 0) this.#cutSinceMs = nowMs;
     this.#cuts++;
@@ -76,7 +79,7 @@ export class LinkDirection {
     };
   }
 
-  /** Takes back all cuts. */
+  /** Undoes all cuts. */
   heal(): void {
     if (this.open) return;
     this.#healed++;
@@ -84,16 +87,17 @@ export class LinkDirection {
     this.#release();
   }
 
-  /** False when it was only cut: there is nothing to remember of it once that is over. */
+  /** False if it was only ever cut, so that it has no state worth keeping once healed. */
   get used(): boolean {
     return this.conditionsVersion > 0;
   }
 
   /**
-   * When a message that is sent now arrives; undefined when it never does. To be called once a message.
+   * The arrival time of a message sent now; undefined if it is lost. Call once per message.
    *
-   * @param lossy false for what TCP repeats until it arrives
-   * @param ordered whether it goes over one stream with others, which it doesn't overtake unless told to
+   * @param lossy false if TCP retransmits it until it arrives
+   * @param ordered whether it shares a stream with other messages, and so stays in order unless reordering is
+   * configured
    */
   arrivalMs(
     random: Random,
@@ -115,7 +119,7 @@ export class LinkDirection {
     const spreadMs = latencySpreadMs > 0 ? latencySpreadMs * (2 * random.next() - 1) : 0;
     arrivesMs += Math.max(0, latencyMs + spreadMs);
     if (lossy && happens(random, reorderFraction)) return arrivesMs + reorderDelayMs * random.next();
-    // What is large holds up nothing that is small.
+    // Large messages do not block small ones.
     if (!ordered || isBulk) return arrivesMs;
     this.#lastArrivalMs = Math.max(arrivesMs, this.#lastArrivalMs);
     return this.#lastArrivalMs;
@@ -125,7 +129,7 @@ export class LinkDirection {
     return happens(random, this.conditions.duplicateFraction);
   }
 
-  /** When the last byte has left; undefined when too much waits already. */
+  /** When the last byte is sent; undefined if the queue is full. */
   #sentMs(nowMs: number, bytes: number, lossy: boolean): number | undefined {
     const { bytesPerSecond, queueLimitBytes } = this.conditions;
     const msPerByte = 1_000 / bytesPerSecond;
@@ -139,7 +143,7 @@ export class LinkDirection {
     let startMs = this.#freeMs;
     if (startMs <= nowMs) {
       startMs = nowMs;
-      // Behind the frame of something large that is just being sent.
+      // Wait for the bulk frame that is currently being sent.
       if (this.#bulkFreeMs > nowMs) startMs += (this.#bulkFreeMs - nowMs) % (FRAME_BYTES * msPerByte);
     }
     this.#freeMs = startMs + durationMs;

@@ -4,22 +4,22 @@ import type { ParcelKind } from "./traffic-counters.ts";
 
 interface ParcelFields {
   readonly kind: ParcelKind;
-  /** Method, topic, or what is done to the connection. */
+  /** The method, topic or connection operation. */
   readonly name: string;
   /** On the wire, headers included. */
   readonly bytes: number;
-  /** False for what TCP repeats until it arrives. */
+  /** False if TCP retransmits it until it arrives. */
   readonly lossy: boolean;
   readonly from: Host;
   readonly to: Host;
-  /** The process that it goes to; undefined for what the kernel takes, whatever its processes do. */
+  /** The destination process; undefined if the kernel handles it, regardless of its processes. */
   readonly target: Peer | undefined;
   readonly deliver: () => void;
-  /** Who hears that there is no such process any more, when it is gone. */
+  /** Called on the sender's side if the destination process is gone. */
   readonly refuse?: (() => void) | undefined;
 }
 
-/** One message on the wire of a simulated network. A class, so that all are of one shape: there are many. */
+/** One message on a simulated network. There are many, so a class gives them all the same object shape. */
 export class Parcel {
   readonly kind: ParcelKind;
   readonly name: string;
@@ -43,7 +43,7 @@ export class Parcel {
     this.refuse = fields.refuse;
   }
 
-  /** What makes, closes or tidies up a connection. */
+  /** Creates a message that opens, closes or cleans up a connection. */
   static control(
     name: string,
     ends: Pick<ParcelFields, "from" | "to" | "target">,
@@ -54,7 +54,7 @@ export class Parcel {
   }
 }
 
-/** What an onlooker of a simulated network hears. */
+/** An event for observers of a simulated network. */
 export type WireEvent =
   | {
       readonly event: "sent" | "delivered" | "dropped";
@@ -66,11 +66,11 @@ export type WireEvent =
     }
   | { readonly event: "connected" | "lost"; readonly at: NodeId; readonly peer: NodeId };
 
-/** Headers of a request or an answer with those of yamux, noise, TCP and IP: an estimate. */
+/** Estimated header size of a request or response, including yamux, noise, TCP and IP. */
 export const REQUEST_OVERHEAD_BYTES = 90;
-/** As above, with the signature, the key and the topic of a message of gossipsub: an estimate. */
+/** The same estimate for a gossipsub message, including its signature, key and topic. */
 export const GOSSIP_OVERHEAD_BYTES = 270;
-/** What connecting costs each way (TCP, noise, yamux, identify): an estimate. */
+/** Estimated cost of connecting, in each direction (TCP, noise, yamux, identify). */
 export const HANDSHAKE_BYTES = 1_000;
 /** Segments without payload. */
 export const CONTROL_BYTES = 60;

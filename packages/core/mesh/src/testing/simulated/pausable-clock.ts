@@ -1,9 +1,9 @@
 import type { Clock, Timer } from "@pi-controller/runtime";
 
 /**
- * The clock of one simulated process. While it is paused nothing fires, as under SIGSTOP. When it goes on it does
- * what fell due meanwhile, timers before messages as Node does, one at a time, so that promises settle between.
- * Time itself goes on.
+ * The clock of one simulated process. Nothing fires while it is paused, as under SIGSTOP, although time keeps
+ * passing. On resuming, it runs the overdue timers and then the queued messages, as Node does, one at a time
+ * so that promises settle in between.
  */
 export class PausableClock implements Clock {
   readonly #clock: Clock;
@@ -12,12 +12,12 @@ export class PausableClock implements Clock {
   #state: "running" | "paused" | "resuming" | "killed" = "running";
   #next: Timer | undefined;
 
-  /** @param clock of the machine; the time that passes there may not be that of other machines */
+  /** @param clock the machine's clock, which may differ from those of other machines */
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** How much waits until the process goes on. */
+  /** The number of timers and messages waiting for the process to resume. */
   get waiting(): number {
     return this.#due.size + this.#arrived.length;
   }
@@ -40,7 +40,9 @@ export class PausableClock implements Clock {
     return timer;
   }
 
-  /** Does something now, or after what waits already; never in a process that is gone. */
+  /**
+   * Runs a callback now, or queues it until the process has caught up. Drops it if the process was killed.
+   */
   whenRunning(callback: () => void): void {
     if (this.#state === "running") callback();
     else if (this.#state !== "killed") this.#arrived.push(callback);
@@ -61,7 +63,7 @@ export class PausableClock implements Clock {
     }
   }
 
-  /** Nothing that was set fires any more: the process is gone. */
+  /** Simulates the end of the process. No timer fires afterwards. */
   kill(): void {
     this.#state = "killed";
     this.#next?.cancel();
@@ -70,7 +72,7 @@ export class PausableClock implements Clock {
   }
 
   readonly #catchUp = (): void => {
-    // Set first: what is done now may pause or kill the process.
+    // Schedule first, because the callback may pause or kill the process.
     this.#next = this.#clock.setTimer(this.#catchUp, 0);
     for (const timer of this.#due) {
       this.#due.delete(timer);

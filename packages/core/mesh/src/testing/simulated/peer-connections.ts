@@ -13,12 +13,12 @@ interface Components extends Trust {
   readonly clock: Clock;
 }
 
-/** The ends that one process has of its connections, one for each other peer. */
+/** One process's ends of its connections, one per remote peer. */
 export class PeerConnections implements Connections {
   readonly #components: Components;
   readonly #local: Peer;
   readonly #byPeer = new Map<NodeId, SimulatedConnection>();
-  /** Of the dials that it is making, and of those that made the connections it has. */
+  /** Serial numbers of the dials in progress, and of those that opened the current connections. */
   readonly #serials = new Set<number>();
   #ready: readonly SimulatedConnection[] | undefined;
   #status: readonly ConnectionStatus[] | undefined;
@@ -36,12 +36,12 @@ export class PeerConnections implements Connections {
     return this.#byPeer.get(peer);
   }
 
-  /** All of them, also those that have not been introduced. */
+  /** All connections, including those not yet introduced. */
   all(): readonly SimulatedConnection[] {
     return [...this.#byPeer.values()];
   }
 
-  /** Those that have been introduced, oldest first. */
+  /** The introduced connections, oldest first. */
   ready(): readonly SimulatedConnection[] {
     this.#ready ??= this.all().filter(({ ready }) => ready);
     return this.#ready;
@@ -58,7 +58,7 @@ export class PeerConnections implements Connections {
     return this.#status;
   }
 
-  /** To be called when a connection has become ready. */
+  /** Call when a connection becomes ready. */
   changed(): void {
     this.#ready = undefined;
     this.#status = undefined;
@@ -73,16 +73,16 @@ export class PeerConnections implements Connections {
     this.#serials.delete(serial);
   }
 
-  /** Whether this process has, or is about to have, what one of these dials made. */
+  /** Whether this process has, or is about to have, a connection from one of these dials. */
   counts(serials: readonly number[]): boolean {
     return serials.some((serial) => this.#serials.has(serial));
   }
 
   /**
-   * Takes a connection that a dial made.
+   * Registers a connection that a dial opened.
    *
-   * @returns the end of it, which is a known one when both dialled at once, and the one that it replaces, if any:
-   *   that led to a process that is gone, or that has lost it
+   * @returns the local end, which already exists if both sides dialled at once, and any connection that it
+   * replaces, whose remote process has died or lost it
    */
   open(
     remote: Peer,
@@ -95,7 +95,7 @@ export class PeerConnections implements Connections {
     this.changed();
     if (previous?.remote === remote && remote.connections.counts(previous.serials)) {
       previous.serials.push(serial);
-      // Both ends keep the connection that the lower id dialled, of those the newest.
+      // Both ends keep the newest connection that the lower id dialled.
       if (previous.dialler >= dialler) {
         previous.dialler = dialler;
         previous.openedAtMs = clock.now();
@@ -117,7 +117,7 @@ export class PeerConnections implements Connections {
     return { connection, isNew: true, replaced: previous };
   }
 
-  /** Forgets an end of a connection, which the caller closes. @returns false when it is not there any more */
+  /** Removes a connection end, which the caller closes. @returns false if it was already removed */
   remove(connection: SimulatedConnection): boolean {
     const { self: peer } = connection.remote;
     if (this.#byPeer.get(peer) !== connection) return false;

@@ -14,8 +14,8 @@ interface Components {
 }
 
 /**
- * Gives up connections whose other end has been silent for too long, as the keep-alive of the libp2p adapter does.
- * It is told of everything that may make one silent, and looks again when the time is up.
+ * Closes connections whose other end has been silent for too long, like the libp2p adapter's keep-alive. It
+ * is notified of anything that may silence a connection, and checks again after the limit.
  */
 export class SilenceWatch {
   readonly #clock: Clock;
@@ -38,12 +38,12 @@ export class SilenceWatch {
     }, SILENCE_LIMIT_MS);
   }
 
-  /** To be called when something may have happened to all connections of a process. */
+  /** Call after an event that may affect all of a process's connections. */
   watchAll(peer: Peer): void {
     for (const connection of peer.connections.all()) this.watch(connection);
   }
 
-  /** A paused process gives up no connection: it counts unanswered pings, and sends none. */
+  /** A paused process closes no connections, because it counts unanswered pings and sends none. */
   #giveUp(connection: Connection): void {
     const { local, remote, serials } = connection;
     if (!local.host.runs(local)) return;
@@ -51,9 +51,9 @@ export class SilenceWatch {
     local.loseConnectionTo(remote.self, serials);
   }
 
-  /** Monotonic ms since when nothing is heard over a connection, at the latest; undefined when something is. */
+  /** The latest time at which the connection went silent, in monotonic ms; undefined if it is not silent. */
   #silentSinceMs({ local, remote, serials }: Connection): number | undefined {
-    // It will not speak any more, or knows nothing of this connection.
+    // The remote process is gone, or does not know this connection.
     if (remote.host.peer !== remote || !remote.connections.counts(serials)) return -Infinity;
     const reasons: number[] = [];
     for (const { host } of [local, remote]) if (host.state !== "on") reasons.push(host.stateSinceMs);

@@ -5,24 +5,24 @@ import { notConnected, RequestCalls } from "../../request-calls.ts";
 import type { LinkDirection } from "./link-direction.ts";
 import type { Connection, Peer, SimulatedCall } from "./model.ts";
 
-/** One connection as one of its two ends sees it. */
+/** One end of a connection. */
 export class SimulatedConnection implements Connection {
-  /** Whose end it is. */
+  /** The process that owns this end. */
   readonly local: Peer;
   readonly remote: Peer;
   readonly readiness: Readiness;
   readonly calls: RequestCalls;
-  /** The way from here to the other end. */
+  /** The link direction towards the other end. */
   readonly outgoing: LinkDirection;
-  /** Of the dials that made it: two when both sides dialled at once. */
+  /** Serial numbers of the dials that opened it; two if both sides dialled at once. */
   readonly serials: number[];
   /** The requests being answered. */
   readonly answering = new Map<AbortController, SimulatedCall>();
-  /** Resolves when this side has introduced it, rejects when it is not to be used. */
+  /** Resolves when this side's introduction succeeds, and rejects if the connection must not be used. */
   introduced: Promise<void> = Promise.resolve();
   /** True once it has been introduced: it carries requests and gossip from then on. */
   ready = false;
-  /** What is above the network knows of a connection to this peer: this one or one that it replaced. */
+  /** Whether higher layers were notified of a connection to this peer: this one, or one that it replaced. */
   announced: boolean;
   dialler: NodeId;
   openedAtMs: number;
@@ -50,7 +50,7 @@ export class SimulatedConnection implements Connection {
     this.openedAtMs = components.clock.now();
   }
 
-  /** Ends all that is under way over it. */
+  /** Fails all requests in flight. */
   close(): void {
     const lost = notConnected(this.remote.self, "it was lost");
     this.readiness.close();

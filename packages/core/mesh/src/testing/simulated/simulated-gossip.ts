@@ -7,24 +7,26 @@ import { GOSSIP_OVERHEAD_BYTES, Parcel } from "./parcel.ts";
 import type { Wire } from "./wire.ts";
 
 /**
- * To how many of its neighbours a process passes a message on. In the libp2p adapter's gossipsub the mesh of a peer has
- * 3 to 6 others (`Dlo`, `Dhi`), and who the message came from is one of them.
+ * The forwarding fan-out. In the libp2p adapter's gossipsub, a peer's mesh has 3 to 6 others (`Dlo`, `Dhi`),
+ * one of which sent the message.
  */
 const FORWARD_TO = 4;
-/** As the libp2p adapter's gossipsub: at each heartbeat what is new is offered to those who may lack it. */
+/**
+ * As in the libp2p adapter's gossipsub, each heartbeat advertises new messages to peers that may lack them.
+ */
 const HEARTBEAT_MS = 700;
-/** For so long a process has a message to offer: two heartbeats. */
+/** How long a process advertises a message. */
 const OFFERED_MS = 2 * HEARTBEAT_MS;
 
-/** What a message has to do with one machine. */
+/** A message's delivery state on one machine. */
 interface Standing {
-  /** The process that this is about: one that started there later has heard nothing. */
+  /** The process that this state belongs to. A later process on the machine has received nothing. */
   readonly peer: Peer;
-  /** Since when it has the message, monotonic ms; undefined when it has not. */
+  /** When it received the message, in monotonic ms; undefined if it has not. */
   heardMs: number | undefined;
-  /** When a copy arrives that it will take, monotonic ms. */
+  /** When the first acceptable copy will arrive, in monotonic ms. */
   expectedMs: number;
-  /** That copy. */
+  /** The delivery timer of that copy. */
   expected: Timer | undefined;
 }
 
@@ -43,9 +45,9 @@ interface Components {
 }
 
 /**
- * One message on its way through a simulated network, as gossipsub spreads it: its author sends it to all it is
- * connected to, everyone who hears it first-hand passes it on to a few, and at the heartbeats those who lack it get
- * it from a neighbour who has it. Who is paused passes nothing on until it goes on.
+ * Spreads one message through a simulated network as gossipsub does. The author sends it to all its
+ * connections, each recipient forwards it to a few, and at each heartbeat peers that lack it get it from a
+ * neighbour. A paused process forwards nothing until it resumes.
  */
 export class GossipFlood {
   readonly #clock: Clock;
@@ -54,7 +56,7 @@ export class GossipFlood {
   readonly #topic: string;
   readonly #message: GossipMessage;
   readonly #bytes: number;
-  /** By the place of the machine. */
+  /** By host index. */
   readonly #standings: (Standing | undefined)[];
   #lastHeardMs = 0;
   /** How many processes have it. */
@@ -77,7 +79,7 @@ export class GossipFlood {
     if (!this.#isEverywhere()) this.#next = this.#clock.setTimer(this.#heartbeat, HEARTBEAT_MS);
   }
 
-  /** Whether nobody lacks it. A process that starts only after that is not offered it, which gossipsub would do. */
+  /** Whether every host has it. Unlike in gossipsub, a process that starts afterwards is not offered it. */
   #isEverywhere(): boolean {
     return this.#heard >= this.#hub.hostCount;
   }
@@ -86,7 +88,7 @@ export class GossipFlood {
     const known = this.#standings[peer.host.index];
     if (known?.peer === peer) return known;
     const standing: Standing = { peer, heardMs: undefined, expectedMs: Infinity, expected: undefined };
-    // One that is gone, which somebody still believes to be connected to: what its successor has heard stays.
+    // A dead process that a peer still believes to be connected. Keep its successor's state.
     if (peer.host.peer !== peer) return standing;
     if (known?.heardMs !== undefined) this.#heard--;
     this.#standings[peer.host.index] = standing;
@@ -97,7 +99,7 @@ export class GossipFlood {
     this.#lastHeardMs = this.#clock.monotonic();
     this.#standingOf(peer).heardMs = this.#lastHeardMs;
     this.#heard++;
-    // There are many, which are not to be kept for longer than they are of use.
+    // There are many floods, so release each one as soon as it is complete.
     if (this.#isEverywhere()) this.#next?.cancel();
   }
 
@@ -122,7 +124,7 @@ export class GossipFlood {
     }
   }
 
-  /** Sends a copy over a connection, of which the local end has the message. */
+  /** Sends a copy over a connection whose local end has the message. */
   #copy(connection: Connection): void {
     const way = this.#hub.wire.wayOf(connection);
     this.#copyOnce(connection, way);
@@ -141,7 +143,7 @@ export class GossipFlood {
     const standing = this.#standingOf(remote);
     const isSecond = standing.heardMs !== undefined || standing.expectedMs <= arrivesMs;
     const isTaken = !isSecond && remote.hears(local, this.#message.from);
-    // Of a copy that is certain to be a second one, only what it costs counts.
+    // A copy that is certain to be a duplicate is only counted as traffic.
     if (to.state !== "off" && (isSecond || (isTaken && standing.expected !== undefined))) {
       to.counters.received.add(kind, name, bytes);
     }
@@ -165,13 +167,13 @@ export class GossipFlood {
       const isKnown = standing?.peer === peer;
       if (isKnown && standing.heardMs !== undefined) continue;
       lacking++;
-      // A copy that is still on its way, or waits for one that stands still.
+      // A copy is still in flight, or the process is paused.
       if (state !== "on" || (isKnown && standing.expectedMs !== Infinity && standing.expectedMs >= nowMs)) {
         continue;
       }
       const offer = this.#offerTo(peer, offeredSinceMs);
       if (offer === undefined) continue;
-      // Whatever was expected has not come.
+      // The expected copy did not arrive.
       if (isKnown) {
         standing.expectedMs = Infinity;
         standing.expected = undefined;

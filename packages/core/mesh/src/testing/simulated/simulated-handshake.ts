@@ -7,18 +7,18 @@ import type { Host, Peer } from "./model.ts";
 import { HANDSHAKE_BYTES, Parcel } from "./parcel.ts";
 import type { Wire } from "./wire.ts";
 
-/** All that a dialler finds out when the other side closes the connection without a word. */
+/** All that a dialler learns when the other side closes the connection without responding. */
 const TURNED_AWAY = "the program there is not a peer, or does not accept this one";
 
 interface Ends {
   readonly from: Peer;
   /** The machine that is dialled. */
   readonly to: Host;
-  /** Who should answer there, when the dialler knows. */
+  /** The peer expected there, if the dialler knows it. */
   readonly expected: NodeId | undefined;
 }
 
-/** Connects a process to the one on another machine, as far as both of them let that happen. */
+/** Connects a process to the one on another machine, if both allow it. */
 export function shakeHands(
   { clock, hub }: { readonly clock: Clock; readonly hub: { readonly wire: Wire; nextSerial(): number } },
   { from, to, expected }: Ends,
@@ -57,7 +57,8 @@ export function shakeHands(
         remote,
         Parcel.control("accept", back, () => finish(remote), shake),
       );
-      // After what tells the dialler, so that it has the connection when the first request on it arrives.
+      // Open after sending the accept, so that the dialler has the connection before the first request
+      // arrives.
       remote.openConnection(from, from.self, serial);
     };
     const finish = (remote: Peer) => {
@@ -92,7 +93,7 @@ export function shakeHands(
   });
 }
 
-/** Why no connection comes of a dial that reached a process, if so: in the order in which libp2p finds out. */
+/** Why a dial that reached a process is rejected, if it is. Checks run in the same order as in libp2p. */
 function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): string | undefined {
   if (!isKeyKnown(remote.trust.networkKeys, from.trust.networkKeys?.dialling(expected))) return TURNED_AWAY;
   if (expected !== undefined && remote.self !== expected) return "another peer answers there";
@@ -101,7 +102,9 @@ function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): stri
   return undefined;
 }
 
-/** Whether a listener recognises the key that a dialler used; undefined for a dialler without a network cipher. */
+/**
+ * Whether a listener recognises the dialler's key. `key` is undefined if the dialler has no network cipher.
+ */
 function isKeyKnown(listener: NetworkKeys | undefined, key: Uint8Array | undefined): boolean {
   const accepted = listener?.accepted() ?? [];
   if (key === undefined) return accepted.length === 0;

@@ -5,7 +5,7 @@ import { MachineCounters } from "./traffic-counters.ts";
 /** A machine of a simulated network: its address and its kernel outlive its processes. */
 export class SimulatedHost implements Host {
   readonly id: NodeId;
-  /** Its place among all machines, from 0. */
+  /** Its zero-based index among all machines. */
   readonly index: number;
   readonly address: string;
   readonly counters = new MachineCounters();
@@ -21,7 +21,7 @@ export class SimulatedHost implements Host {
     this.address = address;
   }
 
-  /** Whether a process does something there, as one that is paused or gone does not. */
+  /** Whether this process is running here, and is neither paused nor dead. */
   runs(peer: Peer): boolean {
     return this.peer === peer && this.state === "on";
   }

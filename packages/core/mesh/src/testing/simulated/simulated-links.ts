@@ -2,11 +2,11 @@ import type { Clock, Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type LinkConditions, LinkDirection, PERFECT_LINK } from "./link-direction.ts";
 
-/** Which directions conditions are for: from one machine, to one, or both; an end left out is any machine. */
+/** Selects link directions by source, destination or both. An omitted end matches any machine. */
 export interface LinkScope {
   readonly from?: NodeId;
   readonly to?: NodeId;
-  /** The way back as well. */
+  /** Also selects the reverse direction. */
   readonly bothWays?: boolean;
 }
 
@@ -15,13 +15,13 @@ interface Exception {
   readonly conditions: Partial<LinkConditions>;
 }
 
-/** Which way messages get through between the machines of a simulated network, and how well. */
+/** The reachability and quality of the links between simulated machines. */
 export class SimulatedLinks {
   readonly #clock: Clock;
   readonly #directions = new Map<NodeId, Map<NodeId, LinkDirection>>();
   readonly #exceptions = new Set<Exception>();
   #conditions: LinkConditions;
-  /** Counts changes of conditions: what a direction has been told is brought up to date when it is used. */
+  /** Incremented when conditions change. Each direction refreshes its copy lazily, when it is used. */
   #version = 1;
 
   constructor(components: { clock: Clock }, conditions: Partial<LinkConditions>) {
@@ -29,16 +29,16 @@ export class SimulatedLinks {
     this.#conditions = { ...PERFECT_LINK, ...conditions };
   }
 
-  /** Conditions of all links but for what is excepted. */
+  /** Changes the default conditions, which apply unless overridden. */
   change(conditions: Partial<LinkConditions>): void {
     this.#conditions = { ...this.#conditions, ...conditions };
     this.#version++;
   }
 
   /**
-   * Other conditions for some directions. Of two exceptions for one direction the later one counts.
+   * Overrides the conditions for some directions. Later overrides win.
    *
-   * @returns takes this exception back, and no other
+   * @returns a function that removes only this override
    */
   except(scope: LinkScope, conditions: Partial<LinkConditions>): Unsubscribe {
     const exception: Exception = { scope, conditions };
@@ -50,20 +50,20 @@ export class SimulatedLinks {
   }
 
   /**
-   * Nothing gets through from one machine to the other any more; the way back stays as it is.
+   * Blocks all traffic in one direction, and leaves the reverse unchanged.
    *
-   * @returns takes this cut back, and no other
+   * @returns a function that undoes only this cut
    */
   cutOneWay(from: NodeId, to: NodeId): Unsubscribe {
     return this.#direction(from, to).cut(this.#clock.monotonic());
   }
 
-  /** Takes back all cuts from one machine to the other. */
+  /** Undoes all cuts in one direction. */
   healOneWay(from: NodeId, to: NodeId): void {
     this.#directions.get(from)?.get(to)?.heal();
   }
 
-  /** Takes back all cuts. */
+  /** Undoes all cuts. */
   healAll(): void {
     for (const directions of this.#directions.values()) {
       for (const [to, direction] of directions) {
@@ -77,18 +77,18 @@ export class SimulatedLinks {
     return this.#directions.get(from)?.get(to)?.open ?? true;
   }
 
-  /** Monotonic ms since when nothing gets from one machine to the other; undefined when it does. */
+  /** When this direction was cut, in monotonic ms; undefined if it is open. */
   cutSinceMs(from: NodeId, to: NodeId): number | undefined {
     const direction = this.#directions.get(from)?.get(to);
     return direction === undefined || direction.open ? undefined : direction.cutSinceMs;
   }
 
-  /** One way between two machines, with the conditions that hold now. */
+  /** One direction of a link, with its current conditions. */
   direction(from: NodeId, to: NodeId): LinkDirection {
     return this.upToDate(this.#direction(from, to), from, to);
   }
 
-  /** Gives a direction that was asked for before the conditions that hold now. */
+  /** Refreshes a previously obtained direction with the current conditions. */
   upToDate(direction: LinkDirection, from: NodeId, to: NodeId): LinkDirection {
     if (direction.conditionsVersion !== this.#version) {
       direction.conditions = this.#conditionsOf(from, to);

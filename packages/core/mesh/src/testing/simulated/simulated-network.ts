@@ -18,20 +18,20 @@ export interface SimulatedProcess {
   readonly network: Network;
   readonly gossip: Gossip;
   inventory(): NetworkInventory;
-  /** Stands still while the process is paused: everything in the process uses this one. */
+  /** Fires nothing while the process is paused. All code in the process must use this clock. */
   readonly clock: Clock;
 }
 
 interface PeerComponents extends Partial<Trust> {
   readonly addressBook: AddressBook;
   readonly logger: Logger;
-  /** The machine's own clock, which may run differently from that of the network; by default that one. */
+  /** The machine's own clock, which may drift. Defaults to the network's clock. */
   readonly clock?: Clock;
 }
 
 /**
- * A network of simulated machines that runs on a clock: what connects them can be cut, slow or lossy, and
- * their processes paused and killed. Peers see it through the same ports as the real one.
+ * A clock-driven network of simulated machines. Links can be cut, slow or lossy, and processes can be paused
+ * or killed. Peers use it through the same ports as the real network.
  */
 export class SimulatedNetwork {
   readonly links: SimulatedLinks;
@@ -52,8 +52,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * A new process on the machine of this id, which is switched on for it. A machine keeps its address; a
-   * process that still runs there is killed. Without a gater, it lets everybody in.
+   * Starts a process on the machine with this id, powering it on and killing any process that still runs
+   * there. A machine keeps its address. Without a gater, the process allows all peers.
    */
   createPeer(id: NodeId, components: PeerComponents): SimulatedProcess {
     const host = this.#machineOf(id);
@@ -70,12 +70,12 @@ export class SimulatedNetwork {
     return this.#machineOf(id).address;
   }
 
-  /** What the machine of this id has sent, received and held so far. */
+  /** A machine's traffic and connection counters. */
   countersOf(id: NodeId): Readonly<MachineCounters> {
     return this.#machineOf(id).counters;
   }
 
-  /** How many requests the process of this id waits for. */
+  /** The number of a process's outstanding requests. */
   requestsUnderWay(id: NodeId): number {
     return this.#machineOf(id).peer?.requestsUnderWay ?? 0;
   }
@@ -89,15 +89,15 @@ export class SimulatedNetwork {
     return runs(one) && runs(other) && this.links.open(one, other) && this.links.open(other, one);
   }
 
-  /** Hears of all that goes over the wire. What the listener throws ends the simulation. */
+  /** Observes all traffic. An exception in the listener ends the simulation. */
   observe(listener: (event: WireEvent) => void): Unsubscribe {
     return this.wire.observe(listener);
   }
 
   /**
-   * Cuts the link between two machines, both ways. Their connection breaks when the cut lasts.
+   * Cuts the link between two machines in both directions. Their connection breaks if the cut lasts.
    *
-   * @returns takes this cut back, and no other
+   * @returns a function that undoes only this cut
    */
   cut(one: NodeId, other: NodeId): Unsubscribe {
     return this.cutPairs([[one, other]]);
@@ -113,9 +113,9 @@ export class SimulatedNetwork {
   }
 
   /**
-   * Nothing gets through from one machine to the other any more, and all gets through on the way back.
+   * Blocks all traffic in one direction, and leaves the reverse unchanged.
    *
-   * @returns takes this cut back, and no other
+   * @returns a function that undoes only this cut
    */
   cutOneWay(from: NodeId, to: NodeId): Unsubscribe {
     const undo = this.links.cutOneWay(from, to);
@@ -126,16 +126,16 @@ export class SimulatedNetwork {
     return undo;
   }
 
-  /** Takes back all cuts between two machines. */
+  /** Undoes all cuts between two machines. */
   heal(one: NodeId, other: NodeId): void {
     this.links.healOneWay(one, other);
     this.links.healOneWay(other, one);
   }
 
   /**
-   * Machines of different groups no longer reach each other; inside a group nothing changes.
+   * Cuts all links between different groups, and leaves those within a group unchanged.
    *
-   * @returns takes these cuts back, and no others
+   * @returns a function that undoes only these cuts
    */
   partition(groups: readonly (readonly NodeId[])[]): Unsubscribe {
     return this.cutPairs(pairsAcross(groups));
@@ -155,7 +155,7 @@ export class SimulatedNetwork {
     if (host.state === "paused") this.#setState(host, "on");
   }
 
-  /** The power is gone: nothing closes, nothing answers. */
+  /** Power loss: no connections are closed, and nothing responds. */
   powerOff(id: NodeId): void {
     const host = this.#machineOf(id);
     if (host.peer !== undefined) {
@@ -165,7 +165,7 @@ export class SimulatedNetwork {
     this.#setState(host, "off");
   }
 
-  /** SIGSTOP: the kernel still takes what arrives, the process does nothing. */
+  /** SIGSTOP: the kernel still accepts traffic, but the process does not run. */
   pause(id: NodeId): void {
     const host = this.#machineOf(id);
     if (host.state !== "on") return;
@@ -175,18 +175,18 @@ export class SimulatedNetwork {
     this.#watchBothEnds(host.peer);
   }
 
-  /** SIGCONT: it takes up what arrived meanwhile, beginning when the clock moves on. */
+  /** SIGCONT: the process handles its backlog once the clock advances. */
   resume(id: NodeId): void {
     const host = this.#machineOf(id);
     if (host.state !== "paused") return;
     this.#setState(host, "on");
     if (host.peer === undefined) return;
     host.peer.clock.resume();
-    // It begins to count only now how long others are silent.
+    // It starts timing the silence of others only now.
     this.#silence.watchAll(host.peer);
   }
 
-  /** The machine that has an address, whatever it does. */
+  /** The machine with this address, in any state. */
   machineAt(address: string): SimulatedHost | undefined {
     return this.#byAddress.get(address.replace(/\/p2p\/[^/]+$/, ""));
   }
@@ -195,12 +195,12 @@ export class SimulatedNetwork {
     return this.#hosts.size;
   }
 
-  /** All machines, in the order in which they were first named. */
+  /** All machines, in order of first use. */
   hosts(): Iterable<SimulatedHost> {
     return this.#hosts.values();
   }
 
-  /** A number of its own for each dial. */
+  /** A unique serial number for each dial. */
   nextSerial(): number {
     return ++this.#lastSerial;
   }

@@ -46,7 +46,7 @@ interface Hub {
   closed(connection: Connection): void;
 }
 
-/** One process of a simulated network: the same ports as the real one, over the hub instead of sockets. */
+/** One process on a simulated network. Implements the real ports over the hub instead of sockets. */
 export class SimulatedPeer implements Network, Gossip, Peer {
   readonly name = "network";
   readonly self: NodeId;
@@ -82,7 +82,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     this.#events = new Emitter(this.#onError);
   }
 
-  /** How many requests of its own it has under way. */
+  /** The number of outstanding outgoing requests. */
   get requestsUnderWay(): number {
     return this.connections.all().reduce((sum, { calls }) => sum + calls.size, 0);
   }
@@ -236,14 +236,14 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     this.#topics.get(topic)?.emit(message);
   }
 
-  /** Whether a message that a neighbour passes on is taken here, and passed on in turn. */
+  /** Whether a message forwarded by a neighbour is accepted, and forwarded in turn. */
   hears(neighbour: Peer, author: NodeId): boolean {
     const connection = this.connections.of(neighbour.self);
     const introduced = connection?.remote === neighbour && connection.readiness.isReady;
     return introduced && this.trust.gater.allows(neighbour.self) && this.trust.gater.allows(author);
   }
 
-  /** Takes a connection that a dial made, of which this is one end. */
+  /** Registers this end of a connection that a dial opened. */
   openConnection(remote: Peer, dialler: NodeId, serial: number): SimulatedConnection {
     const { connection, isNew, replaced } = this.connections.open(remote, dialler, serial);
     if (!isNew) return connection;
@@ -268,7 +268,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
         if (this.connections.of(peer) === connection) void this.disconnect(peer);
         throw this.trust.gater.allows(peer) ? error : notAllowed(peer);
       });
-    // The dialler hears of the failure; nobody else has to.
+    // The dialler still sees the failure, but awaiting is optional.
     connection.introduced.catch(() => undefined);
   }
 
@@ -281,7 +281,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     this.#events.emit({ kind: "connected", peer, addresses: [address] });
   }
 
-  /** @param serials of the dials that made it; a newer connection stays */
+  /** @param serials identify the dials that opened it, so that a newer connection is kept */
   loseConnectionTo(peer: NodeId, serials: readonly number[]): void {
     const connection = this.connections.of(peer);
     if (connection?.serials.some((serial) => serials.includes(serial)) === true) this.#lose(connection);
@@ -294,7 +294,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     if (connection.announced) this.#events.emit({ kind: "disconnected", peer: connection.remote.self });
   }
 
-  /** The process ends without a word. */
+  /** Ends the process without notifying any peer. */
   die(): void {
     this.#listening = false;
     this.#unsubscribe();
@@ -308,7 +308,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     if (connection?.remote === caller && connection.serials.some((serial) => serials.includes(serial))) {
       void this.#incoming.answer(connection, call);
     } else {
-      // As a kernel answers a packet of a connection that it does not know.
+      // Reset, as a kernel does for a packet on an unknown connection.
       this.#hub.wire.hangUp(this, caller, serials);
     }
   }

@@ -1,21 +1,21 @@
 export type ParcelKind = "request" | "answer" | "gossip" | "control";
 
-/** How much of one kind. */
+/** Counters for one kind of message. */
 export interface Tally {
   messages: number;
   bytes: number;
 }
 
-/** What went one way. */
+/** Traffic in one direction. */
 export class Traffic {
   readonly total: Tally = { messages: 0, bytes: 0 };
   /** By method. */
   readonly requests = new Map<string, Tally>();
   /** By method of the request. */
   readonly answers = new Map<string, Tally>();
-  /** By topic; also copies of what the other side has heard already. */
+  /** By topic, including duplicates. */
   readonly gossip = new Map<string, Tally>();
-  /** Connecting, closing, cancelling: by what it is. */
+  /** By operation, such as connecting, closing or cancelling. */
   readonly control = new Map<string, Tally>();
 
   add(kind: ParcelKind, name: string, bytes: number): void {
@@ -44,14 +44,14 @@ export class Traffic {
   }
 }
 
-/** What one machine has sent, received and held since it exists. */
+/** One machine's lifetime traffic and connection counters. */
 export class MachineCounters {
   readonly sent = new Traffic();
   readonly received = new Traffic();
   connectionsOpened = 0;
   connectionsOpen = 0;
   connectionsPeak = 0;
-  /** Most messages and timers that waited for a process that stood still. */
+  /** The most messages and timers that were ever queued for a paused process. */
   backlogPeak = 0;
 
   connectionOpened(): void {

@@ -29,7 +29,7 @@ export class Wire {
     this.#links = components.links;
   }
 
-  /** Hears of all that goes over the wire. What the listener throws ends the simulation. */
+  /** Observes all traffic. An exception in the listener ends the simulation. */
   observe(listener: (event: WireEvent) => void): Unsubscribe {
     const unsubscribe = this.#onlookers.on(listener);
     this.#onlookerCount++;
@@ -45,29 +45,31 @@ export class Wire {
     if (this.#onlookerCount > 0) this.#onlookers.emit({ event, at, peer });
   }
 
-  /** Sends what a process says: once it goes on when it stands still, never when it is gone. */
+  /**
+   * Sends a message from a process. It is deferred while the process is paused, and dropped if it is dead.
+   */
   carry(sender: Peer, parcel: Parcel): void {
     if (sender.host.runs(sender)) this.carryFromKernel(parcel);
     else sender.clock.whenRunning(() => this.carryFromKernel(parcel));
   }
 
-  /** Sends what a kernel says. */
+  /** Sends a message from a kernel. */
   carryFromKernel(parcel: Parcel): void {
     const direction = this.#links.direction(parcel.from.id, parcel.to.id);
     this.#send(parcel, direction);
     if (parcel.kind === "request" && direction.duplicates(this.#random)) this.#send(parcel, direction);
   }
 
-  /** The way of what goes over a connection. */
+  /** The link direction for a connection's outgoing traffic. */
   wayOf({ local, remote, outgoing }: Connection): LinkDirection {
     return this.#links.upToDate(outgoing, local.self, remote.self);
   }
 
   /**
-   * Puts a message on the wire, of which what happens then is the caller's concern.
+   * Puts a message on the wire. The caller is responsible for delivering it.
    *
-   * @param lossy false for what TCP repeats until it arrives
-   * @returns when it arrives, monotonic ms; undefined when it does not
+   * @param lossy false if TCP retransmits it until it arrives
+   * @returns the arrival time in monotonic ms; undefined if it is lost
    */
   transmit(
     kind: ParcelKind,
@@ -89,12 +91,12 @@ export class Wire {
     return arrivesMs;
   }
 
-  /** @param arrivesMs as `transmit` has said */
+  /** @param arrivesMs the result of `transmit` */
   schedule(parcel: Parcel, arrivesMs: number): Timer {
     return this.#clock.setTimer(() => this.#arrive(parcel), arrivesMs - this.#clock.monotonic());
   }
 
-  /** Does something in a process as soon as it runs. */
+  /** Runs a callback in a process as soon as that is running. */
   inProcess({ clock, host: { counters } }: Peer, work: () => void): void {
     clock.whenRunning(work);
     if (clock.waiting > counters.backlogPeak) counters.backlogPeak = clock.waiting;
@@ -106,7 +108,7 @@ export class Wire {
     else from.clock.whenRunning(() => this.close(from, to, serials));
   }
 
-  /** What a kernel tells a process: the other end of a connection is closed. */
+  /** Sends the kernel's notice to a process that the other end of a connection has closed. */
   close(from: Peer, to: Peer, serials: readonly number[]): void {
     const ends = { from: from.host, to: to.host, target: to };
     this.carryFromKernel(Parcel.control("close", ends, () => to.loseConnectionTo(from.self, serials)));
@@ -122,7 +124,7 @@ export class Wire {
     if (arrivesMs !== undefined) this.schedule(parcel, arrivesMs);
   }
 
-  /** Keeps what TCP repeats until the link is whole again, or the connection is given up. */
+  /** Holds a retransmitted message until the link heals or the connection times out. */
   #hold(parcel: Parcel, { held }: LinkDirection): void {
     const nowMs = this.#clock.monotonic();
     while (held[0] !== undefined && nowMs - held[0].sinceMs >= SILENCE_LIMIT_MS) held.shift();
@@ -147,7 +149,7 @@ export class Wire {
     else this.inProcess(target, parcel.deliver);
   }
 
-  /** As a kernel answers what belongs to no connection that it knows. */
+  /** Sends a reset, as a kernel does for a packet on an unknown connection. */
   #refuse({ from, to, refuse }: Parcel): void {
     if (refuse === undefined) return;
     const ends = { from: to, to: from, target: from.peer };

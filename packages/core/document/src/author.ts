@@ -6,21 +6,21 @@ import type { DocumentSet } from "./document-set.ts";
 import { guidSchema, meshClient } from "./names.ts";
 
 /**
- * More written records than this are not remembered: a store that was set back is found at the first
- * exchanges with other peers, long before.
+ * Limit on tracked keys. A store rollback is detected in the first exchanges with other peers, long before
+ * this is reached.
  */
 const MAX_WRITTEN = 10_000;
 
 const beginningSchema = z.object({ client: z.int().nonnegative(), clock: z.int().nonnegative() });
-/** Where this process has begun to write. */
+/** The client id and clock at which this process started writing. */
 export type Beginning = z.infer<typeof beginningSchema>;
 
 const keySchema = z.object({ collection: z.string(), id: z.string() });
 type WrittenKey = z.infer<typeof keySchema>;
 
 /**
- * What a peer has written before the first exchange that could show whether its disk has lost anything. Kept in the
- * store until then: a process that starts in between would take it for what others know.
+ * Writes made before the first exchange, which may reveal that the disk lost data. Persisted until then, or a
+ * restarted process would assume that other peers already know them.
  */
 export const uncheckedSchema = z.object({
   mesh: beginningSchema.optional(),
@@ -30,11 +30,11 @@ export const uncheckedSchema = z.object({
 });
 export type Unchecked = z.infer<typeof uncheckedSchema>;
 
-/** What this process has written into one document since it started. */
+/** The keys that this process has written to one document since it started. */
 class WrittenKeys {
   readonly #keys = new Map<string, WrittenKey>();
 
-  /** Which of them were not written before; none any more when there are too many to remember. */
+  /** Returns the keys that are not tracked yet, or none once the limit is reached. */
   lacking(writes: readonly WrittenKey[]): WrittenKey[] {
     if (this.#keys.size >= MAX_WRITTEN) return [];
     const keys = writes.map(({ collection, id }) => ({ collection, id }));
@@ -55,38 +55,40 @@ class WrittenKeys {
   }
 }
 
-/** This peer as a writer. */
+/** This peer's state as a writer. */
 export class Author {
   readonly self: NodeId;
   readonly meshWritten = new WrittenKeys();
   readonly ownWritten = new WrittenKeys();
-  /** Unset as long as nothing was written into the mesh document. */
+  /** Undefined until the first write to the mesh document. */
   meshBeginning: Beginning | undefined;
-  /** The same of the own document, in the generation that was written first. */
+  /** The same for this node's document, in the first generation that was written to. */
   ownBeginning: (Beginning & { readonly guid: string }) | undefined;
-  /** False until there was an exchange with another peer, who may have what this one's disk has lost. */
+  /** False until the first exchange with another peer, which may hold writes that this peer's disk lost. */
   isChecked = true;
   #epoch = "";
   #ordinal = 0;
   #meshEpoch = "";
   #meshClient = 0;
 
-  /** Writes nothing before `begin` has told the epoch. */
+  /** `begin` must set the epoch before the first write. */
   constructor(self: NodeId) {
     this.self = self;
   }
 
-  /** Whether it has written though others may have what its disk has lost: nobody should build on that yet. */
+  /**
+   * Whether this peer has written without ruling out data loss. No other peer may build on those writes yet.
+   */
   get isUncertain(): boolean {
     return !this.isChecked && (this.meshBeginning !== undefined || this.ownBeginning !== undefined);
   }
 
-  /** Names the generations of the own document. */
+  /** The prefix of the generation ids of this node's document. */
   get epoch(): string {
     return this.#epoch;
   }
 
-  /** What the client id in the mesh document is made of: the epoch that the process has started in. */
+  /** The epoch from which the mesh document's client id is derived: the one in which the process started. */
   get meshEpoch(): string {
     return this.#meshEpoch;
   }
@@ -96,12 +98,12 @@ export class Author {
     return this.#meshClient;
   }
 
-  /** How many epochs this peer has had, this one included, as far as it knows. */
+  /** The number of epochs this peer is known to have had, including the current one. */
   get ordinal(): number {
     return this.#ordinal;
   }
 
-  /** Goes on in an epoch that is the store's. */
+  /** Adopts the store's epoch. */
   begin({ epoch, ordinal }: { readonly epoch: string; readonly ordinal: number }): void {
     this.#ordinal = ordinal;
     this.#epoch = epoch;
@@ -109,7 +111,7 @@ export class Author {
     this.#meshClient = meshClient(this.self, epoch);
   }
 
-  /** What was written and not checked yet; undefined when that is nothing, or all is checked. */
+  /** The writes that have not been checked against another peer; undefined if there are none. */
   get unchecked(): Unchecked | undefined {
     if (!this.isUncertain) return undefined;
     return {
@@ -120,7 +122,7 @@ export class Author {
     };
   }
 
-  /** Takes over what a process before this one has written unchecked. */
+  /** Restores the unchecked writes of an earlier process. */
   resume({ mesh, own, meshKeys, ownKeys }: Unchecked): void {
     this.meshBeginning = mesh;
     this.ownBeginning = own;
@@ -128,14 +130,14 @@ export class Author {
     this.ownWritten.add(ownKeys);
   }
 
-  /** Starts a new line of generations: the old one has been continued differently elsewhere. */
+  /** Starts a new line of generations, because the old one has diverged on other peers. */
   renew(epoch: string): void {
     this.#epoch = epoch;
     this.#ordinal++;
   }
 }
 
-/** All that several entries say, the oldest first; undefined when they say nothing. */
+/** Merges entries, given oldest first. Returns undefined if none is defined. */
 export function joined(parts: readonly (Unchecked | undefined)[]): Unchecked | undefined {
   const said = parts.filter((part) => part !== undefined);
   if (said.length === 0) return undefined;
@@ -147,7 +149,7 @@ export function joined(parts: readonly (Unchecked | undefined)[]): Unchecked | u
   };
 }
 
-/** What the author would have to write about what is about to be written; undefined when that is nothing new. */
+/** The unchecked-write record to store with these updates; undefined if they add nothing new. */
 export function newlyUnchecked(
   author: Author,
   set: DocumentSet,
@@ -171,7 +173,9 @@ export function newlyUnchecked(
   return joined(parts);
 }
 
-/** Tells the author what was stored. Call before anybody can see it: what is uncertain is for nobody yet. */
+/**
+ * Records stored writes. Call before they become visible, because uncertain writes must not be shared yet.
+ */
 export function noteWritten(author: Author, set: DocumentSet, applied: readonly Applied[]): void {
   for (const { replica, local } of applied) {
     const scope = set.scopeOf(replica);
@@ -190,7 +194,7 @@ export function noteWritten(author: Author, set: DocumentSet, applied: readonly 
   }
 }
 
-/** Where a client went on writing with an update; undefined when that has nothing of it. */
+/** A client's first clock in an update; undefined if the update has no structs from that client. */
 function beginningOf(update: Uint8Array, client: number): Beginning | undefined {
   const clocks = clocksIn(update, client);
   return clocks && { client, clock: clocks.from };

@@ -8,12 +8,12 @@ const countSchema = z.int().nonnegative();
 const ownClocksSchema = z.object({
   epoch: epochSchema,
   ordinal: countSchema,
-  /** The epoch that the client id in the mesh document is made of, and how much was written under it. */
+  /** The epoch behind the mesh document's client id, and the clock reached under it. */
   mesh: z.object({ epoch: epochSchema, clock: countSchema }),
-  /** The generation of the own document, and how much was written into it; null as long as there is none. */
+  /** The generation of this node's document and its clock; null if there is no document yet. */
   own: z.object({ guid: guidSchema, clock: countSchema }).nullable(),
 });
-/** How far this peer has come as a writer. */
+/** This peer's write progress. */
 export type OwnClocks = z.infer<typeof ownClocksSchema>;
 
 export interface ClockWitnessComponents {
@@ -24,15 +24,15 @@ export interface ClockWitnessComponents {
 }
 
 /**
- * Knows, outside of the store, how far this peer has come as a writer, so that it finds out by itself when its store
- * has lost what was acknowledged, as LevelDB does when the newest of its own log is damaged. Nobody else can be relied
- * on for that: the first peer that it meets may lack the same writes, and a clock that is used twice by then stands for two
- * different things for ever.
+ * Records this peer's write progress outside the store, so that the peer can detect lost acknowledged writes,
+ * as when the tail of LevelDB's log is damaged. Other peers cannot be relied on for this: the first one it
+ * meets may lack the same writes, and a reused clock means permanent divergence.
  *
- * The page is written after the store has acknowledged a batch, and before that is acknowledged or broadcast from here.
- * So it is never ahead of the store, unless that has lost something: a kill in between costs no epoch, and leaves the
- * page one batch behind, of which nobody was told. After a power cut it may be further behind, or torn, and after an old
- * copy of the card is put back it is as old as that: then it knows nothing, and the first exchange has to find out.
+ * The page is written after the store acknowledges a batch, and before this peer acknowledges or broadcasts
+ * it. So it is only ahead of the store if the store lost data. A kill in between costs no epoch: it leaves
+ * the page behind by one batch, which was never announced. After a power cut the page may be further behind
+ * or torn, and a restored SD card image has an equally old page. In those cases the first exchange has to
+ * detect the loss.
  */
 export class ClockWitness {
   readonly #components: ClockWitnessComponents;
@@ -43,7 +43,7 @@ export class ClockWitness {
     this.#components = components;
   }
 
-  /** @returns what was saved last; undefined when that is not there, torn or cannot be read */
+  /** @returns the last saved clocks; undefined if the page is missing, torn or unreadable */
   async load(): Promise<OwnClocks | undefined> {
     const { page, logger } = this.#components;
     try {
@@ -56,7 +56,7 @@ export class ClockWitness {
     }
   }
 
-  /** Whether what is held has less of this peer's own writing than there was. */
+  /** Whether the loaded documents lack writes that this peer is known to have made. */
   hasLost(seen: OwnClocks): boolean {
     const { self, epoch, ordinal } = this.#components.author;
     if (seen.ordinal !== ordinal) return seen.ordinal > ordinal;
@@ -69,7 +69,10 @@ export class ClockWitness {
     return held === undefined || generationOf(seen.own.guid) > generationOf(held.guid);
   }
 
-  /** Writes down what is held now, if it is not. Never fails: without it, the first exchange has to find out. */
+  /**
+   * Saves the current clocks if they changed. Never throws: without the page, the first exchange has to
+   * detect a loss.
+   */
   async save(): Promise<void> {
     const { page, logger } = this.#components;
     const now = this.#now();

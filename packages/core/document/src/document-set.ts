@@ -7,19 +7,19 @@ import { type AnnouncedDocument, announcedDocuments, MESH_LOG, nodeClient, nodeL
 import type { LogChange } from "./store/store.ts";
 import type { DocumentName } from "./sync/messages.ts";
 
-/** A node's document, in one of its generations. */
+/** One generation of a node's document. */
 export interface NodeReplica {
   readonly guid: string;
-  /** The Yjs client id of its one author. */
+  /** The Yjs client id of its only author. */
   readonly client: number;
   readonly replica: Replica;
 }
 
-/** `mesh`, or the node whose document it is. */
+/** Identifies the mesh document or a node's document. */
 export type Scope = { readonly kind: "mesh" } | { readonly kind: "node"; readonly node: NodeId };
 
 export function meshReplica(): Replica {
-  // Who may write what in it can be told once records are signed; until then, any member may.
+  // Any member may write. Per-record permissions would require signed records.
   return new Replica(MESH_LOG, () => true);
 }
 
@@ -28,13 +28,13 @@ export function nodeReplica(node: NodeId, guid: string): NodeReplica {
   return { guid, client, replica: new Replica(nodeLog(node, guid), (author) => author === client) };
 }
 
-/** What puts a generation with all of its content into the store, in the place of the one before. */
+/** The store changes that write a complete generation and drop the previous one. */
 export function generationChanges(next: NodeReplica, entry: Uint8Array, old?: NodeReplica): LogChange[] {
   const begin: LogChange = { kind: "replace", log: next.replica.log, entry };
   return old === undefined ? [begin] : [begin, { kind: "drop", log: old.replica.log }];
 }
 
-/** The documents that this peer holds, and who wants to hear of their changes. All in memory. */
+/** The in-memory documents of this peer, and their change listeners. */
 export class DocumentSet {
   readonly reader: RecordReader;
   readonly #nodes = new Map<NodeId, NodeReplica>();
@@ -60,13 +60,13 @@ export class DocumentSet {
     return this.#nodes;
   }
 
-  /** Which generation of its document a node has announced; undefined when it has none. */
+  /** The document generation that a node has announced; undefined if none. */
   announced(node: NodeId): AnnouncedDocument | undefined {
     const announced = this.reader.read(announcedDocuments, node, this.#mesh.document);
     return announced?.id === node ? announced : undefined;
   }
 
-  /** Whether a node has a document at all; also true when this version cannot read which. */
+  /** Whether a node has announced a document, even if this version cannot parse the announcement. */
   isAnnounced(node: NodeId): boolean {
     return this.#mesh.document.record(announcedDocuments.name, node) !== undefined;
   }
@@ -75,14 +75,14 @@ export class DocumentSet {
     return scope.kind === "mesh" ? this.#mesh.document : this.#nodes.get(scope.node)?.replica.document;
   }
 
-  /** The very generation that is named, if it is held. */
+  /** Returns the document only if this peer holds exactly the named generation. */
   find(name: DocumentName): SharedDocument | undefined {
     if (name.kind === "mesh") return this.#mesh.document;
     const held = this.#nodes.get(name.node);
     return held?.guid === name.guid ? held.replica.document : undefined;
   }
 
-  /** Which document a replica is; undefined when another one has taken its place. */
+  /** A replica's scope; undefined once it has been replaced. */
   scopeOf(replica: Replica): Scope | undefined {
     return this.#scopes.get(replica);
   }
@@ -95,7 +95,7 @@ export class DocumentSet {
     this.#notifyDifferences({ kind: "mesh" }, old.document, replica.document);
   }
 
-  /** Puts another document, or none, in the place of a node's; listeners hear what differs. */
+  /** Replaces or removes a node's document, and notifies listeners of the differences. */
   setNode(node: NodeId, held: NodeReplica | undefined): void {
     const old = this.#nodes.get(node);
     const scope: Scope = { kind: "node", node };
@@ -110,7 +110,7 @@ export class DocumentSet {
     this.#notifyDifferences(scope, old?.replica.document, held?.replica.document);
   }
 
-  /** To be called now and then: lets documents of nodes rest that were not needed for a while. */
+  /** Call periodically. Hibernates idle node documents. */
   rest(): void {
     for (const { replica } of this.#nodes.values()) replica.document.restWhenIdle();
   }
@@ -138,7 +138,7 @@ function keyOf(scope: Scope): string {
   return scope.kind === "mesh" ? "mesh" : `node/${scope.node}`;
 }
 
-/** Ids of the records that are not equal in two documents. */
+/** Ids of the records that differ between two documents. */
 function differences(before: SharedDocument | undefined, after: SharedDocument | undefined): Touched {
   const touched = new Map<string, Set<string>>();
   for (const [here, there] of [

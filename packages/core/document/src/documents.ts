@@ -119,7 +119,7 @@ export class Documents implements Service {
   readonly #author: Author;
   readonly #committer: Committer;
   readonly #witness: ClockWitness;
-  /** Logs whose snapshot is on its way to the disk. */
+  /** Replicas whose snapshot is being written. */
   readonly #compacting = new Set<Replica>();
   readonly #own: OwnDocument;
   readonly #buckets: Buckets;
@@ -261,7 +261,7 @@ export class Documents implements Service {
     if (hasLost) await this.#beginAnew(seen, loaded);
     this.#wasLost = loaded.origin !== "existing" || hasLost;
     await this.#witness.save();
-    // If it has never met another peer, none has anything that it wrote.
+    // If this peer has never met another, no other peer can hold its writes.
     this.#author.isChecked = loaded.unchecked === undefined && !this.#hasMetOthers();
     this.#writable = this.#waitBeforeWriting(loaded);
     const held = { set: this.#set, author: this.#author, buckets: this.#buckets };
@@ -304,7 +304,9 @@ export class Documents implements Service {
     }, change);
   }
 
-  /** @param target asked when the transaction's turn has come: the document may be replaced until then */
+  /**
+   * @param target evaluated when the transaction runs, because the document may be replaced while it waits
+   */
   async #transact<R>(
     target: () => { readonly replica: Replica; readonly client: number },
     change: (transaction: Transaction) => R,
@@ -336,14 +338,14 @@ export class Documents implements Service {
     }
   }
 
-  /** Replaces a log that has become long by one snapshot. */
+  /** Replaces a long log with a snapshot. */
   async #compact(replica: Replica): Promise<void> {
     if (!replica.wantsSnapshot || this.#compacting.has(replica)) return;
     const { log } = replica;
     this.#compacting.add(replica);
     try {
       await this.#committer.commit((batch) => {
-        // The log of a document that was replaced meanwhile must not come back.
+        // Do not recreate the log of a document that was replaced in the meantime.
         if (this.#set.scopeOf(replica) === undefined) return true;
         const entry = replica.document.encode();
         batch.change([{ kind: "replace", log, entry }], () => replica.noteSnapshot(entry.length));
@@ -367,7 +369,7 @@ export class Documents implements Service {
     this.#inBackground(this.#own.noteWrites(writes.length), "Could not replace this node's document");
   }
 
-  /** The mesh document says something new about which generations of node documents count. */
+  /** Handles changes to the node document generations announced in the mesh document. */
   #onAnnounced(ids: ReadonlySet<string>): void {
     for (const id of ids) {
       const isAnnounced = this.#set.isAnnounced(id);
@@ -413,7 +415,7 @@ export class Documents implements Service {
     if (waitMs === 0) return Promise.resolve();
     const timeUp = sleep(this.#components.clock, waitMs, this.#stopped.signal);
     const writable = Promise.race([this.synced, timeUp]);
-    // Only a writer cares that the peer stops first.
+    // The rejection on stop matters only to a waiting writer.
     writable.catch(() => undefined);
     return writable;
   }

@@ -7,12 +7,12 @@ import { type DocumentSet, generationChanges, nodeReplica } from "./document-set
 
 const NO_CLOCKS: ReadonlyMap<number, number> = new Map();
 
-/** An update from another peer, of the mesh document or of one generation of a node's document. */
+/** A remote update to the mesh document or to one generation of a node's document. */
 export type RemoteUpdate =
   | {
       readonly kind: "mesh";
       readonly update: Uint8Array;
-      /** Who may have written it, when the way it came tells. */
+      /** Restricts the authors, if the delivery path identifies them. */
       readonly isAuthor?: (client: number) => boolean;
     }
   | { readonly kind: "node"; readonly node: NodeId; readonly guid: string; readonly update: Uint8Array };
@@ -20,15 +20,15 @@ export type RemoteUpdate =
 export type Outcome =
   | Exclude<Inspection, { verdict: "fit" }>
   | { readonly verdict: "applied" }
-  /** Of a generation that is neither held nor announced, as far as this peer knows. */
+  /** The generation is neither held nor known to be announced. */
   | { readonly verdict: "unannounced" }
-  /** Others have more of this peer's own writing than it has itself: its store was set back. */
+  /** Other peers hold writes by this peer that it lacks, so its store was rolled back. */
   | { readonly verdict: "set-back" };
 
 /**
- * Takes an update of another peer in: checked, stored, applied, in this order.
+ * Validates, stores and applies a remote update, in that order.
  *
- * @throws MeshError when it cannot be stored; it is not applied then
+ * @throws MeshError if it cannot be stored, in which case it is not applied
  */
 export type Intake = (remote: RemoteUpdate) => Promise<Outcome>;
 
@@ -52,7 +52,8 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     if (inspection.verdict !== "fit") return inspection;
     const ownClock = inspection.clocks.get(author.meshClient) ?? 0;
     const isAhead = ownClock > mesh.document.clockOf(author.meshClient);
-    // Nothing written since the start: what was lost simply comes back, and writing goes on after it.
+    // If nothing was written since the start, the lost writes are simply restored and writing continues after
+    // them.
     if (isAhead && (author.meshWritten.size > 0 || !batch.isEmpty)) return { verdict: "set-back" };
     batch.update(mesh, inspection.update, inspection.clocks);
     return { verdict: "applied" };
@@ -68,7 +69,7 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     const { document, isAuthor } = replica;
     const inspection = inspectUpdate(update, { document, staged, isAuthor });
     if (inspection.verdict !== "fit") return inspection;
-    // It is this peer's own to write: whatever is new to it, it wrote itself and has lost.
+    // Only this peer writes its document, so anything new in the update is a write that it lost.
     if (node === author.self && (author.ownWritten.size > 0 || !batch.isEmpty)) {
       return { verdict: "set-back" };
     }
@@ -76,7 +77,7 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     return { verdict: "applied" };
   }
 
-  /** Switches to a generation as soon as its content is here: disk and memory in one step. */
+  /** Switches to a generation as soon as its content arrives, on disk and in memory in one step. */
   function stageGeneration(batch: Batch, remote: RemoteUpdate & { kind: "node" }): Outcome | "later" {
     const { node, guid, update } = remote;
     const old = set.nodes.get(node);
@@ -85,7 +86,7 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     const next = nodeReplica(node, guid);
     const { document, isAuthor, log } = next.replica;
     const inspection = inspectUpdate(update, { document, staged: NO_CLOCKS, isAuthor });
-    // A generation without any record is nothing new to an empty document, and yet the one to switch to.
+    // An empty generation counts as "known" to an empty document, but must still be switched to.
     if (inspection.verdict !== "fit" && inspection.verdict !== "known") return inspection;
     if (!batch.claim(old === undefined ? [log] : [log, old.replica.log])) return "later";
     batch.change(generationChanges(next, update, old), () => {

@@ -10,16 +10,16 @@ import type { LogChange, Store } from "./store/store.ts";
 
 const storageSchema = z.object({
   epoch: epochSchema,
-  /** Counts the epochs of this peer; older versions do not count them. */
+  /** The number of epochs this peer has had. Older versions do not store it. */
   ordinal: z.int().nonnegative().default(0),
-  /** What of it was said in the entries before stays. */
+  /** Cumulative: adds to the values in earlier entries. */
   unchecked: uncheckedSchema.optional(),
 });
 
 type StoreEpoch = z.infer<typeof storageSchema>;
 
 export interface LoadedDocuments extends StoreEpoch {
-  /** `new`: there was nothing. `recovered`: there was something damaged, which is set aside now. */
+  /** `new`: the store was empty. `recovered`: it was damaged and has been moved aside. */
   readonly origin: "existing" | "new" | "recovered";
   readonly mesh: Replica;
   readonly nodes: readonly { readonly node: NodeId; readonly held: NodeReplica }[];
@@ -30,9 +30,9 @@ export function epochChange(epoch: StoreEpoch): LogChange {
 }
 
 /**
- * The change that adds to what is unchecked.
+ * The store change that records more unchecked writes.
  *
- * @param epoch that of the store, unless `changes`, which go along with it, give it another one
+ * @param epoch the store's epoch, unless the accompanying `changes` set a new one
  */
 export function uncheckedChange(
   epoch: StoreEpoch,
@@ -46,12 +46,11 @@ export function uncheckedChange(
 }
 
 /**
- * Opens the store and reads all documents; a new store gets its epoch.
+ * Opens the store and reads all documents. A new store is assigned an epoch.
  *
- * @param options `recover`: set a damaged store aside and start empty; `newEpoch` draws an epoch, of the given ordinal; `suffix`
- *   names what is set aside
- * @throws MeshError DATA_LOSS when the store is damaged and `recover` was not asked for, and what the store
- *   throws
+ * @param options `recover`: move a damaged store aside and start empty; `newEpoch` and `ordinal`: the epoch
+ * for a new store; `suffix`: names the moved store
+ * @throws MeshError DATA_LOSS if the store is damaged and `recover` is off, and any error from the store
  */
 export async function loadDocuments(
   { store, logger }: { store: Store; logger: Logger },
@@ -59,7 +58,7 @@ export async function loadDocuments(
 ): Promise<LoadedDocuments> {
   const { ordinal } = options;
   const begin = async (origin: "new" | "recovered"): Promise<LoadedDocuments> => {
-    // A peer that had an epoch before may have written what others still have.
+    // If this peer had an earlier epoch, others may still hold its writes.
     const unchecked = origin === "new" && ordinal <= 1 ? undefined : { meshKeys: [], ownKeys: [] };
     const epoch = { epoch: options.newEpoch(), ordinal, unchecked };
     await store.write([epochChange(epoch)]);
@@ -86,7 +85,10 @@ export async function loadDocuments(
   }
 }
 
-/** Takes over what was stored; where a node has two generations, only the announced or newer one. */
+/**
+ * Installs the stored node documents. If a node has two generations, keeps the announced or else the newer
+ * one.
+ */
 export async function takeNodes(
   { set, store }: { set: DocumentSet; store: Store },
   self: NodeId,
@@ -104,7 +106,7 @@ export async function takeNodes(
     if (other !== undefined) superfluous.push(other.replica.log);
     set.setNode(node, held);
   }
-  // Over a copy: the loop takes nodes out.
+  // Iterate over a copy, because the loop removes nodes.
   for (const [node, { replica }] of Array.from(set.nodes)) {
     if (node === self || set.isAnnounced(node)) continue;
     superfluous.push(replica.log);

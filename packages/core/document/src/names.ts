@@ -3,25 +3,30 @@ import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { defineCollection } from "./collection.ts";
 
-/** Names one run of a store: drawn when it is new or was set back, so that no history is continued twice. */
+/**
+ * Identifies one lifetime of a store. Generated when it is new or was rolled back, so that no history forks.
+ */
 export const epochSchema = z.string().regex(/^[0-9a-f]{16}$/, "must be 16 hexadecimal digits");
 
-/** Names one generation of a node document: the epoch that made it, and its number. */
+/** Identifies one generation of a node document: the epoch that created it, and its number. */
 export const guidSchema = z
   .string()
   .regex(/^[0-9a-f]{16}-[1-9][0-9]{0,14}$/, "must be an epoch, a hyphen and a generation");
 
-/** Which generation of its document a node writes: key `documents/<id>` of the mesh document, its own to write. */
+/**
+ * The generation that a node currently writes: key `documents/<id>` in the mesh document, written by that
+ * node.
+ */
 const announcedDocumentSchema = z.object({
   id: nodeIdSchema,
   guid: guidSchema,
 });
 export type AnnouncedDocument = z.infer<typeof announcedDocumentSchema>;
 
-/** A node that is not in here has no document: taking it out is what makes all peers drop it. */
+/** A node without an entry has no document. Deleting the entry makes all peers drop it. */
 export const announcedDocuments = defineCollection({ name: "documents", schema: announcedDocumentSchema });
 
-/** The log of the store's own facts. */
+/** The log that holds the store's metadata. */
 export const STORAGE_LOG = "storage";
 export const MESH_LOG = "mesh";
 
@@ -29,7 +34,7 @@ export function nodeLog(node: NodeId, guid: string): string {
   return `node/${node}/${guid}`;
 }
 
-/** The node and guid in a log's name; undefined when it is not a node document's. */
+/** Parses the node and guid from a log name; undefined if it is not a node document's log. */
 export function parseNodeLog(log: string): AnnouncedDocument | undefined {
   const [kind, id, guid, ...rest] = log.split("/");
   const parsed = announcedDocumentSchema.safeParse({ id, guid });
@@ -44,27 +49,28 @@ export function generationOf(guid: string): number {
   return Number(guid.slice(guid.indexOf("-") + 1));
 }
 
-/** Under which id a peer writes the mesh document. */
+/** The client id under which a peer writes the mesh document. */
 export function meshClient(node: NodeId, epoch: string): number {
   return clientIdOf("mesh", node, epoch);
 }
 
-/** The one author of one generation of a node's document. */
+/** The client id of the only author of one generation of a node's document. */
 export function nodeClient(node: NodeId, guid: string): number {
   return clientIdOf("node", node, guid);
 }
 
 /**
- * The Yjs client id under which one author writes one document. Derived and not drawn: a new id at every
- * start would grow the state vector for ever, and an id used again without its clock diverges silently.
+ * The Yjs client id under which one author writes one document. It is derived rather than random: a new id at
+ * every start would grow the state vector forever, and reusing an id without its clock causes silent
+ * divergence.
  *
- * 53 bits, the most that Yjs' encoding carries exactly: among 10,000 authors a collision, which would corrupt
- * both, has a chance of 1 in 10^8; with the 32 bits that Yjs draws itself it would be 1 in 100.
+ * It has 53 bits, the most that Yjs encodes exactly. Among 10,000 authors, the chance of a collision, which
+ * would corrupt both, is 1 in 10^8. With Yjs's own 32-bit ids it would be 1 in 100.
  *
- * @param author what identifies the author and its line of writing, as node id and storage epoch
+ * @param author identifies the author and its write history, such as node id and storage epoch
  */
 export function clientIdOf(...author: readonly string[]): number {
   const hash = createHash("sha256").update(author.join("\0")).digest();
-  // 0 is what our own Y.Docs call themselves: they never write.
+  // 0 is reserved for our own Y.Docs, which never write.
   return Number(hash.readBigUInt64BE() >> 11n) || 1;
 }

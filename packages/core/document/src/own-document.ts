@@ -12,35 +12,37 @@ import type { LogChange } from "./store/store.ts";
 import type { Broadcast } from "./sync/broadcaster.ts";
 
 interface DocumentSize {
-  /** Of the document as it is. */
+  /** Current size, including tombstones. */
   readonly encodedBytes: number;
-  /** Of a fresh one with the same content. */
+  /** Size of a fresh document with the same content. */
   readonly freshBytes: number;
 }
 
 export interface ReplacementOptions {
-  /** What tombstones may take, as a part of the content. */
+  /** Allowed tombstone overhead, as a fraction of the content. */
   readonly overheadFraction: number;
-  /** What tombstones may take in any case: a small document is not worth the exchange. */
+  /**
+   * Tombstone overhead that is always allowed, because replacing a small document is not worth the traffic.
+   */
   readonly overheadBytes: number;
 }
 
-/** Whether tombstones outweigh content so far that a document is to be replaced by a fresh one. */
+/** Whether the tombstone overhead justifies replacing a document with a fresh one. */
 export function wantsReplacement(size: DocumentSize, options: ReplacementOptions): boolean {
   const overhead = size.encodedBytes - size.freshBytes;
   return overhead > Math.max(options.overheadBytes, options.overheadFraction * size.freshBytes);
 }
 
-/** The size is looked at after this many writes, or a part of the number of records when that is more. */
+/** The size is checked after this many writes, or after a fraction of the record count if that is larger. */
 const MIN_WRITES_TO_CHECK = 16;
 const RECORDS_A_CHECK = 4;
 
 interface NextGeneration {
   readonly generation: number;
   readonly writes: readonly Write[];
-  /** Set when the old line of writing must not be continued. */
+  /** Set if the old epoch must not be continued. */
   readonly epoch?: string | undefined;
-  /** Set when it goes on from a generation of an earlier epoch, which others may have more of. */
+  /** Set when continuing a generation from an earlier epoch, for which other peers may hold more writes. */
   readonly continued?: NodeReplica;
 }
 
@@ -52,9 +54,9 @@ export interface OwnDocumentComponents {
 }
 
 /**
- * This node's own document through its generations. Each generation is written under a client id of its own,
- * by this peer alone; the switch to the next one, its announcement in the mesh document and the end of the old
- * one are one write to the disk, so that a crash leaves either the old or the new.
+ * Manages the generations of this node's document. Each has its own client id and is written only by this
+ * peer. Creating the next generation, announcing it in the mesh document and dropping the old one are a
+ * single disk write, so a crash leaves either the old or the new one.
  */
 export class OwnDocument {
   readonly #components: OwnDocumentComponents;
@@ -62,7 +64,7 @@ export class OwnDocument {
   readonly #author: Author;
   readonly #options: ReplacementOptions;
   #writesSinceCheck = 0;
-  /** The generation, of an earlier epoch, that this process has gone on from. */
+  /** The generation from an earlier epoch that this process continued. */
   #continued: string | undefined;
 
   constructor(components: OwnDocumentComponents, options: ReplacementOptions) {
@@ -77,8 +79,8 @@ export class OwnDocument {
   }
 
   /**
-   * Begins a generation when there is none of this epoch: an epoch ends when something of it was lost, which may have
-   * been of this document, too.
+   * Starts a generation if the current epoch has none. An epoch ends on data loss, which may have affected
+   * this document too.
    */
   async ensure(): Promise<void> {
     if (this.#isOfThisEpoch) return;
@@ -91,7 +93,7 @@ export class OwnDocument {
     });
   }
 
-  /** Announces the document again after its entry was taken away: the peers that held it have dropped it. */
+  /** Announces the document again after its entry was deleted, which made other peers drop it. */
   async announce(): Promise<void> {
     const { self } = this.#author;
     await this.#components.committer.commit((batch) => {
@@ -121,11 +123,11 @@ export class OwnDocument {
   }
 
   /**
-   * Goes on from a document of this node's that other peers hold and this one has lost: its disk was lost or
-   * set back. Their content is the newer one, except where this peer has written since.
+   * Recovers this node's document from other peers after its disk was lost or rolled back. Their content
+   * wins, except for records that this peer has written since.
    *
-   * @param theirs of generation `guid`; undefined when nobody has it any more
-   * @param newEpoch an epoch to go on in when the loss was within one generation
+   * @param theirs their copy of generation `guid`; undefined if no peer has it any more
+   * @param newEpoch the epoch to switch to if the loss happened within the current one
    */
   async recover(theirs: SharedDocument | undefined, guid: string, newEpoch: string): Promise<void> {
     await this.#begin(() => {
@@ -143,17 +145,17 @@ export class OwnDocument {
       }
       const writes = [...records.values()].filter(({ record }) => record !== undefined);
       const generation = Math.max(this.#nextGeneration(), generationOf(guid) + 1);
-      // A generation of this epoch that this peer does not know: its numbers would be given out twice.
+      // An unknown generation from the current epoch means that its numbers would be reused.
       const isSetBack = guid.startsWith(this.#author.epoch);
       return { generation, writes, epoch: isSetBack ? newEpoch : undefined };
     }, true);
   }
 
-  /** Whether a generation of which others have more is newer than what is held, but for what was written since. */
+  /** Whether the other peers' generation is newer than the local one, ignoring writes made since the loss. */
   #isNewer(guid: string, held: string): boolean {
     const { isChecked, ownBeginning } = this.#author;
     if (isChecked || ownBeginning === undefined) return isSameOrLater(guid, this.#continued ?? held);
-    // Nobody else can have a generation that was begun here since: those of others are of a time that was lost.
+    // No other peer can have a generation started here since then, so theirs date from the lost period.
     return generationOf(guid) >= generationOf(ownBeginning.guid);
   }
 
@@ -166,7 +168,10 @@ export class OwnDocument {
     return 1 + Math.max(0, ...guids.map((guid) => (guid === undefined ? 0 : generationOf(guid))));
   }
 
-  /** @param isRecovered whether it holds what others have, so that they may have it though this peer is uncertain */
+  /**
+   * @param isRecovered whether it includes the other peers' data, and so may be broadcast even while this
+   * peer is uncertain
+   */
   async #begin(plan: () => NextGeneration | undefined, isRecovered = false): Promise<void> {
     let begun: { readonly guid: string; readonly update: Uint8Array } | undefined;
     await this.#components.committer.commit((batch) => {
@@ -185,7 +190,7 @@ export class OwnDocument {
     const guid = `${next.epoch ?? this.#author.epoch}-${next.generation}`;
     const held = nodeReplica(self, guid);
     const update = encodeWrites(held.replica.document, held.client, next.writes);
-    // In the mesh document the old line goes on: only this one was found set back.
+    // The mesh document keeps its client id, because the rollback was only detected in this document.
     const draft = batch.draft(this.#set.mesh, this.#author.meshClient);
     draft?.write(announcedDocuments.name, self, announcement(self, guid));
     const { unchecked } = this.#author;
@@ -219,12 +224,12 @@ export class OwnDocument {
   }
 }
 
-/** Where a continued generation ends here: a peer that has more of it has what was lost. */
+/** The local end of a continued generation. A peer that is past it holds the lost writes. */
 function endOf({ guid, client, replica }: NodeReplica): NonNullable<Unchecked["own"]> {
   return { guid, client, clock: replica.document.clockOf(client) };
 }
 
-/** Whether a generation is another one or a later one of the same line. */
+/** Whether `guid` is the same as `other`, or a later generation of the same epoch. */
 function isSameOrLater(guid: string, other: string): boolean {
   return epochOf(guid) === epochOf(other) && generationOf(guid) >= generationOf(other);
 }
@@ -233,7 +238,7 @@ function announcement(id: NodeId, guid: string): string {
   return toRecord(announcedDocuments, id, { id, guid });
 }
 
-/** What makes a fresh document with the same content. */
+/** The writes that recreate a document's content. */
 function writesOf(document: SharedDocument): readonly Write[] {
   return [...document.records()].map(([collection, id, record]) => ({ collection, id, record }));
 }

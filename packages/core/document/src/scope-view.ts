@@ -62,7 +62,10 @@ function readonlyCollection<T extends object>(
   };
 }
 
-/** Parses the record only when a listener looks at it: many listeners want to know of a few ids, or only that something changed. */
+/**
+ * Parses the record lazily, because many listeners need only a few ids, or only the fact that something
+ * changed.
+ */
 function changeOf<T>(id: string, get: (id: string) => T | undefined): CollectionChange<T> {
   return {
     id,
@@ -75,7 +78,7 @@ function changeOf<T>(id: string, get: (id: string) => T | undefined): Collection
 /** A transaction on a draft of a document. */
 export function transactionOn(draft: Draft, document: SharedDocument, set: DocumentSet): Transaction {
   const get = <T extends object>(definition: CollectionDefinition<T>, id: string): T | undefined => {
-    // Nearly all of a large collection is as it was: parsed already, and complained of once.
+    // Most records are unchanged, so use the cache, which also logs each invalid one only once.
     if (!draft.isWritten(definition.name, id)) return set.reader.read(definition, id, document);
     const record = draft.record(definition.name, id);
     return record === undefined ? undefined : set.reader.parse(definition, id, record);

@@ -16,10 +16,10 @@ export interface SetBackComponents extends OwnDocumentComponents {
 }
 
 /**
- * What a peer does whose store was set back to an earlier state, as by an old copy of its card, and which has
- * written since: it has used the same clocks twice, for different things. Yjs would never notice, and the
- * documents would differ for ever. So it takes what the others hold, starts a new epoch and with it new
- * client ids, and writes again what it wrote since it started.
+ * Recovery for a peer that has written after its store was rolled back, for example by restoring an old SD
+ * card image. It has reused clocks for different content, which Yjs cannot detect, so the documents would
+ * diverge permanently. The peer adopts the others' state, starts a new epoch with new client ids, and replays
+ * the writes it has made since it started.
  */
 export function setBackRecovery(components: SetBackComponents): Recovery {
   const { set, committer, author, own, logger, newEpoch, broadcast } = components;
@@ -89,7 +89,7 @@ export function setBackRecovery(components: SetBackComponents): Recovery {
   function rewrite(document: SharedDocument, client: number): Uint8Array | undefined {
     const draft = new Draft(document, client);
     for (const { collection, id } of author.meshWritten) {
-      // Which generation of this node's document counts comes of what the others hold of that.
+      // The announced generation is decided separately, from the other peers' copy of this node's document.
       if (collection === announcedDocuments.name && id === author.self) continue;
       draft.write(collection, id, set.mesh.document.record(collection, id));
     }

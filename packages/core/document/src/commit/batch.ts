@@ -7,11 +7,11 @@ import type { Replica } from "./replica.ts";
 export interface Applied {
   readonly replica: Replica;
   readonly touched: Touched;
-  /** This peer's own part of it. */
+  /** This peer's own writes, if any. */
   readonly local: Local | undefined;
 }
 
-/** What this peer writes into one document. */
+/** This peer's writes to one document. */
 export interface Local {
   readonly replica: Replica;
   readonly update: Uint8Array;
@@ -30,7 +30,7 @@ interface Encoded {
   readonly local: Local | undefined;
 }
 
-/** Changes that go to the disk in one write, and show when that has succeeded. */
+/** Changes that are stored in one write, and become visible once it succeeds. */
 export class Batch {
   readonly #staged = new Map<Replica, Staged>();
   readonly #changes: LogChange[] = [];
@@ -39,7 +39,7 @@ export class Batch {
   #encoded: readonly Encoded[] = [];
   #isClosed = false;
 
-  /** True when nothing may join any more. */
+  /** True once the batch accepts no more changes. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -48,21 +48,23 @@ export class Batch {
     return this.#changes.length === 0 && [...this.#staged.values()].every(isIdle);
   }
 
-  /** Where this peer's own writes go, or undefined when they have to wait for updates staged before them. */
+  /**
+   * The draft for local writes, or undefined if they must wait for remote updates that are already staged.
+   */
   draft(replica: Replica, client: number): Draft | undefined {
     const staged = this.#of(replica);
-    // The draft is encoded against the document as it is, which those updates are about to change.
+    // A draft is encoded against the current document, which those updates are about to change.
     if (staged.remote.length > 0) return undefined;
     staged.draft ??= new Draft(replica.document, client);
     return staged.draft;
   }
 
-  /** Clocks that the staged updates of others will reach. */
+  /** The clocks after the staged remote updates are applied. */
   stagedClocks(replica: Replica): ReadonlyMap<number, number> {
     return this.#of(replica).clocks;
   }
 
-  /** Stages another peer's update, found fit. */
+  /** Stages a validated remote update. */
   update(replica: Replica, update: Uint8Array, clocks: ReadonlyMap<number, number>): void {
     const staged = this.#of(replica);
     staged.remote.push(update);
@@ -71,16 +73,16 @@ export class Batch {
     }
   }
 
-  /** Any other change of the store, and what to do when it has succeeded. */
+  /** Stages other store changes, with an effect to run once they are written. */
   change(changes: readonly LogChange[], effect: () => void): void {
     this.#changes.push(...changes);
     this.#effects.push(effect);
   }
 
   /**
-   * Takes logs for a replacement of their document: nothing else of this batch goes there.
+   * Reserves logs for replacing their document, so that nothing else in this batch writes to them.
    *
-   * @returns false, and takes none, when something does already
+   * @returns false, reserving none, if any of them is already in use
    */
   claim(logs: readonly string[]): boolean {
     const used = [...this.#staged].filter(([, staged]) => !isIdle(staged)).map(([replica]) => replica.log);
@@ -93,12 +95,11 @@ export class Batch {
     return this.#claimed.has(log);
   }
 
-  /** Nothing else joins this batch. */
   close(): void {
     this.#isClosed = true;
   }
 
-  /** What to write. Call once. */
+  /** Returns the changes to store. Call only once. */
   encode(): readonly LogChange[] {
     this.#encoded = [...this.#staged].map(([replica, { draft, remote }]) => {
       const writes = draft?.changes() ?? [];
@@ -112,12 +113,12 @@ export class Batch {
     return [...this.#changes, ...appends];
   }
 
-  /** This peer's own part of what `encode` has told. */
+  /** The local writes in the result of `encode`. */
   locals(): readonly Local[] {
     return this.#encoded.flatMap(({ local }) => local ?? []);
   }
 
-  /** Makes everything visible, after it was written. */
+  /** Makes the changes visible. Call after they are stored. */
   apply(): readonly Applied[] {
     for (const effect of this.#effects) effect();
     return this.#encoded

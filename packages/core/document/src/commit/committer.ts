@@ -3,15 +3,15 @@ import { MeshError } from "@pi-controller/schema";
 import type { LogChange, Store } from "../store/store.ts";
 import { type Applied, Batch, type Local } from "./batch.ts";
 
-/** More than these at once are refused: writers are then faster than the disk. */
+/** Jobs beyond this limit are rejected, because writers are outpacing the disk. */
 const MAX_QUEUE = 20_000;
-/** Jobs that go to the disk in one write at most. */
+/** Maximum number of jobs per disk write. */
 const MAX_BATCH = 2000;
 
 interface Job {
   /**
-   * Adds its part to a batch; false when that has to wait for the batch to be committed first. What it
-   * throws fails this job alone.
+   * Adds the job's changes to a batch. Returns false if the job must wait for the next batch. An exception
+   * fails only this job.
    */
   stage(batch: Batch): boolean;
   committed(): void;
@@ -21,17 +21,16 @@ interface Job {
 export interface CommitterComponents {
   readonly store: Store;
   readonly logger: Logger;
-  /** What goes to the disk along with changes, of which some are this peer's own writing. */
+  /** Returns extra changes to store atomically with a batch, given its local writes. */
   readonly accompany: (locals: readonly Local[], changes: readonly LogChange[]) => readonly LogChange[];
-  /** Waited for when a batch is on the disk, before anybody is told of it. */
+  /** Awaited after a batch is stored and before it is announced. */
   readonly onStored: (applied: readonly Applied[]) => Promise<void>;
   readonly onApplied: (applied: readonly Applied[]) => void;
 }
 
 /**
- * Takes what is to be written, from here and from other peers, to the disk and only then into the documents.
- * While one batch is on its way to the disk the next one gathers: under load many transactions share one
- * synced write.
+ * Stores local and remote changes, and only then applies them to the documents. The next batch accumulates
+ * while one is being written, so under load many transactions share one synced write (group commit).
  */
 export class Committer {
   readonly #components: CommitterComponents;
@@ -44,12 +43,12 @@ export class Committer {
     this.#components = components;
   }
 
-  /** Why the last write was refused; undefined when it was not. */
+  /** The error from the last write; undefined if it succeeded. */
   get lastError(): unknown {
     return this.#lastError;
   }
 
-  /** Resolves when it is on the disk and visible; rejects when it is neither. */
+  /** Resolves once the change is stored and visible. If it rejects, the change is neither. */
   commit(stage: (batch: Batch) => boolean): Promise<void> {
     return new Promise((committed, failed) => {
       if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
@@ -61,14 +60,14 @@ export class Committer {
     });
   }
 
-  /** Commits what was submitted, and refuses everything after that. */
+  /** Commits the queued jobs and rejects new ones. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    // Jobs that are submitted in a row go into one batch.
+    // Yield, so that jobs submitted back to back share a batch.
     await Promise.resolve();
     while (this.#queue.length > 0) await this.#commitBatch();
     this.#running = undefined;

@@ -1,6 +1,6 @@
 import { SharedDocument, type Touched } from "../content/shared-document.ts";
 
-/** A log is compacted into one snapshot when it has this many entries more, or this many bytes. */
+/** A log is compacted into a snapshot after this many appended entries or bytes. */
 const MAX_ENTRIES = 1000;
 const MIN_BYTES = 256 * 1024;
 
@@ -8,7 +8,7 @@ const MIN_BYTES = 256 * 1024;
 export class Replica {
   readonly log: string;
   readonly document = new SharedDocument();
-  /** Who may write into this document, as far as client ids tell. */
+  /** Whether a client id may write to this document. */
   readonly isAuthor: (client: number) => boolean;
   #snapshotBytes = 0;
   #appendedBytes = 0;
@@ -19,17 +19,17 @@ export class Replica {
     this.isAuthor = isAuthor;
   }
 
-  /** Bytes in the log: what the document takes on disk, and about what it takes on the wire. */
+  /** Log size: the document's size on disk, and roughly its size on the wire. */
   get bytes(): number {
     return this.#snapshotBytes + this.#appendedBytes;
   }
 
-  /** Whether reading the log has become needlessly long. */
+  /** Whether the log has grown enough to be compacted. */
   get wantsSnapshot(): boolean {
     return this.#appended >= MAX_ENTRIES || this.#appendedBytes > Math.max(MIN_BYTES, this.#snapshotBytes);
   }
 
-  /** Applies what the log held when it was read. */
+  /** Applies the entries read from the log. */
   load(entries: readonly Uint8Array[]): void {
     this.document.apply(...entries);
     const [first, ...rest] = entries;

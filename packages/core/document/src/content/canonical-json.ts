@@ -1,4 +1,4 @@
-/** JSON with the keys of every object in order: the same text for the same content on every peer. */
+/** JSON with sorted object keys, so that equal content gives equal text on every peer. */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_key, inner: unknown) =>
     typeof inner === "object" && inner !== null && !Array.isArray(inner)

@@ -1,7 +1,7 @@
 import * as Y from "yjs";
 import type { SharedDocument } from "./shared-document.ts";
 
-/** One record put, as JSON, or deleted when `record` is undefined. */
+/** A put of one JSON record, or a delete if `record` is undefined. */
 export interface Write {
   readonly collection: string;
   readonly id: string;
@@ -9,8 +9,7 @@ export interface Write {
 }
 
 /**
- * What transactions want to write into one document, before it is written. Of several values for one id only
- * the last one counts, so that it leaves no tombstones of the others.
+ * Pending writes to one document. Only the last value per id is kept, so earlier ones leave no tombstones.
  */
 export class Draft {
   readonly #document: SharedDocument;
@@ -18,7 +17,7 @@ export class Draft {
   readonly #base: Draft | undefined;
   readonly #writes = new Map<string, Write>();
 
-  /** @param base a draft of the same document that this one adds to, when it is merged */
+  /** @param base the parent draft, which receives this one's writes on `merge` */
   constructor(document: SharedDocument, client: number, base?: Draft) {
     this.#document = document;
     this.#client = client;
@@ -30,7 +29,7 @@ export class Draft {
     return write === undefined ? (this.#base ?? this.#document).record(collection, id) : write.record;
   }
 
-  /** Whether the record comes from this draft, or the one that it was forked from, and not from the document. */
+  /** Whether the record comes from this draft or its parent rather than from the document. */
   isWritten(collection: string, id: string): boolean {
     return this.#writes.has(keyOf(collection, id)) || this.#base?.isWritten(collection, id) === true;
   }
@@ -50,26 +49,26 @@ export class Draft {
     this.#writes.set(keyOf(collection, id), { collection, id, record });
   }
 
-  /** A draft that sees this one's writes, and whose own ones count once it is merged. */
+  /** Creates a child draft that sees this one's writes. Its own writes take effect on `merge`. */
   fork(): Draft {
     return new Draft(this.#document, this.#client, this);
   }
 
-  /** Gives its writes to the draft that it was forked from. */
+  /** Copies the writes into the parent draft. */
   merge(): void {
     const base = this.#base;
     if (base === undefined) return;
     for (const [key, write] of this.#writes) base.#writes.set(key, write);
   }
 
-  /** The writes that change something: writing what is there already costs nothing. */
+  /** The writes that differ from the document. No-op writes are dropped. */
   changes(): readonly Write[] {
     return [...this.#writes.values()].filter(
       ({ collection, id, record }) => record !== this.#document.record(collection, id),
     );
   }
 
-  /** The Yjs update that does it, or undefined when nothing would change. */
+  /** Encodes the changes as a Yjs update; undefined if there are none. */
   encode(): Uint8Array | undefined {
     const changes = this.changes();
     return changes.length === 0 ? undefined : encodeWrites(this.#document, this.#client, changes);
@@ -81,14 +80,15 @@ function keyOf(collection: string, id: string): string {
 }
 
 /**
- * The update that Yjs itself would make of these writes, without touching the document: it can be stored and
- * refused before anybody sees it. Yjs can only encode what it has applied already, and cannot take it back.
+ * Builds the update that Yjs would produce for these writes, without touching the document, so that it can be
+ * stored or rejected before it is visible. Yjs only encodes what it has already applied, and cannot roll that
+ * back.
  *
  * Layout (Yjs update format 1): number of authors; for each the number of structs, author, first clock,
  * structs; then the deletions: number of authors; for each author, number of ranges, clock and length.
  *
  * @param client the author, whose state is complete in `document`
- * @param writes at most one for an id
+ * @param writes at most one per id
  */
 export function encodeWrites(document: SharedDocument, client: number, writes: readonly Write[]): Uint8Array {
   const firstClock = document.clockOf(client);
@@ -104,7 +104,7 @@ export function encodeWrites(document: SharedDocument, client: number, writes: r
     if (record === undefined) continue;
     const own = Y.createID(client, firstClock + items.length);
     const origin = last === undefined ? null : Y.createID(last.client, last.clock);
-    // A name in place of the parent is what Yjs' own reader of updates puts there; the type does not say so.
+    // Yjs's own update decoder also uses a name as the parent, although the type does not allow it.
     const parent = collection as unknown as Y.ID;
     items.push(new Y.Item(own, null, origin, null, null, parent, id, new Y.ContentAny([record])));
   }
@@ -120,7 +120,7 @@ export function encodeWrites(document: SharedDocument, client: number, writes: r
   for (const [author, ranges] of deleted) {
     encoder.writeClient(author);
     encoder.writeLen(ranges.length);
-    // Yjs looks for them in ascending order.
+    // Yjs expects the ranges in ascending order.
     for (const range of ranges.sort((a, b) => a.clock - b.clock)) {
       encoder.writeDsClock(range.clock);
       encoder.writeDsLen(range.length);

@@ -1,37 +1,37 @@
 import * as Y from "yjs";
 import type { SharedDocument } from "./shared-document.ts";
 
-/** Longest name of a collection and longest id of a record, in UTF-16 units. */
+/** Maximum length of a collection name or record id, in UTF-16 code units. */
 export const MAX_KEY_LENGTH = 256;
 
-/** Largest record, as JSON in UTF-16 units. What is larger does not belong into a document. */
+/** Maximum length of a record's JSON, in UTF-16 code units. Larger data does not belong in a document. */
 export const MAX_RECORD_LENGTH = 64 * 1024;
 
-/** No honest author gets there; it keeps sums of clocks and lengths exact. */
+/** Far above any legitimate clock. Keeps sums of clocks and lengths exact. */
 const MAX_CLOCK = 2 ** 48;
 
 export type Inspection =
-  /** Can be applied and brings something. */
+  /** Applicable, and contains new data. */
   | { readonly verdict: "fit"; readonly update: Uint8Array; readonly clocks: ReadonlyMap<number, number> }
-  /** Nothing in it is new. */
+  /** Contains nothing new. */
   | { readonly verdict: "known" }
-  /** It builds on something that is not here yet: fetch, rather than let Yjs hoard it. */
+  /** Depends on missing data, which should be fetched instead of letting Yjs buffer the update. */
   | { readonly verdict: "gap" }
-  /** Not an update of ours; `reason` says why. */
+  /** Not a valid update for these documents. */
   | { readonly verdict: "malformed"; readonly reason: string };
 
 export interface InspectionContext {
   readonly document: SharedDocument;
-  /** Structs that will be there by the time this update is applied, beyond those of the document. */
+  /** The clocks that staged updates will have reached by the time this one is applied. */
   readonly staged: ReadonlyMap<number, number>;
-  /** Whether this author may write here. */
+  /** Whether a client id may write to the document. */
   isAuthor(client: number): boolean;
 }
 
 /**
- * Decides what to do with bytes from another peer before Yjs sees them: on garbage Yjs throws half way, keeps
- * structs for ever that wait for something which never comes, or builds types that this project never uses.
- * Accepted is only what `encodeWrites` makes and what Yjs makes of that when it collects garbage.
+ * Validates a remote update before Yjs sees it. Given garbage, Yjs throws halfway through, buffers structs
+ * forever for dependencies that never arrive, or builds types that this project never uses. Only the output
+ * of `encodeWrites`, and its garbage-collected form, is accepted.
  */
 export function inspectUpdate(bytes: Uint8Array, context: InspectionContext): Inspection {
   const decoded = decode(bytes);
@@ -71,12 +71,12 @@ export function inspectUpdate(bytes: Uint8Array, context: InspectionContext): In
   if (!hasNews) return { verdict: "known" };
   if (!canIntegrate(decoded.structs, known)) return malformed("its structs wait for each other");
   if (!overlaps) return { verdict: "fit", update: bytes, clocks };
-  // Structs that are here already are cut off: Yjs splits half-known ones, with less care than we need.
+  // Trim known structs first, because Yjs is not careful enough when it splits partly known ones.
   const held = new Map([...clocks.keys()].map((client) => [client, known(client)]));
   return { verdict: "fit", update: Y.diffUpdate(bytes, Y.encodeStateVector(held)), clocks };
 }
 
-/** From where to where an update has what a client wrote; undefined when it has nothing of that. */
+/** A client's clock range in an update; undefined if the update has no structs from that client. */
 export function clocksIn(update: Uint8Array, client: number): { from: number; to: number } | undefined {
   const decoded = decode(update);
   if (typeof decoded === "string") return undefined;
@@ -96,7 +96,9 @@ function decode(bytes: Uint8Array): Decoded | string {
   }
 }
 
-/** Whether there is an order in which each struct comes after what it builds on; Yjs would wait for ever. */
+/**
+ * Whether the structs can be ordered so that each follows its dependency. Otherwise Yjs would wait forever.
+ */
 function canIntegrate(structs: Decoded["structs"], known: (client: number) => number): boolean {
   const queues = Map.groupBy(structs, ({ id }) => id.client);
   const done = new Map<number, number>();
@@ -127,7 +129,7 @@ function structProblem(struct: Decoded["structs"][number], context: InspectionCo
   if (!(struct instanceof Y.Item)) return "it has holes";
   if (struct.rightOrigin !== null) return "it writes a list";
   if (struct.origin === null) {
-    // The reader of updates puts a name here for a top-level type; the type does not say so.
+    // The decoder puts a name here for a top-level type, although the type does not show it.
     const parent: unknown = struct.parent;
     if (typeof parent !== "string") return "it writes a nested type";
     if (struct.parentSub === null) return "it writes a list";
@@ -137,7 +139,7 @@ function structProblem(struct: Decoded["structs"][number], context: InspectionCo
   }
   if (struct.content instanceof Y.ContentDeleted) return undefined;
   if (!(struct.content instanceof Y.ContentAny) || struct.length !== 1) return "a value is not text";
-  // Whether the text is JSON shows when it is read: a record that is not is skipped, as any other bad one.
+  // JSON is validated on read, where an unparsable record is skipped like any other invalid one.
   const text: unknown = struct.content.arr[0];
   return typeof text === "string" && text.length <= MAX_RECORD_LENGTH ? undefined : "a value is not text";
 }

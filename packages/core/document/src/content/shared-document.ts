@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import * as Y from "yjs";
 
-/** Where a struct is in the history: an author, and how many structs it wrote before. */
+/** A struct's position in the history: its author, and how many structs that author wrote before it. */
 export interface StructId {
   readonly client: number;
   readonly clock: number;
@@ -10,41 +10,41 @@ export interface StructId {
 /** Ids of the records that an update touched, by collection. */
 export type Touched = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Bytes of a digest: it finds differences, it does not prove anything. */
+/** Short, because the digest only detects differences and authenticates nothing. */
 const DIGEST_BYTES = 8;
-/** After so many calls of `restWhenIdle` without a use it rests. */
+/** A document hibernates after this many calls of `restWhenIdle` without being used. */
 const IDLE_CALLS = 16;
 
-/** What stands for a record as long as that does not change. */
+/** A record's content, whose identity is stable until the record changes. */
 interface Cell {
   getContent(): readonly unknown[];
 }
 
-/** What is left of a document at rest: its records, and what all else is made of when it is needed again. */
+/** A hibernating document: its records, and the update from which the Y.Doc is rebuilt on demand. */
 interface Resting {
   readonly update: Uint8Array;
   readonly cells: ReadonlyMap<string, ReadonlyMap<string, Cell>>;
 }
 
 /**
- * One Y.Doc of top-level maps that hold plain JSON by id, as text: so it is decoded when somebody reads it, and
- * 40,000 records load in a third of the time and half of the memory that objects take. It only ever applies updates, its own peer's too:
- * those are encoded first, stored, and applied when they are on disk, so that it is never ahead of the disk.
+ * A Y.Doc of top-level maps from id to JSON text. Records are decoded on read, so 40,000 of them load in a
+ * third of the time and half the memory that objects would need. It changes only by applying updates. Even
+ * local writes are encoded and stored first, so it is never ahead of the disk.
  *
- * At rest it can be read as ever, and takes a third of the memory: of a thousand documents of other nodes nearly all
- * are hardly ever written.
+ * While hibernating ("resting"), it stays readable and uses a third of the memory. This matters because most
+ * of a thousand node documents are rarely written.
  */
 export class SharedDocument {
-  /** Undefined while nothing is in it, and while it rests. */
+  /** Undefined while the document is empty or hibernating. */
   #doc: Y.Doc | undefined;
   #resting: Resting | undefined;
-  /** How often it was to rest since it was last needed. */
+  /** Calls of `restWhenIdle` since the last use. */
   #idleCalls = 0;
   readonly #names = new Map<object, string>();
   #digest: string | undefined;
   #touched = new Map<string, Set<string>>();
 
-  /** Applies updates that `inspectUpdate` has found fit, or that come from this peer's own store. */
+  /** Applies updates that passed `inspectUpdate` or come from this peer's own store. */
   apply(...updates: readonly Uint8Array[]): Touched {
     const doc = this.#opened();
     this.#touched = new Map();
@@ -55,12 +55,12 @@ export class SharedDocument {
     return this.#touched;
   }
 
-  /** To be called now and then: puts it to rest when it was not needed for a while. */
+  /** Call periodically. Hibernates the document if it has been idle for a while. */
   restWhenIdle(): void {
     if (this.#doc !== undefined && ++this.#idleCalls >= IDLE_CALLS) this.rest();
   }
 
-  /** Puts it to rest unless a part of it is missing. Only memory and time show it. */
+  /** Hibernates the document unless it is incomplete. Affects only memory use and speed. */
   rest(): void {
     if (this.#doc === undefined || !this.isComplete()) return;
     this.digest();
@@ -69,26 +69,26 @@ export class SharedDocument {
     this.#names.clear();
   }
 
-  /** False when something was applied that builds on what is missing. */
+  /** False if an applied update depends on missing data. */
   isComplete(): boolean {
     const store = this.#doc?.store;
     return store === undefined || (store.pendingStructs === null && store.pendingDs === null);
   }
 
-  /** A record as it was written, JSON that is not checked; undefined when there is none. */
+  /** A record's raw, unvalidated JSON; undefined if it does not exist. */
   record(collection: string, id: string): string | undefined {
     const cell = this.cell(collection, id);
     return cell === undefined ? undefined : String(cell.getContent()[0]);
   }
 
-  /** An object that stands for what `record` returns, as long as it does not change: a key for what is made of it. */
+  /** An object whose identity is stable until the record changes, for use as a cache key. */
   cell(collection: string, id: string): Cell | undefined {
     if (this.#resting !== undefined) return this.#resting.cells.get(collection)?.get(id);
     const item = this.#map(collection)?._map.get(id);
     return item === undefined || item.deleted ? undefined : item.content;
   }
 
-  /** Also of records that were deleted, it may be. */
+  /** May include the ids of deleted records. */
   ids(collection: string): readonly string[] {
     const cells = this.#resting?.cells.get(collection) ?? this.#map(collection)?._map;
     return cells === undefined ? [] : [...cells.keys()];
@@ -98,7 +98,7 @@ export class SharedDocument {
     return [...((this.#resting?.cells ?? this.#doc?.share)?.keys() ?? [])];
   }
 
-  /** All records, by collection and id: what a fresh document with the same content is made of. */
+  /** All records by collection and id: enough to build a fresh document with the same content. */
   *records(): Generator<readonly [collection: string, id: string, record: string]> {
     for (const collection of this.collections()) {
       for (const id of this.ids(collection)) {
@@ -108,7 +108,7 @@ export class SharedDocument {
     }
   }
 
-  /** The last struct written under an id, deleted or not: what the next one comes after. */
+  /** The last struct written under an id, even if deleted. It is the origin of the next write. */
   lastStruct(collection: string, id: string): (StructId & { readonly deleted: boolean }) | undefined {
     this.#opened();
     const item = this.#map(collection)?._map.get(id);
@@ -116,12 +116,12 @@ export class SharedDocument {
     return { client: item.id.client, clock: item.id.clock + item.length - 1, deleted: item.deleted };
   }
 
-  /** How many structs of this author are known. */
+  /** The number of known structs from this author. */
   clockOf(client: number): number {
     return Y.getState(this.#opened().store, client);
   }
 
-  /** Whether anybody else has ever written here. */
+  /** Whether any other client has written to this document. */
   hasOtherAuthors(client: number): boolean {
     return [...this.#opened().store.clients.keys()].some((author) => author !== client);
   }
@@ -144,7 +144,7 @@ export class SharedDocument {
   }
 
   /**
-   * What a holder of `stateVector` lacks, or everything.
+   * Encodes what is missing from `stateVector`, or the whole document if it is omitted.
    *
    * @throws Error when the state vector cannot be decoded
    */
@@ -153,7 +153,7 @@ export class SharedDocument {
     return Y.encodeStateAsUpdate(this.#opened(), stateVector);
   }
 
-  /** Equal for equal content and history, on every peer: a hash of state vector and deletions. */
+  /** A hash of the state vector and deletions. Equal on all peers with the same content and history. */
   digest(): string {
     this.#digest ??= createHash("sha256")
       .update(Y.encodeSnapshot(Y.snapshot(this.#opened())))
@@ -166,10 +166,10 @@ export class SharedDocument {
     this.#idleCalls = 0;
     if (this.#doc !== undefined) return this.#doc;
     const doc = new Y.Doc({ gc: true, guid: "" });
-    // Yjs draws a new id, with a warning, when an update seems to come from its own.
+    // Yjs warns and picks a new client id if an update appears to come from its own.
     doc.clientID = 0;
     if (this.#resting !== undefined) Y.applyUpdate(doc, this.#resting.update);
-    // Known by name from now on, whatever they are used for.
+    // Register every collection by name, whether or not it is accessed.
     for (const name of this.#resting?.cells.keys() ?? []) doc.getMap(name);
     this.#resting = undefined;
     doc.on("afterTransaction", (transaction: Y.Transaction) => this.#noteTouched(transaction));
@@ -192,7 +192,7 @@ export class SharedDocument {
     return new Map(this.collections().map((collection) => [collection, cellsOf(collection)]));
   }
 
-  /** Undefined while it rests. */
+  /** Undefined while the document hibernates. */
   #map(collection: string): Y.Map<unknown> | undefined {
     return this.#doc?.share.has(collection) ? this.#doc.getMap(collection) : undefined;
   }

@@ -5,18 +5,18 @@ import { crc32 } from "node:zlib";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** `append` adds to the log; what came before a `replace` or a `drop` no longer counts. */
+/** `append` adds to the log. `replace` and `drop` invalidate all earlier entries. */
 type EntryKind = "append" | "replace" | "drop";
 const KINDS: readonly EntryKind[] = ["append", "replace", "drop"];
 
 /** Checksum, then one byte for the kind. */
 const CHECKSUM_BYTES = 4;
 const HEADER_BYTES = CHECKSUM_BYTES + 1;
-/** Digits of an entry's number in base 36: 36^9 entries, 3,000 years of a thousand a second. */
+/** Base-36 digits in an entry number. 36^9 entries last 3,000 years at a thousand per second. */
 const NUMBER_DIGITS = 9;
-/** Sorts before everything that a log's name is made of. */
+/** Sorts before every character allowed in a log name. */
 const SEPARATOR = "!";
-/** Of the digest of everything: before all entries. Short, as each write has it. */
+/** Key of the whole-store digest. Sorts before all entries, and is short because every write includes it. */
 export const DIGEST_KEY = SEPARATOR;
 const DIGEST_BYTES = 4;
 
@@ -32,7 +32,9 @@ export function parseEntryKey(key: string): { readonly log: string; readonly num
   return { log: match[1] as string, number: Number.parseInt(match[2] as string, 36) };
 }
 
-/** LevelDB checks its own blocks only in part; the checksum is over the key too, so that none is misplaced. */
+/**
+ * LevelDB verifies its own blocks only partly. The checksum also covers the key, to detect misplaced entries.
+ */
 export function encodeEntry(key: string, kind: EntryKind, entry: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_BYTES + entry.length);
   bytes[CHECKSUM_BYTES] = KINDS.indexOf(kind);
@@ -54,10 +56,10 @@ export function decodeEntry(
 }
 
 /**
- * The digest of a log once an encoded entry is its newest: a chain of the checksums of what counts in it, so that it
- * changes with any entry that is missing, another or elsewhere. That of a log without entries is 0.
+ * A log's digest after adding an encoded entry. It chains the checksums of the live entries, so a missing,
+ * altered or reordered entry changes it. An empty log has digest 0.
  *
- * @param previous the log's digest before
+ * @param previous the log's digest before this entry
  */
 export function logDigest(previous: number, encoded: Buffer): number {
   const kind = KINDS[encoded[CHECKSUM_BYTES] ?? -1];
@@ -65,7 +67,10 @@ export function logDigest(previous: number, encoded: Buffer): number {
   return crc32(encoded.subarray(0, CHECKSUM_BYTES), kind === "append" ? previous : 0);
 }
 
-/** The digest of everything, when that of one log has changed: their sum, so that only what changed is looked at. */
+/**
+ * Updates the whole-store digest after one log changed. It is the sum of the log digests, so it updates
+ * incrementally.
+ */
 export function digestWith(digest: number, log: { readonly before: number; readonly now: number }): number {
   return (digest - log.before + log.now) >>> 0;
 }
@@ -80,17 +85,17 @@ function checksum(key: string, bytes: Buffer): number {
   return crc32(bytes.subarray(CHECKSUM_BYTES), crc32(key));
 }
 
-/** Since 2 there is a digest of everything. */
+/** Format 2 added the whole-store digest. */
 export const FORMAT = 2;
 const MARKER = "format.json";
 const markerSchema = z.object({ format: z.int().positive() });
 
 /**
- * Reads the marker beside the database, which says that there was one, so that an emptied one is not taken for a new one.
+ * Reads the marker file next to the database, which keeps a wiped database from being mistaken for a new one.
  *
- * @param directory the one that holds the database's own
- * @returns in which format the database is; 0 before the first write
- * @throws MeshError DATA_LOSS when it is damaged, FAILED_PRECONDITION when a newer program wrote it
+ * @param directory the parent of the database directory
+ * @returns the database format; 0 before the first write
+ * @throws MeshError DATA_LOSS if it is damaged, FAILED_PRECONDITION if a newer version wrote it
  */
 export async function readMarker(directory: string): Promise<number> {
   const path = join(directory, MARKER);
@@ -109,7 +114,7 @@ export async function readMarker(directory: string): Promise<number> {
   );
 }
 
-/** Says that there is a database in today's format. */
+/** Records that a database exists in the current format. */
 export async function writeMarker(directory: string): Promise<void> {
   const path = join(directory, MARKER);
   await writeFile(`${path}.new`, JSON.stringify({ format: FORMAT }), { flush: true });

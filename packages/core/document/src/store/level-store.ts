@@ -22,17 +22,17 @@ type Operation =
   | { readonly type: "put"; readonly key: string; readonly value: Buffer }
   | { readonly type: "del"; readonly key: string };
 
-/** Numbers of a log's entries: `first` to `next` - 1; none when it was dropped. */
+/** A log's entry numbers, from `first` to `next` - 1. Empty if the log was dropped. */
 interface Extent {
   readonly first: number;
   readonly next: number;
-  /** Of those entries. */
+  /** Digest of the entries in this range. */
   readonly digest: number;
 }
 
 const NOTHING: Extent = { first: 0, next: 0, digest: 0 };
 
-/** An entry as LevelDB has it, with the parts of its key. */
+/** A raw LevelDB entry with its parsed key. */
 type Found = ReturnType<typeof parseEntryKey> & { readonly key: string; readonly value: Buffer };
 
 interface Reading {
@@ -42,24 +42,23 @@ interface Reading {
 }
 
 export interface LevelStoreOptions {
-  /** Made when it is not there; nothing else may be in it. */
+  /** Created if missing. Must contain nothing else. */
   readonly directory: string;
 }
 
 /**
- * The store in LevelDB.
+ * The LevelDB store.
  *
- * A write only ever adds entries, one that replaces its log too; what it made obsolete is deleted along with
- * the next write. So a write that was refused, which LevelDB may still find in its own log when it opens
- * again, is undone by deleting what it added.
+ * A write only adds entries, even when it replaces a log. Obsolete entries are deleted with the next write.
+ * So a failed write, which LevelDB may still replay from its own log on reopening, is undone by deleting its
+ * entries.
  *
- * Each write has a digest of everything with it, in one record that is written over. For LevelDB skips what is damaged
- * in its own log, up to 32 KiB, and goes on after that: what is found then is of no moment that there was, and has the
- * digest of another. What is lost at the end of its log takes its digests along: that is an earlier moment, as a power
- * cut may leave it.
+ * Each write also overwrites one record with a digest of the whole store. LevelDB skips up to 32 KiB of
+ * damage in its log and carries on, which yields a state that never existed and so does not match the digest.
+ * A lost log tail takes its digests with it and leaves a valid earlier state, as a power cut may.
  *
- * Straight on classic-level: y-leveldb swallows the errors of its transactions, so that
- * a locked database looks like an empty document, and took four times as long in our measurements.
+ * Uses classic-level directly: y-leveldb swallows transaction errors, so a locked database looks like an
+ * empty document, and it was four times slower in our measurements.
  */
 export function levelStore(options: LevelStoreOptions): Store {
   return new LevelStore(options);
@@ -69,13 +68,13 @@ class LevelStore implements Store {
   readonly #directory: string;
   readonly #extents = new Map<string, Extent>();
   #database: Database | undefined;
-  /** As the marker says. */
+  /** The format recorded in the marker file. */
   #format = 0;
-  /** Of all logs. */
+  /** Combined digest of all logs. */
   #digest = 0;
-  /** Keys that no longer count, to be deleted with the next write. */
+  /** Keys to delete with the next write. */
   #obsolete: string[] = [];
-  /** Keys of refused writes. */
+  /** Keys of failed writes. */
   #refused: readonly string[] = [];
 
   constructor(options: LevelStoreOptions) {
@@ -84,7 +83,7 @@ class LevelStore implements Store {
 
   async open(): Promise<void> {
     try {
-      // LevelDB lets everybody read its files; users' sealed keys are among what they hold.
+      // LevelDB's files are world-readable, and they hold users' sealed keys.
       await mkdir(this.#path, { recursive: true, mode: 0o700 });
       this.#format = await readMarker(this.#directory);
       await this.#checkFiles();
@@ -219,7 +218,7 @@ class LevelStore implements Store {
   }
 
   /**
-   * @param stored what the newest write has left
+   * @param stored the digest left by the latest write
    * @throws MeshError DATA_LOSS
    */
   #checkDigest(stored: Buffer | undefined): void {
@@ -232,8 +231,8 @@ class LevelStore implements Store {
   }
 
   /**
-   * @param extents what this write has made of the logs so far
-   * @param obsolete keys that this write makes obsolete
+   * @param extents the extents as changed by this write so far
+   * @param obsolete collects the keys that this write makes obsolete
    */
   #additionOf(change: LogChange, extents: Map<string, Extent>, obsolete: string[]) {
     const { log, kind } = change;
@@ -243,7 +242,7 @@ class LevelStore implements Store {
     if (kind !== "append") obsolete.push(...keysOf(log, before));
     if (kind === "drop") obsolete.push(key);
     const entry = kind === "drop" ? new Uint8Array() : change.entry;
-    // Where a log does not start with entry 0 it starts with a replacement: anything else is a loss.
+    // A log must start with entry 0 or with a replacement. Anything else is read as data loss.
     const stored = kind === "append" && first === next && next > 0 ? "replace" : kind;
     const value = encodeEntry(key, stored, entry);
     extents.set(log, {
@@ -254,7 +253,7 @@ class LevelStore implements Store {
     return { type: "put", key, value } as const;
   }
 
-  /** After one failed write LevelDB refuses all others until it is opened again. */
+  /** After a failed write, LevelDB rejects all writes until it is reopened. */
   async #reopen(): Promise<void> {
     if (this.#refused.length === 0) return;
     await this.close();
@@ -264,7 +263,7 @@ class LevelStore implements Store {
     this.#refused = [];
   }
 
-  /** LevelDB makes a new database, and deletes the old one's files, when only the file CURRENT is gone. */
+  /** If only the CURRENT file is missing, LevelDB creates a new database and deletes the old files. */
   async #checkFiles(): Promise<void> {
     const files = await readdir(this.#path);
     if (!files.includes("CURRENT") && files.some((file) => /\.(ldb|sst|log)$/.test(file))) {
@@ -284,7 +283,7 @@ function keysOf(log: string, { first, next }: Extent): string[] {
 /** LevelDB maps its tables into memory, and reports EINVAL for one that is empty or shorter than it should be. */
 const UNREADABLE_TABLE = /\.(ldb|sst): Invalid argument/;
 
-/** Turns what LevelDB and the file system report into what the port promises. */
+/** Maps LevelDB and file system errors to the error codes of the `Store` port. */
 function toMeshError(error: unknown, directory: string): MeshError {
   if (error instanceof MeshError) return error;
   const texts = causes(error);

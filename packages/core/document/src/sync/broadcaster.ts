@@ -5,13 +5,14 @@ import type { Intake, RemoteUpdate } from "../intake.ts";
 import { meshClient } from "../names.ts";
 import { decodeFrame, encodeFrame, UPDATE_TOPIC, type UpdateHeader, updateHeaderSchema } from "./messages.ts";
 
-/** Larger updates are announced only: gossip sends everything to everybody several times. */
+/** Larger updates are only announced, because gossip delivers each message to every peer several times. */
 const MAX_BROADCAST_BYTES = 64 * 1024;
-/** Peers of which a bad message is reported; how many more there are does not matter. */
+/** Limit on the number of peers whose invalid messages are logged. */
 const MAX_REPORTED = 1000;
 /**
- * A connected peer that a broadcast was not sent to is told again after these pauses: gossip is taken up some time after
- * a connection is there, and anew when the second one of two is closed. It would otherwise wait for the next exchange.
+ * Retry delays for a broadcast that missed a connected peer. Gossip starts some time after a connection
+ * opens, and restarts when a duplicate connection closes. Without retries, the peer would wait for the next
+ * exchange.
  */
 const AGAIN_AFTER_MS = [250, 500, 1_000, 2_000, 4_000];
 
@@ -19,14 +20,14 @@ interface BroadcastComponents {
   readonly gossip: Gossip;
   readonly clock: Pick<Clock, "setTimer">;
   readonly logger: Logger;
-  /** Who is connected. */
+  /** The connected peers. */
   readonly reachablePeers: () => readonly NodeId[];
 }
 
-/** @param update of this peer's writing alone, and on its disk */
+/** @param update contains only this peer's writes, and is already on its disk */
 export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
-/** Tells all peers of this one's updates. What gets lost is repaired by exchanges. */
+/** Broadcasts this peer's updates. Exchanges repair any losses. */
 export function broadcaster({ gossip, clock, logger, reachablePeers }: BroadcastComponents): Broadcast {
   return (header, update) => {
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
@@ -49,9 +50,10 @@ export function broadcaster({ gossip, clock, logger, reachablePeers }: Broadcast
 }
 
 /**
- * Takes in what other peers broadcast; never rejects.
+ * Handles broadcasts from other peers. Never rejects.
  *
- * @param onMissing something of that peer's has not arrived: `gap` when it is certain, `soon` when it may be on its way
+ * @param onMissing called when data from that peer is missing: `gap` if certain, `soon` if it may be in
+ * flight
  */
 export function broadcastReceiver(
   { intake, logger }: { readonly intake: Intake; readonly logger: Logger },
@@ -68,13 +70,13 @@ export function broadcastReceiver(
       if (outcome.verdict === "unannounced") onMissing(from, "soon");
       if (outcome.verdict === "malformed") report(from, outcome.reason);
     } catch (error) {
-      // What cannot be stored now is fetched later; the committer says why it could not.
+      // An update that cannot be stored now is fetched later. The committer logs the cause.
       if (error instanceof MeshError && error.code !== "INVALID_ARGUMENT") return;
       report(from, error);
     }
   };
 
-  /** Each peer once: one that sends garbage once may send a lot of it. */
+  /** Logs once per peer, because a peer that sends garbage may send a lot of it. */
   function report(peer: NodeId, problem: unknown): void {
     if (reported.has(peer) || reported.size >= MAX_REPORTED) return;
     reported.add(peer);

@@ -5,34 +5,34 @@ import { BUCKETS, type Holding } from "./messages.ts";
 
 const DIGEST_CHARACTERS = 16;
 
-/** Documents of nodes whose ids have one hash. */
+/** The documents of nodes whose ids hash to the same bucket. */
 interface Bucket {
   readonly holdings: Map<NodeId, Holding>;
-  /** Undefined when it is to be reckoned anew. */
+  /** Undefined if it must be recomputed. */
   digest: string | undefined;
 }
 
-/** What a set holds of node documents, in groups by node id. Nearly all groups are the same from one time to the next. */
+/** Groups the node documents into buckets by node id. Few buckets change between exchanges. */
 export class Buckets {
   readonly #set: DocumentSet;
   readonly #buckets: readonly Bucket[] = Array.from({ length: BUCKETS }, () => ({
     holdings: new Map(),
     digest: undefined,
   }));
-  /** Which bucket each node that is in one is in. */
+  /** The bucket of each tracked node. */
   readonly #placed = new Map<NodeId, Bucket>();
 
   constructor(components: { readonly set: DocumentSet }) {
     this.#set = components.set;
   }
 
-  /** Of each group: equal for equal holdings, in whatever order they came. */
+  /** One digest per bucket, independent of insertion order. */
   digests(): readonly string[] {
     this.#update();
     return this.#buckets.map((bucket) => (bucket.digest ??= digestOf(bucket.holdings.values())));
   }
 
-  /** What is held in the groups of which somebody has another digest. */
+  /** The holdings in the buckets whose digests differ from `theirs`. */
   differing(theirs: readonly string[]): readonly Holding[] {
     const ours = this.digests();
     return this.#buckets

@@ -5,20 +5,22 @@ import { epochSchema, guidSchema } from "../names.ts";
 export const SYNC_METHOD = "document.sync";
 export const UPDATE_TOPIC = "document";
 
-/** Node documents are compared in this many groups, so that what is in sync costs about a kilobyte in all. */
+/**
+ * Node documents are compared in this many buckets, so that comparing peers in sync costs about a kilobyte.
+ */
 export const BUCKETS = 64;
-/** Documents asked for in one request. */
+/** Maximum number of documents per request. */
 export const MAX_FETCH = 256;
-/** Answers stop growing here; what is left is asked for again. One document may be larger. */
+/** Response size limit; the rest is requested again. A single document may exceed it. */
 export const FETCH_BUDGET_BYTES = 4 * 1024 * 1024;
 
 const digestSchema = z.string().regex(/^[0-9a-f]{16}$/);
 
-/** One node document as somebody holds it. */
+/** Describes a peer's copy of one node document. */
 const holdingSchema = z.object({ node: nodeIdSchema, guid: guidSchema, digest: digestSchema });
 export type Holding = z.infer<typeof holdingSchema>;
 
-/** Which document: the mesh document, or a generation of a node's. */
+/** Names the mesh document or one generation of a node's document. */
 const documentNameSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("mesh") }),
   z.object({ kind: z.literal("node"), node: nodeIdSchema, guid: guidSchema }),
@@ -26,41 +28,46 @@ const documentNameSchema = z.discriminatedUnion("kind", [
 export type DocumentName = z.infer<typeof documentNameSchema>;
 
 export const syncRequestSchema = z.discriminatedUnion("kind", [
-  /** "This is what I hold: what do you hold that differs?" */
+  /** Sends this peer's digests and asks which documents differ. */
   z.object({
     kind: z.literal("compare"),
     mesh: digestSchema,
     buckets: z.array(digestSchema).length(BUCKETS),
   }),
-  /** "Give me what I lack": one part a document, its state vector, or nothing for all of it. */
+  /**
+   * Requests missing updates. Each document has one part: its state vector, or empty for the whole document.
+   */
   z.object({ kind: z.literal("fetch"), documents: z.array(documentNameSchema).min(1).max(MAX_FETCH) }),
 ]);
 
 export const compareAnswerSchema = z.object({
   meshDiffers: z.boolean(),
-  /** What is held in the groups that differ. */
+  /** The holdings in the buckets that differ. */
   holdings: z.array(holdingSchema).max(100_000),
 });
 
 export const fetchAnswerSchema = z.object({
-  /** Whether each of the first documents asked for is held; one part for each that is. */
+  /** Whether each requested document is held, for a prefix of the request. Each held one has a part. */
   held: z.array(z.boolean()).min(1).max(MAX_FETCH),
 });
 
-/** Header of a gossiped update. The only part is the update; none when it is too large: then fetch it. */
+/**
+ * Header of a gossiped update. The only part is the update, which is omitted and must be fetched if it is too
+ * large.
+ */
 export const updateHeaderSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("mesh"),
-    /** With the sender's id it gives the client id that all of the update must be of. */
+    /** With the sender's id, determines the only client id allowed in the update. */
     epoch: epochSchema,
   }),
-  /** Of the sender's own document. */
+  /** An update to the sender's own document. */
   z.object({ kind: z.literal("node"), guid: guidSchema }),
 ]);
 export type UpdateHeader = z.infer<typeof updateHeaderSchema>;
 
 const LENGTH_BYTES = 4;
-/** More parts than this are an attack on memory. */
+/** Guards against memory exhaustion. */
 const MAX_PARTS = 1024;
 
 const envelopeSchema = z.object({
@@ -74,8 +81,8 @@ interface Frame<Header> {
 }
 
 /**
- * A message of JSON with bytes: length of the JSON (4 bytes, big-endian), JSON
- * `{ "header": ..., "parts": [lengths] }`, then the parts one after the other.
+ * Encodes a JSON header with binary parts: the JSON's length (4 bytes, big-endian), the JSON `{ "header":
+ * ..., "parts": [lengths] }`, then the concatenated parts.
  */
 export function encodeFrame(header: object, parts: readonly Uint8Array[]): Uint8Array {
   const json = Buffer.from(JSON.stringify({ header, parts: parts.map(({ length }) => length) }));
@@ -84,7 +91,7 @@ export function encodeFrame(header: object, parts: readonly Uint8Array[]): Uint8
   return Buffer.concat([length, json, ...parts]);
 }
 
-/** @throws MeshError INVALID_ARGUMENT when it is not a frame, or its header not one of `schema` */
+/** @throws MeshError INVALID_ARGUMENT if the frame is malformed or its header fails `schema` */
 export function decodeFrame<Schema extends z.ZodType>(
   schema: Schema,
   bytes: Uint8Array,

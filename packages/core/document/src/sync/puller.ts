@@ -36,9 +36,9 @@ export interface PullerComponents {
 export interface Recovery {
   /** The generation of this peer's document that a full update of the mesh document announces. */
   announcedIn(mesh: Uint8Array): string | undefined;
-  /** @param update all of the mesh document as another peer holds it */
+  /** @param update another peer's full copy of the mesh document */
   recoverMesh(update: Uint8Array): Promise<void>;
-  /** @param update all of a generation of the own document; undefined when the peer asked has it no more */
+  /** @param update a full generation of this node's document; undefined if the other peer no longer has it */
   recoverOwn(guid: string, update: Uint8Array | undefined): Promise<void>;
   /** Records that this peer's writes have been checked against another peer. */
   noteChecked(): Promise<void>;
@@ -76,7 +76,7 @@ class Pull {
       buckets: buckets.digests(),
     });
     const { meshDiffers, holdings } = decodeFrame(compareAnswerSchema, answer).header;
-    // First, because it says which generations of node documents count.
+    // The mesh document comes first, because it names the current generations of node documents.
     if (meshDiffers) await this.#pullMesh();
     let wanted: readonly DocumentName[] = holdings.filter((holding) => this.#wants(holding)).map(nameOf);
     while (wanted.length > 0) wanted = await this.#pullNodes(wanted);
@@ -85,8 +85,9 @@ class Pull {
   }
 
   /**
-   * A peer that wrote before it met another may have written as much as its disk had lost, or more: then none is ahead
-   * of it, and the same clocks stand for different things. A peer that has more than it had when it began has what was lost.
+   * A peer that wrote before meeting another may have written at least as much as its disk lost. No peer then
+   * appears to be ahead, yet the same clocks have different content. So compare with the clock at which it
+   * started writing: a peer that is past that holds the lost writes.
    */
   async #checkUncertainWrites(): Promise<void> {
     const { author, network, recovery } = this.#components;
@@ -94,7 +95,7 @@ class Pull {
     if (!isUncertain) return;
     const names: DocumentName[] = [{ kind: "mesh" }];
     if (ownBeginning !== undefined) names.push({ kind: "node", node: network.self, guid: ownBeginning.guid });
-    // Both before anything is done about one of them, which would have the other side drop what is old.
+    // Fetch both before recovering either, because recovery makes the other side drop the old data.
     const [mesh, node] = await this.#fetchAll(names);
     const later = mesh && ownBeginning && this.#generationAfter(ownBeginning.guid, mesh);
     const [laterNode] = later === undefined ? [] : await this.#fetchAll([later]);
@@ -104,16 +105,16 @@ class Pull {
     } else if (node !== undefined && ownBeginning !== undefined && isBeyond(node, ownBeginning)) {
       await recovery.recoverOwn(ownBeginning.guid, node);
     }
-    // Before anything else is asked for: two that are uncertain must not wait for each other.
+    // Do this before any other request, so that two uncertain peers do not wait for each other.
     await recovery.noteChecked();
   }
 
-  /** The generation of the own document that others know of and this peer has lost; undefined when there is none. */
+  /** The generation of this node's document that others know and this peer has lost; undefined if none. */
   #generationAfter(guid: string, mesh: Uint8Array): (DocumentName & { kind: "node" }) | undefined {
     const { network, recovery } = this.#components;
     const announced = recovery.announcedIn(mesh);
     if (announced === undefined || announced === guid) return undefined;
-    // One before that is what somebody holds who has not heard of this one.
+    // An earlier generation only means that the other peer has not seen the current one yet.
     if (generationOf(announced) < generationOf(guid)) return undefined;
     return { kind: "node", node: network.self, guid: announced };
   }
@@ -142,7 +143,10 @@ class Pull {
     return names.slice(updates.length);
   }
 
-  /** After its disk was lost, a peer finds in the mesh document that it once wrote another generation. */
+  /**
+   * After losing its disk, a peer finds a different generation of its own document announced in the mesh
+   * document.
+   */
   async #reconcileOwn(): Promise<void> {
     const { network, set } = this.#components;
     const announced = set.announced(network.self);
@@ -175,7 +179,7 @@ class Pull {
     return outcome;
   }
 
-  /** @returns for each document asked for, in order, everything, in as many answers as that takes */
+  /** @returns each requested document in full and in order, using as many requests as needed */
   async #fetchAll(names: readonly DocumentName[]): Promise<readonly (Uint8Array | undefined)[]> {
     const found: (Uint8Array | undefined)[] = [];
     while (found.length < names.length) {
@@ -186,7 +190,7 @@ class Pull {
     return found;
   }
 
-  /** @returns for each document asked for, in order, what is lacking; fewer when not all fitted */
+  /** @returns the missing updates for each requested document, in order; fewer if they did not all fit */
   async #fetchSome(
     names: readonly DocumentName[],
     stateVector?: Uint8Array,

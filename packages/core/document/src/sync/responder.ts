@@ -20,7 +20,7 @@ interface Components {
 }
 
 /**
- * Answers a request of another peer out of what this one holds on disk.
+ * Answers another peer's sync request from the stored documents.
  *
  * @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED, UNAVAILABLE
  */
@@ -39,10 +39,11 @@ function answerFetch(
   stateVectors: readonly Uint8Array[],
 ): Uint8Array {
   if (names.length !== stateVectors.length) throw invalidMessage("expected one state vector a document");
-  // A peer that only wants to look asks for all of the mesh document, or for its own; any other keeps what it gets.
+  // A peer that is only checking asks for the whole mesh document or for its own. Any other peer stores the
+  // result.
   const isToBeKept = (name: DocumentName, index: number) =>
     name.kind === "mesh" ? stateVectors[index]?.length !== 0 : name.node === author.self;
-  // It may have begun to write since it was compared with.
+  // This peer may have started writing since the comparison.
   if (names.some(isToBeKept)) refuseWhileUncertain(author);
   const held: boolean[] = [];
   const updates: Uint8Array[] = [];
@@ -64,7 +65,7 @@ function answerFetch(
   return answer;
 }
 
-/** No peer may keep this one's writing while it is uncertain of it; looking at it is allowed. */
+/** While this peer's writes are uncertain, others may inspect them but not store them. */
 function refuseWhileUncertain({ isUncertain }: Author): void {
   if (!isUncertain) return;
   throw new MeshError("UNAVAILABLE", "This peer has yet to see whether its disk has lost anything");

@@ -11,7 +11,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 
 /** Time between exchanges with a random peer. */
 const INTERVAL_MS = 10_000;
-/** How far the interval varies, so that peers do not act in step. */
+/** Jitter on the interval, so that peers do not run in lockstep. */
 const SPREAD = 0.3;
 
 export interface SchedulerComponents {
@@ -23,7 +23,7 @@ export interface SchedulerComponents {
   readonly exchange: (peer: NodeId, signal: AbortSignal) => Promise<void>;
 }
 
-/** Decides when to exchange with which peer: now and then with any, and soon where something is missing. */
+/** Schedules exchanges: periodically with a random peer, and promptly when data is missing. */
 export class SyncScheduler {
   readonly #components: SchedulerComponents;
   readonly #waiting = new Map<NodeId, Timer>();
@@ -53,7 +53,7 @@ export class SyncScheduler {
     await this.#running;
   }
 
-  /** Exchanges with a peer after at most `withinMs`, at a random moment. */
+  /** Schedules an exchange with a peer at a random time within `withinMs`. */
   request(peer: NodeId, withinMs: number): void {
     const { clock, random } = this.#components;
     if (this.#abort.signal.aborted || this.#waiting.has(peer)) return;
@@ -66,7 +66,7 @@ export class SyncScheduler {
     else this.#waiting.set(peer, clock.setTimer(begin, withinMs * random.next()));
   }
 
-  /** Exchanges with any peer that can be reached. */
+  /** Schedules an exchange with a random reachable peer. */
   requestAny(withinMs: number): void {
     const { random, reachablePeers } = this.#components;
     const peer = pick(random, reachablePeers());
@@ -80,7 +80,7 @@ export class SyncScheduler {
       try {
         await this.#components.exchange(peer, this.#abort.signal);
       } catch (error) {
-        // Peers come and go; the next exchange makes up for it.
+        // Peers come and go, and the next exchange catches up.
         logger.debug({ peer, error }, "An exchange of documents did not end");
       }
     }

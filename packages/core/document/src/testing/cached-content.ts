@@ -1,20 +1,20 @@
 import type { LogChange } from "../store/store.ts";
 import { LogContent } from "./log-content.ts";
 
-/** What a disk says that it holds, of which the newest may be in its cache alone. */
+/** A disk's acknowledged content, whose newest writes may exist only in its cache. */
 export class CachedContent {
   #current = new LogContent();
   #lastWritesAtRisk = 0;
-  /** What is on the disk for certain; not kept while nothing is at risk. */
+  /** The durable content. Not maintained while no writes are at risk. */
   #certain = new LogContent();
-  /** The writes after that. */
+  /** The writes that are not durable yet. */
   #atRisk: (readonly LogChange[])[] = [];
 
   get current(): LogContent {
     return this.#current;
   }
 
-  /** How many of the newest writes a power cut takes. */
+  /** How many of the newest writes a power cut loses. */
   get lastWritesAtRisk(): number {
     return this.#lastWritesAtRisk;
   }
@@ -33,7 +33,7 @@ export class CachedContent {
     this.#flush();
   }
 
-  /** Puts other content in its place, for certain. */
+  /** Replaces the content durably. */
   replace(content: LogContent): void {
     this.#current = content;
     this.#certain = this.#lastWritesAtRisk === 0 ? new LogContent() : content.copy();

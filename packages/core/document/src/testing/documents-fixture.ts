@@ -49,7 +49,7 @@ export class Fixture {
       id: `node-${name}-0000`,
       disk: new SimulatedDisk({ clock: this.clock, random: this.#random }),
       log: [],
-      // Replaced before anybody sees it.
+      // Placeholder, replaced before it is used.
       documents: undefined as unknown as Documents,
     };
     this.peers.push(peer);

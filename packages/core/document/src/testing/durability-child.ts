@@ -1,6 +1,6 @@
 /**
- * A peer's document in a process of its own, for the tests to kill: prints its state, then writes without end
- * and prints each write that was acknowledged. Argument: the data directory.
+ * A child process for tests to kill. It prints its documents' state, then writes forever and prints each
+ * acknowledged write. Its argument is the data directory.
  */
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
@@ -16,7 +16,9 @@ const counters = defineCollection({
   schema: z.object({ id: z.string(), n: z.number() }),
 });
 
-/** On Linux a pipe is written at once: what was said was acknowledged, and is heard whatever happens then. */
+/**
+ * Pipe writes are synchronous on Linux, so each printed acknowledgement reaches the parent even after a kill.
+ */
 const say = (line: string) => void process.stdout.write(`${line}\n`);
 const components = { clock: systemClock(), random: systemRandom(), logger: silentLogger };
 const { network, gossip } = new SimulatedNetwork(components).createPeer("node-durability", {

@@ -1,4 +1,4 @@
-/** Stands for real disks in simulations and tests. */
+/** Stand-ins for real disks in simulations and tests. */
 export { type DiskSnapshot, SimulatedDisk } from "./simulated-disk.ts";
 export { SimulatedFile } from "./simulated-file.ts";
 export { SimulatedStore } from "./simulated-store.ts";

@@ -1,9 +1,9 @@
 import type { LogChange } from "../store/store.ts";
 
-/** What a database adds to each entry: its checksum and kind, its number, and the header of its record. */
+/** Per-entry database overhead: checksum, kind, number and record header. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
-/** Logs in memory, and how many bytes they take. */
+/** In-memory logs, with their total size. */
 export class LogContent {
   readonly #logs = new Map<string, Uint8Array[]>();
   #bytes = 0;
@@ -29,7 +29,7 @@ export class LogContent {
     }
   }
 
-  /** Puts other bytes of the same length in the place of an entry. */
+  /** Replaces an entry with other bytes of the same length. */
   exchange(log: string, index: number, entry: Uint8Array): void {
     this.#logs.get(log)?.splice(index, 1, entry);
   }
@@ -48,7 +48,7 @@ export class LogContent {
   }
 }
 
-/** What a change adds to a database. */
+/** The bytes that a change adds to a database. */
 export function storedBytes(change: LogChange): number {
   return ENTRY_OVERHEAD_BYTES + change.log.length + (change.kind === "drop" ? 0 : change.entry.length);
 }

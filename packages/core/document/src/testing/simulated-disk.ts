@@ -5,14 +5,17 @@ import { CachedContent } from "./cached-content.ts";
 import { LogContent, storedBytes } from "./log-content.ts";
 import { UnsyncedFiles } from "./unsynced-files.ts";
 
-/** Of a disk, at one moment. */
+/** A point-in-time image of a disk. */
 export interface DiskSnapshot {
   readonly content: LogContent;
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
 export interface SimulatedDiskComponents {
-  /** The time of the world: a machine's own starts anew with it, and what is on its way to the disk must not. */
+  /**
+   * The simulation's global clock. A machine's own clock restarts with it, which must not affect writes in
+   * flight.
+   */
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -23,21 +26,21 @@ interface WriteInFlight {
 }
 
 /**
- * A machine's disk, in memory, with what goes wrong with disks. It outlives the processes that open it, one after the
- * other, each with a `SimulatedStore` of its own.
+ * An in-memory disk with fault injection. It outlives the processes that open it in turn, each with its own
+ * `SimulatedStore`.
  *
- * Behaves as LevelDB does under `levelStore`: a write is one record of LevelDB's log, with a checksum over all of it,
- * and acknowledged once it is synced. So what a kill or a power cut leaves of the write that was on its way is all of
- * it or nothing, and what was acknowledged stays, unless the disk lies (`lastWritesAtRisk`).
+ * It behaves like LevelDB under `levelStore`: a write is one checksummed log record, acknowledged once
+ * synced. So a kill or power cut keeps either all or none of the write in flight, and acknowledged writes
+ * survive unless the disk lies (`lastWritesAtRisk`).
  */
 export class SimulatedDisk {
   /** How long a write takes: between `minimumMs` and `minimumMs + spreadMs`. */
   writeDelay: { readonly minimumMs: number; readonly spreadMs: number } = { minimumMs: 0, spreadMs: 0 };
   /** Set to refuse all writes, as a full disk does. */
   isFull = false;
-  /** Set to fail all writes, as a disk does that has gone read-only or away. */
+  /** Set to fail all writes, like a disk that has gone read-only or been removed. */
   isBroken = false;
-  /** For `SimulatedFile`: what is beside the store. */
+  /** For `SimulatedFile`: the files next to the store. */
   readonly files: UnsyncedFiles;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -46,10 +49,12 @@ export class SimulatedDisk {
   readonly #damaged = new WeakSet<Uint8Array>();
   readonly #content = new CachedContent();
   #user: object | undefined;
-  /** Changes with every end of a process that had no time to close anything. */
+  /** A token that is replaced whenever a process is killed. */
   #life = {};
   #inFlight: WriteInFlight | undefined;
-  /** A refused write that LevelDB's own log may hold: the next process to open the store finds it, if it does. */
+  /**
+   * A failed write that may be in LevelDB's own log, where the next process to open the store would find it.
+   */
   #refused: { readonly by: object; readonly changes: readonly LogChange[] } | undefined;
   #stalledUntilMs = 0;
   #writes = 0;
@@ -61,7 +66,7 @@ export class SimulatedDisk {
     this.files = new UnsyncedFiles(components);
   }
 
-  /** What is stored, as a process would read it that opened it now. */
+  /** The content that a process would read if it opened the store now. */
   get logs(): ReadonlyMap<string, readonly Uint8Array[]> {
     return this.#content.current.logs;
   }
@@ -71,29 +76,29 @@ export class SimulatedDisk {
     return new Map([...this.#asides].map(([suffix, content]) => [suffix, content.logs]));
   }
 
-  /** How many writes it has taken since it was made. */
+  /** The total number of writes applied. */
   get writes(): number {
     return this.#writes;
   }
 
-  /** In those writes and to files; what a database writes again when it tidies up is not counted. */
+  /** Bytes written to the store and to files, excluding database compaction. */
   get bytesWritten(): number {
     return this.#bytesWritten + this.files.bytesWritten;
   }
 
-  /** What is stored now takes so much; what was set aside does not count. */
+  /** The current size, excluding content that was set aside. */
   get bytes(): number {
     return this.#content.current.bytes;
   }
 
-  /** Whether a write that began now would be acknowledged later. */
+  /** Whether a write that started now would be delayed. */
   get takesTime(): boolean {
     return this.writeDelay.minimumMs + this.writeDelay.spreadMs > 0 || this.#stallMs() > 0;
   }
 
   /**
-   * How many of the newest acknowledged writes a power cut takes: 0 for a disk that does what it says, more for a
-   * card that acknowledges what is only in its cache.
+   * How many of the newest acknowledged writes a power cut loses: 0 for an honest disk, more for a card that
+   * acknowledges writes from its cache.
    */
   get lastWritesAtRisk(): number {
     return this.#content.lastWritesAtRisk;
@@ -103,14 +108,14 @@ export class SimulatedDisk {
     this.#content.lastWritesAtRisk = count;
   }
 
-  /** All writes wait, for so long from now, those included that are on their way. */
+  /** Blocks all writes, including those in flight, for this long. */
   stall(durationMs: number): void {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#clock.monotonic() + durationMs);
   }
 
   /**
-   * The process that uses it is gone from one moment to the next. Stores that were made before do nothing to this disk
-   * any more, and their calls never resolve. The write that was on its way is on the disk or not.
+   * Simulates killing the process. Existing stores no longer affect this disk, and their calls never resolve.
+   * The write in flight may or may not be stored.
    */
   kill(): void {
     this.#life = {};
@@ -120,20 +125,20 @@ export class SimulatedDisk {
     if (inFlight !== undefined && this.#refusal() === undefined) this.#maybe(inFlight.changes);
   }
 
-  /** As `kill`; what was not synced is gone, and a disk that lies loses what it has acknowledged last. */
+  /** Like `kill`, but unsynced data is lost, as are the last acknowledged writes of a disk that lies. */
   cutPower(): void {
     this.kill();
     this.files.cutPower();
     this.#content.cutPower();
   }
 
-  /** An image of it, as of a card that is copied. */
+  /** Takes an image, like copying an SD card. */
   snapshot(): DiskSnapshot {
     return { content: this.#content.current.copy(), files: this.files.snapshot() };
   }
 
   /**
-   * Puts an image on it, as somebody does who writes a card anew.
+   * Restores an image, like reflashing an SD card.
    *
    * @throws MeshError FAILED_PRECONDITION while a process has it open
    */
@@ -144,15 +149,15 @@ export class SimulatedDisk {
     this.#refused = undefined;
   }
 
-  /** Takes everything, as a new disk in the place of the old one does. @throws as `restore` */
+  /** Erases everything, like replacing the disk. @throws as `restore` */
   wipe(): void {
     this.restore({ content: new LogContent(), files: new Map() });
   }
 
   /**
-   * Turns one bit over somewhere in what is stored. The next reader sees it by the checksum. (So it is in
-   * LevelDB's tables. In its log, which has the writes since it was last opened, some of them vanish, and nobody is told
-   * of those that were the newest of all: that is `lastWritesAtRisk` and a power cut.)
+   * Flips a random stored bit, which the next reader detects by the checksum. This models damage to LevelDB's
+   * tables. Damage to its log, which holds the writes since it was last opened, drops some writes instead,
+   * silently if they were the newest. Use `lastWritesAtRisk` and a power cut for that.
    *
    * @returns false when nothing is stored
    */
@@ -177,7 +182,7 @@ export class SimulatedDisk {
     return false;
   }
 
-  /** For `SimulatedStore`: tells a store whether its process lives. */
+  /** For `SimulatedStore`: lets a store check whether its process is still alive. */
   get life(): object {
     return this.#life;
   }
@@ -213,7 +218,7 @@ export class SimulatedDisk {
   /** For `SimulatedStore`; never resolves for a process that was killed. @throws as the port's `write` */
   async write(store: object, changes: readonly LogChange[]): Promise<void> {
     this.#check(store);
-    // The caller may use its buffers again.
+    // Copy, because the caller may reuse its buffers.
     const own = changes.map((change) =>
       change.kind === "drop" ? change : { ...change, entry: new Uint8Array(change.entry) },
     );
@@ -224,7 +229,7 @@ export class SimulatedDisk {
     this.#inFlight = undefined;
     const refusal = this.#refusal();
     if (refusal !== undefined) {
-      // Only one: LevelDB refuses all others until it is opened again.
+      // Keep only the first, because LevelDB rejects later writes until it is reopened.
       this.#refused ??= { by: store, changes: own };
       throw refusal;
     }
@@ -283,7 +288,7 @@ export class SimulatedDisk {
     return undefined;
   }
 
-  /** Takes what nobody was told of, or does not. */
+  /** Randomly applies or drops an unacknowledged write. */
   #maybe(changes: readonly LogChange[]): void {
     this.#refused = undefined;
     if (this.#random.next() < 0.5) this.#take(changes);

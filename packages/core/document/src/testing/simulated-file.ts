@@ -1,7 +1,7 @@
 import type { UnsyncedPage } from "@pi-controller/runtime";
 import { never, type SimulatedDisk } from "./simulated-disk.ts";
 
-/** One process's use of a small file on a simulated disk. Made anew with each process. */
+/** One process's handle to a small file on a simulated disk. Create a new one for each process. */
 export class SimulatedFile implements UnsyncedPage {
   readonly #disk: SimulatedDisk;
   readonly #life: object;
@@ -13,14 +13,14 @@ export class SimulatedFile implements UnsyncedPage {
     this.#name = options.name;
   }
 
-  /** All of it; empty when there is none. */
+  /** Reads the whole file; empty if it does not exist. */
   async read(): Promise<Uint8Array> {
     if (this.#isDead) return never();
     return this.#disk.files.read(this.#name);
   }
 
   /**
-   * Writes over its beginning.
+   * Overwrites the start of the file.
    *
    * @throws MeshError RESOURCE_EXHAUSTED when it would grow on a full disk, UNAVAILABLE on a broken one
    */

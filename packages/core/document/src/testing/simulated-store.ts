@@ -4,11 +4,11 @@ import { never, type SimulatedDisk } from "./simulated-disk.ts";
 
 export interface SimulatedStoreComponents {
   readonly disk: SimulatedDisk;
-  /** The process's own time, when that can stand still: what takes time is then acknowledged by it. */
+  /** The process's own clock, if it can be paused. Delayed writes are then acknowledged through it. */
   readonly clock?: Clock | undefined;
 }
 
-/** One process's store on a simulated disk, for simulations and tests. Made anew with each process. */
+/** One process's store on a simulated disk. Create a new one for each process. */
 export class SimulatedStore implements Store {
   readonly #disk: SimulatedDisk;
   readonly #clock: Clock | undefined;

@@ -15,7 +15,7 @@ export async function contentOf(store: Store): Promise<Record<string, readonly s
   return logs;
 }
 
-/** What every adapter of the `Store` port does. `make` gives stores of one new disk, one after the other. */
+/** The contract tests for every `Store` adapter. `make` creates a new disk, and `next` a store on it. */
 export function describeStoreContract(name: string, make: () => Promise<{ next(): Store }>): void {
   describe(`${name} as a Store`, () => {
     test("is empty when it is new", async () => {

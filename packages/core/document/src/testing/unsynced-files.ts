@@ -1,21 +1,21 @@
 import { type Clock, type Random, randomInteger } from "@pi-controller/runtime";
 
-/** Linux writes what is dirty in its page cache after 30 s (`dirty_expire_centisecs`), and looks every 5 s. */
+/** Linux writes back dirty pages after 30 s (`dirty_expire_centisecs`), and checks every 5 s. */
 const WRITTEN_BACK_WITHIN_MS = 35_000;
-/** What a disk writes in one piece. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
-/** How often a power cut meets the write-back at work. */
+/** The probability that a power cut interrupts a write-back. */
 const TORN_FRACTION = 0.25;
 
 interface UnsyncedFile {
   onDisk: Uint8Array;
   /** In the page cache: what processes read. */
   current: Uint8Array;
-  /** When `current` gets to the disk; undefined when it is there. */
+  /** When `current` reaches the disk; undefined if it already has. */
   writtenBackAtMs: number | undefined;
 }
 
-/** Small files that are written without a sync: a kill loses nothing of them, a power cut what is newest. */
+/** Small files written without a sync. A kill loses nothing, but a power cut loses the newest writes. */
 export class UnsyncedFiles {
   readonly #clock: Clock;
   readonly #random: Random;
@@ -27,7 +27,7 @@ export class UnsyncedFiles {
     this.#random = components.random;
   }
 
-  /** By write-backs. */
+  /** Bytes written by write-backs. */
   get bytesWritten(): number {
     return this.#bytesWritten;
   }
@@ -37,7 +37,7 @@ export class UnsyncedFiles {
     return new Uint8Array(this.#files.get(name)?.current ?? []);
   }
 
-  /** Writes over the beginning of a file, which may grow by that, and never shrinks. */
+  /** Overwrites the start of a file. The file may grow, but never shrinks. */
   write(name: string, bytes: Uint8Array): void {
     const file = this.#files.get(name) ?? { ...written(new Uint8Array()) };
     this.#files.set(name, file);
@@ -65,7 +65,7 @@ export class UnsyncedFiles {
     }
   }
 
-  /** As processes read them. */
+  /** The files as processes see them. */
   snapshot(): ReadonlyMap<string, Uint8Array> {
     return new Map([...this.#files].map(([name, { current }]) => [name, current]));
   }
@@ -75,14 +75,14 @@ export class UnsyncedFiles {
     for (const [name, bytes] of files) this.#files.set(name, written(bytes));
   }
 
-  /** Does what is due. */
+  /** Writes the file back if that is due. */
   #writeBack(file: UnsyncedFile): void {
     if (file.writtenBackAtMs === undefined || this.#clock.monotonic() < file.writtenBackAtMs) return;
     this.#bytesWritten += file.current.length;
     Object.assign(file, written(file.current));
   }
 
-  /** Some first sectors of what was on its way, and the rest as it was. */
+  /** A torn write: the first few sectors are new, and the rest are old. */
   #torn({ onDisk, current }: UnsyncedFile): Uint8Array {
     const torn = new Uint8Array(current.length);
     torn.set(onDisk);

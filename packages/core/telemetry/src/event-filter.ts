@@ -2,13 +2,13 @@ import type { MeshEvent, NodeId } from "@pi-controller/schema";
 
 /** Selects events. An omitted field matches everything. */
 export interface EventFilter {
-  /** Types, and `cluster.node.*` for a prefix; an event matches when one of them does. */
+  /** Event types, or prefixes such as `cluster.node.*`. An event must match at least one. */
   readonly types?: readonly string[] | undefined;
   readonly node?: NodeId | undefined;
   readonly correlationId?: string | undefined;
-  /** From this moment on, in ms since 1970, by the clock of the node where it happened. */
+  /** Inclusive start, in ms since 1970, by the clock of the node that emitted the event. */
   readonly sinceMs?: number | undefined;
-  /** Before this moment. */
+  /** Exclusive end. */
   readonly untilMs?: number | undefined;
 }
 
@@ -49,7 +49,7 @@ function matchesType(wanted: string, type: string): boolean {
 }
 
 export interface Conditions {
-  /** SQL, true for what the filter asks for. Never holds a value from outside. */
+  /** An SQL condition with placeholders. Never contains external input. */
   readonly sql: string;
   readonly parameters: readonly (string | number)[];
 }

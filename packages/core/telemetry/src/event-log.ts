@@ -34,13 +34,13 @@ export interface EventLogComponents {
 export interface EventLogOptions {
   /** Path of the database in an existing folder, or `:memory:`. */
   readonly file: string;
-  /** Older events are deleted beyond this many. */
+  /** The oldest events are deleted beyond this count. */
   readonly maxEvents: number;
-  /** And those logged longer ago than this, ... */
+  /** Events logged longer ago than this are deleted. */
   readonly maxAgeMs: number;
   /**
-   * ... but for the newest so many: a clock that is years wrong, as a Pi's may be before it hears of the time,
-   * must not wipe the log.
+   * This many of the newest events are kept regardless of age, so that a clock that is years off, as a Pi's
+   * may be before it syncs, cannot wipe the log.
    */
   readonly minEvents: number;
   /** Size of the database; when it is reached, the older half of the events is deleted. */
@@ -76,7 +76,7 @@ export class EventLog implements Service {
   readonly #writeTimer: SingleTimer;
   #store: EventStore | undefined;
   #waiting: MeshEvent[] = [];
-  /** Written, and not yet told to listeners. */
+  /** Written, but not yet delivered to listeners. */
   #untold: LoggedEvent[] = [];
   #telling = false;
   #retentionTimer: Timer | undefined;
@@ -108,34 +108,34 @@ export class EventLog implements Service {
     );
   }
 
-  /** Writes what is waiting, then closes. */
+  /** Flushes pending events, then closes. */
   async stop(): Promise<void> {
     this.#retentionTimer?.cancel();
     this.#flush();
     this.#store?.close();
     this.#store = undefined;
-    // Now, and not at the next start, which might find nothing wrong until it reads the damaged page.
+    // Move it now, because the next start might not notice the damage until it reads that page.
     if (this.#damaged) this.#moveAside();
     this.#damaged = false;
   }
 
-  /** Names this log: a sequence number of another one means nothing here. */
+  /** Identifies this log. Sequence numbers from another log are meaningless here. */
   get logId(): string {
     return this.#opened().logId;
   }
 
-  /** Sequence number of the newest event that was ever in the log; 0 when there was none. */
+  /** Sequence number of the newest event ever logged; 0 if none. */
   get latestSequence(): number {
     return this.#read((store) => store.newest());
   }
 
-  /** Sequence number of the oldest event that is still there; undefined when there is none. */
+  /** Sequence number of the oldest retained event; undefined if the log is empty. */
   get oldestSequence(): number | undefined {
     return this.#read((store) => store.oldest());
   }
 
   /**
-   * Takes an event, to be written within a moment. One that is there already, by its id, is left out.
+   * Queues an event to be written shortly. Duplicate ids are ignored.
    *
    * @throws MeshError UNAVAILABLE when the log was not started
    */
@@ -152,10 +152,10 @@ export class EventLog implements Service {
   }
 
   /**
-   * @param page `cursor`: from a page before
-   * @returns newest first, in the order of arrival here
-   * @throws MeshError INVALID_ARGUMENT when the cursor is not one of ours, DATA_LOSS or UNAVAILABLE when the
-   *   log cannot be read
+   * @param page `cursor`: from the previous page
+   * @returns newest first, by arrival at this peer
+   * @throws MeshError INVALID_ARGUMENT for an invalid cursor, DATA_LOSS or UNAVAILABLE when the log cannot be
+   * read
    */
   query(
     filter: EventFilter,
@@ -200,7 +200,7 @@ export class EventLog implements Service {
     logger.warn({ movedTo }, "The damaged event log was moved aside.");
   }
 
-  /** Writes all waiting events in one transaction and tells the listeners; a refusal is logged. */
+  /** Writes all pending events in one transaction and notifies the listeners. A failure is logged. */
   #flush(): void {
     this.#writeTimer.cancel();
     const events = this.#waiting;
@@ -228,7 +228,7 @@ export class EventLog implements Service {
     }
   }
 
-  /** In the order of the log, also when a listener reads the log and so makes it write more. */
+  /** Preserves log order, even if a listener reads the log and so triggers another flush. */
   #tell(): void {
     if (this.#telling) return;
     this.#telling = true;

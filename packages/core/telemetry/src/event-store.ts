@@ -6,12 +6,12 @@ import { type EventFilter, filterConditions } from "./event-filter.ts";
 
 /** An event with its sequence number in this log. */
 export interface LoggedEvent {
-  /** Counts this log in the order of arrival; means nothing in another log. */
+  /** Arrival order in this log; meaningless in any other. */
   readonly sequence: number;
   readonly event: MeshEvent;
 }
 
-/** An event as it was written; undefined when it cannot be read any more. */
+/** A stored row. `event` is undefined if it can no longer be parsed. */
 export interface StoredEvent {
   readonly sequence: number;
   readonly event: MeshEvent | undefined;
@@ -19,7 +19,7 @@ export interface StoredEvent {
 
 export interface StoreQuery {
   readonly filter: EventFilter;
-  /** Sequence numbers between these two, both left out. */
+  /** `after` and `before` are exclusive bounds on the sequence number. */
   readonly after: number;
   readonly before: number;
   readonly limit: number;
@@ -41,7 +41,7 @@ export class EventStore {
   private constructor(database: DatabaseSync) {
     this.#database = database;
     this.logId = z.string().parse(database.prepare("SELECT id FROM log").get()?.["id"]);
-    // Not ON CONFLICT: that one uses up a sequence number for every duplicate.
+    // Not ON CONFLICT, which would use up a sequence number for every duplicate.
     this.#insert = database.prepare(`
       INSERT INTO events (id, type, node, correlation_id, time_ms, logged_ms, body)
       SELECT :id, :type, :node, :correlationId, :timeMs, :loggedMs, :body
@@ -52,7 +52,7 @@ export class EventStore {
     this.#deleteLoggedBefore = database.prepare("DELETE FROM events WHERE logged_ms < ? AND sequence <= ?");
   }
 
-  /** @param newLogId id for a log that is new. @throws as `openDatabase` */
+  /** @param newLogId the id to use if the log is new. @throws as `openDatabase` */
   static open(file: DatabaseFile, maxBytes: number, newLogId: string): EventStore {
     return openDatabase(file, eventTables(maxBytes, newLogId), (database) => new EventStore(database));
   }
@@ -61,7 +61,7 @@ export class EventStore {
     this.#database.close();
   }
 
-  /** The highest sequence number ever given; 0 when there was none. */
+  /** The highest sequence number ever assigned; 0 if none. */
   newest(): number {
     return Number(this.#newest.get()?.["sequence"] ?? 0);
   }
@@ -72,9 +72,9 @@ export class EventStore {
   }
 
   /**
-   * Writes events in one transaction, all or none.
+   * Writes events atomically.
    *
-   * @returns those that were not there before, by their id
+   * @returns the events whose ids were new
    */
   add(events: readonly MeshEvent[], loggedMs: number): LoggedEvent[] {
     return inTransaction(this.#database, () =>
@@ -107,12 +107,12 @@ export class EventStore {
   }
 
   /**
-   * Deletes all but the newest `maxEvents`, and what was logged before `loggedBeforeMs` and is not among the
-   * newest `minEvents`.
+   * Keeps only the newest `maxEvents`, and deletes events logged before `loggedBeforeMs` unless they are
+   * among the newest `minEvents`.
    */
   retain(maxEvents: number, minEvents: number, loggedBeforeMs: number): void {
     inTransaction(this.#database, () => {
-      // Sequence numbers have no gaps, so that this many of them are this many events.
+      // Sequence numbers have no gaps, so their difference is an event count.
       this.#deleteUpTo.run(this.newest() - maxEvents);
       this.#deleteLoggedBefore.run(Math.floor(loggedBeforeMs), this.newest() - minEvents);
     });
@@ -122,7 +122,7 @@ export class EventStore {
 /**
  * The tables of the event log.
  *
- * @param newLogId id for a log that is new
+ * @param newLogId the id to use if the log is new
  */
 function eventTables(maxBytes: number, newLogId: string): Tables {
   return {
@@ -131,7 +131,7 @@ function eventTables(maxBytes: number, newLogId: string): Tables {
     maxBytes,
     cacheBytes: 2 ** 20,
     create: (database) => {
-      // AUTOINCREMENT: a sequence number is never given twice, not even after the newest event was deleted.
+      // AUTOINCREMENT never reuses a sequence number, even after the newest event is deleted.
       database.exec(`
         CREATE TABLE log (id TEXT NOT NULL) STRICT;
         CREATE TABLE events (

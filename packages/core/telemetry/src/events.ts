@@ -137,7 +137,10 @@ export class Events implements Service {
     this.#sendTimer.ensure(BATCH_DELAY_MS);
   }
 
-  /** True while alone, and once more after that, as a connection alone does not yet carry gossip. */
+  /**
+   * True while no peer is connected, and once more afterwards, because a new connection does not carry gossip
+   * yet.
+   */
   #shouldWait(): boolean {
     const { hasAudience, clock } = this.#components;
     const nowMs = clock.monotonic();

@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 
 const FIRST_CAPACITY = 1_024;
 
-/** Puts bytes one after another. Whole numbers take 7 bits a byte, lowest first (LEB128). */
+/** Appends to a growing buffer. Integers are encoded as LEB128 varints: 7 bits per byte, lowest first. */
 export class ByteWriter {
   #buffer = new Uint8Array(FIRST_CAPACITY);
   #view = new DataView(this.#buffer.buffer);
@@ -12,10 +12,10 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** @param value whole, from 0 to 2^53 - 1 */
+  /** @param value an integer from 0 to 2^53 - 1 */
   number(value: number): void {
     let rest = value;
-    // Not by shifting: that is for 32 bits.
+    // Divides, because bit shifts are limited to 32 bits.
     while (rest >= 0x80) {
       this.#byte((rest % 0x80) | 0x80);
       rest = Math.floor(rest / 0x80);
@@ -23,7 +23,7 @@ export class ByteWriter {
     this.#byte(rest);
   }
 
-  /** @param value whole, below 2^48; always 6 bytes, highest first */
+  /** @param value an integer below 2^48, written as 6 bytes, big-endian */
   number48(value: number): void {
     this.#reserve(6);
     this.#view.setUint16(this.#length, Math.floor(value / 2 ** 32));
@@ -37,7 +37,7 @@ export class ByteWriter {
     this.#length += bytes.byteLength;
   }
 
-  /** All that was written. */
+  /** Returns a copy of the written bytes. */
   finish(): Uint8Array {
     return this.#buffer.slice(0, this.#length);
   }
@@ -57,19 +57,19 @@ export class ByteWriter {
   }
 }
 
-/** Reads what `ByteWriter` wrote, or what somebody claims that it did. */
+/** Reads the format of `ByteWriter` from untrusted input. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #what: string;
   #position = 0;
 
-  /** @param what it is, for errors: "metrics sample" */
+  /** @param what names the input in errors, such as "metrics sample" */
   constructor(bytes: Uint8Array, what: string) {
     this.#bytes = bytes;
     this.#what = what;
   }
 
-  /** @throws MeshError INVALID_ARGUMENT when it is larger, or cut off */
+  /** @throws MeshError INVALID_ARGUMENT if it exceeds `maximum` or is truncated */
   number(field: string, maximum: number): number {
     let value = 0;
     for (let scale = 1; value <= maximum && scale <= maximum; scale *= 0x80) {
@@ -80,7 +80,7 @@ export class ByteReader {
     throw this.#error(field, `it is larger than ${maximum}`);
   }
 
-  /** @throws MeshError INVALID_ARGUMENT when it is cut off */
+  /** @throws MeshError INVALID_ARGUMENT if it is truncated */
   number48(field: string): number {
     let value = 0;
     for (let index = 0; index < 6; index++) value = value * 0x100 + this.#byte(field);
@@ -96,7 +96,7 @@ export class ByteReader {
     return bytes;
   }
 
-  /** @throws MeshError INVALID_ARGUMENT when something is left */
+  /** @throws MeshError INVALID_ARGUMENT if unread bytes remain */
   end(): void {
     if (this.#position !== this.#bytes.byteLength) throw this.#error("end", "more follows");
   }

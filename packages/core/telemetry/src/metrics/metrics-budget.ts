@@ -1,35 +1,37 @@
 /**
- * How often, and how much, so that metrics stay within bounds in a mesh of any size.
+ * Intervals and limits that keep the cost of metrics bounded in a mesh of any size.
  *
- * Up to 32 peers every one is connected to all others and sends them what it measures, each time: 2 s. Measured over
- * libp2p on the loopback interface, with headers and acknowledgements, sent and received together, a message costs each
- * peer 1.2 kB at 3 peers, 1.7 at 12, 1.1 at 32. What may be spent is 30 kB/s, so 32 peers can do that every 1.8 s.
+ * With up to 32 peers, each is connected to all others and sends them every sample, once every 2 s. Measured
+ * over libp2p on loopback, including headers and acknowledgements, sent plus received, a message costs each
+ * peer 1.2 kB with 3 peers, 1.7 with 12 and 1.1 with 32. The budget is 30 kB/s, so 32 peers could publish
+ * every 1.8 s.
  *
- * In a larger mesh each peer compares what it has with one connected peer, chosen at random, again and again, and the
- * two give each other what is newer. Three things bound how often, and follow from the number of peers N:
+ * In a larger mesh, each peer repeatedly compares its samples with those of a random connected peer, and the
+ * two exchange the newer ones. Three costs limit the rate, each depending on the number of peers N:
  *
- * 1. Comparing. The one that asks lists the version of all N samples, about 11 bytes each. With two requests (to ask and
- *    to give), and since each peer also answers as often as it asks, a peer that asks every E carries
- *    `2 x (2 x 900 + 1.1 x 11 N) / E` bytes a second. For 6 kB/s of it E is 4.6 s at 1,000 peers, and 1 s at 100, where
- *    2 s are enough.
- * 2. Samples. Each new one comes to every peer once and is passed on once, on average, at 290 bytes. When each node makes
- *    one every T, a peer carries `2 x 1.1 x 290 N / T`. For 10 kB/s of it T is 64 s at 1,000 peers.
- * 3. Signatures. One is verified for each new sample: `N / T` a second, at about 1 ms each on a Pi Zero. For 1.5 % of its
- *    core T is 67 s at 1,000 peers.
+ * - Comparisons. The requester lists the versions of all N samples, at about 11 bytes each. An exchange takes
+ *   two requests (compare and push), and each peer answers as often as it asks. With an exchange every E, a
+ *   peer carries `2 x (2 x 900 + 1.1 x 11 N) / E` bytes per second. A budget of 6 kB/s gives E = 4.6 s at
+ *   1,000 peers, and 1 s at 100, where 2 s is enough.
+ * - Samples. On average, each peer receives and forwards each new sample once, at 290 bytes. If each node
+ *   makes one every T, a peer carries `2 x 1.1 x 290 N / T`. A budget of 10 kB/s gives T = 64 s at 1,000
+ *   peers.
+ * - Signatures. Each new sample needs one verification: `N / T` per second, at about 1 ms each on a Pi Zero.
+ *   A budget of 1.5 % of its core gives T = 67 s at 1,000 peers.
  *
- * And T is 10 s at least, which holds up to 150 peers. Together these are 16 kB/s a peer at 1,000. The rest, up to 20, is
- * for samples that come from two sides at once, and for peers that join and get all of them.
+ * T is at least 10 s, which applies up to 150 peers. The total is 16 kB/s per peer at 1,000 peers. The rest,
+ * up to 20 kB/s, covers samples that arrive from two sides at once, and joining peers that fetch all of them.
  *
- * Alarms do not wait for any of it: they are events.
+ * Alarms are events, so none of this delays them.
  */
 const FULL_MESH = 32;
-/** Nobody looks more often than this. */
+/** Samples are never needed more often than this. */
 export const MIN_INTERVAL_MS = 2_000;
-/** Largest payload of a message sent straight to others that its costs were measured with, about. */
+/** Approximately the largest payload with which the cost of a direct message was measured. */
 export const PAYLOAD_BYTES = 200;
 const BYTES_PER_DIRECT_MESSAGE = 1_700;
 
-/** Bytes a second that metrics may cost a peer in a mesh of more than 32, sent and received together. */
+/** Metrics budget per peer in a mesh of more than 32, in bytes per second, sent plus received. */
 export const BUDGET_OF_LARGE_MESH = 20_000;
 const BUDGET_OF_COMPARING = 6_000;
 const BUDGET_OF_SAMPLES = 10_000;
@@ -51,7 +53,7 @@ const BYTES_PER_VERSION = 11;
 const BYTES_PER_SAMPLE = 290;
 const REQUESTS_PER_EXCHANGE = 2;
 
-/** Whether samples are spread by exchanges; else each peer sends its own to all others. */
+/** Whether samples spread through pairwise exchanges. Otherwise each peer sends its own to all others. */
 export function spreadsByExchange(memberCount: number): boolean {
   return memberCount > FULL_MESH;
 }
@@ -68,7 +70,7 @@ export function publishIntervalMs(memberCount: number): number {
   return Math.max(MIN_REFRESH_MS, 1_000 * forSamples, 1_000 * forSignatures);
 }
 
-/** How long a peer of a mesh of more than 32 waits between two exchanges that it begins. */
+/** The interval between the exchanges that a peer starts, in a mesh of more than 32. */
 export function exchangeIntervalMs(memberCount: number): number {
   return Math.max(MIN_EXCHANGE_MS, (1_000 * comparingBytes(memberCount)) / BUDGET_OF_COMPARING);
 }
@@ -87,9 +89,10 @@ function comparingBytes(memberCount: number): number {
 }
 
 /**
- * In how long a new sample is everywhere. The peers that have it double, at least, with each round of exchanges until half have
- * it, and after that the share of those without it is squared each round (Demers and others, Epidemic Algorithms for Replicated Database
- * Maintenance, 1987; Karp and others, Randomized Rumor Spreading, 2000). Connections are few, which costs some rounds more.
+ * How long a new sample takes to reach all peers. The number that have it at least doubles in each round of
+ * exchanges until half do; after that, the fraction without it is squared each round (Demers et al., Epidemic
+ * Algorithms for Replicated Database Maintenance, 1987; Karp et al., Randomized Rumor Spreading, 2000).
+ * Sparse connections add a few rounds.
  */
 export function spreadTimeMs(memberCount: number): number {
   if (!spreadsByExchange(memberCount)) return 0;
@@ -97,26 +100,27 @@ export function spreadTimeMs(memberCount: number): number {
 }
 
 /**
- * Age from which a value no longer stands for now. In a mesh of up to 32 three messages are missing by then. In a larger
- * one nothing is lost on the way, so it is twice as old as any value is while its node and the way from it are well.
+ * The age at which a value is stale. In a mesh of up to 32, that is three missed messages. A larger mesh
+ * loses nothing in transit, so it is twice the maximum age of a value from a healthy node over a healthy
+ * path.
  *
- * @param memberCount peers in the mesh, this one included
+ * @param memberCount the number of peers in the mesh, including this one
  */
 export function staleAfterMs(memberCount: number): number {
   if (!spreadsByExchange(memberCount)) return 3.5 * publishIntervalMs(memberCount);
   return 2 * (publishIntervalMs(memberCount) + spreadTimeMs(memberCount));
 }
 
-/** Points of all nodes together: about 300 bytes each in memory, so 4 MB. */
+/** History points across all nodes. At about 300 bytes each, they take 4 MB of memory. */
 const TOTAL_POINTS = 12_000;
 const MAX_POINTS_PER_NODE = 720;
 const MIN_POINTS_PER_NODE = 6;
 
-/** How many points of its history each node gets: fewer, the more nodes there are. */
+/** Each node's share of the history, which shrinks as the mesh grows. */
 export function pointsPerNode(nodeCount: number): number {
   const share = Math.floor(TOTAL_POINTS / Math.max(nodeCount, 1));
   return Math.min(Math.max(share, MIN_POINTS_PER_NODE), MAX_POINTS_PER_NODE);
 }
 
-/** Nodes that are remembered at all: with the least history each, still within all points. */
+/** The most nodes that fit into `TOTAL_POINTS` with the minimum history each. */
 export const MAX_NODES = TOTAL_POINTS / MIN_POINTS_PER_NODE;

@@ -3,9 +3,9 @@ import { type MetricsSample, networkCountersSchema, parseInput } from "@pi-contr
 import * as z from "zod";
 
 const KIBIBYTE = 1024;
-/** Samples in one message; a sender batches at most this many. */
+/** Maximum number of samples per message. */
 export const MAX_SAMPLES = 8;
-/** Interfaces in a sample on the wire: a Pi has two or three. */
+/** Maximum number of interfaces per encoded sample. A Pi has two or three. */
 const MAX_INTERFACES = 8;
 /** Generous: `MAX_SAMPLES` with long names take 8 kB. */
 const MAX_PAYLOAD_BYTES = 16 * 1024;
@@ -17,15 +17,15 @@ const count = z
   .number()
   .min(0)
   .max(2 ** 60);
-/** Milliseconds since 1970 that a date can hold in four digits of year. */
+/** Milliseconds since 1970, limited to dates with a four-digit year. */
 const timeMs = z
   .number()
   .min(0)
   .max(Date.UTC(9999, 11, 31));
 
 /**
- * A sample as it travels, and as it is kept in memory: numbers by position, rounded to what people can
- * use. A third of the size of the named form. PROTOCOL: topic `metrics`, version 1.
+ * A sample as sent and as kept in memory: a tuple of numbers, rounded to a useful precision. It is a third of
+ * the size of the object form. PROTOCOL: topic `metrics`, version 1.
  */
 const packedSampleSchema = z.tuple([
   /** Sender's wall clock, ms since 1970. */
@@ -38,15 +38,17 @@ const packedSampleSchema = z.tuple([
   z.number(),
   z.number(),
   z.number(),
-  /** Memory used and in all, in KiB. */
+  /** Used and total memory, in KiB. */
   count,
   count,
-  /** Disk used and in all, in KiB. */
+  /** Used and total disk space, in KiB. */
   count.nullable(),
   count.nullable(),
   /** Temperature in tenths of a degree Celsius. */
   z.number().nullable(),
-  /** Throttling flags, in the order of `FLAGS`, the first one in bit 0; with `ONLY_VOLTAGE` that one alone is known. */
+  /**
+   * Throttling flags in the order of `FLAGS`, from bit 0. If `ONLY_VOLTAGE` is set, only the first is known.
+   */
   z.int().min(0).nullable(),
   /** Memory of the process in KiB. */
   count,
@@ -64,7 +66,7 @@ const FLAGS = [
   "throttledOccurred",
 ] as const satisfies readonly (keyof NonNullable<MetricsSample["throttling"]>)[];
 
-/** Older peers do not know it, and show what is not known as not set. */
+/** Older peers ignore this bit, and show the unknown flags as not set. */
 const ONLY_VOLTAGE = 1 << FLAGS.length;
 
 const messageSchema = z.object({
@@ -143,15 +145,15 @@ export function encodeMetrics(samples: readonly PackedSample[]): Uint8Array {
 
 /**
  * @returns the samples of a message, oldest first
- * @throws MeshError INVALID_ARGUMENT that names what is wrong with it
+ * @throws MeshError INVALID_ARGUMENT, naming the problem
  */
 export function decodeMetrics(payload: Uint8Array): PackedSample[] {
-  // Not parsed at all when too large: parsing costs many times the bytes.
+  // Oversized input is not parsed, because parsing costs many times its size.
   const value = payload.byteLength > MAX_PAYLOAD_BYTES ? undefined : decodeJson(payload);
   return parseInput(messageSchema, value, "metrics message").samples;
 }
 
-/** One sample as its node signs it, in at most `MAX_SAMPLE_BYTES`: without the interfaces that make it longer. */
+/** Encodes a sample for signing, dropping interfaces until it fits into `MAX_SAMPLE_BYTES`. */
 export function encodeSample(sample: MetricsSample): Uint8Array {
   const packed = packSample(sample);
   for (;;) {
@@ -160,7 +162,7 @@ export function encodeSample(sample: MetricsSample): Uint8Array {
   }
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names what is wrong with it */
+/** @throws MeshError INVALID_ARGUMENT, naming the problem */
 export function decodeSample(bytes: Uint8Array): PackedSample {
   const value = bytes.byteLength > MAX_SAMPLE_BYTES ? undefined : decodeJson(bytes);
   return parseInput(packedSampleSchema, value, "metrics sample");

@@ -20,20 +20,22 @@ import { type HeardSample, MetricsHistory } from "./metrics-history.ts";
 import { SampleSpread, type SampleSpreadComponents, type SampleSpreadOptions } from "./sample-spread.ts";
 
 export interface MetricsExchangeComponents extends Omit<SampleSpreadComponents, "onTaken"> {
-  /** To all others, for a mesh of up to 32. */
+  /** Broadcasts samples in a mesh of up to 32. */
   readonly gossip: Gossip;
 }
 
 const METRICS_TOPIC = "metrics";
 const JITTER_FRACTION = 0.1;
-/** Samples do not come to the millisecond: one that is this little early is sent rather than held. */
+/** Sample timing jitters, so one that is at most this early is sent rather than held back. */
 const EARLY_MS = MIN_INTERVAL_MS / 4;
 /** More than a peer measures between two messages in the largest mesh. */
 const MAX_UNSENT = 300;
-/** A sender that is faster than this is broken or hostile. A burst is what a stall of ours lets pile up. */
+/**
+ * A faster sender is broken or hostile. The burst covers messages that queue up while this process stalls.
+ */
 const SENDER_LIMIT = { burst: 10, perSecond: 1, maxSenders: MAX_NODES };
 const LOG_PERIOD_MS = 60_000;
-/** A clock that was heard of longer ago may have been set since. */
+/** Older clock readings are ignored, because the clock may have been set since. */
 const CLOCKS_KEPT_MS = 600_000;
 
 /** Publishes this machine's metrics, and keeps the history of all nodes. */
@@ -46,7 +48,9 @@ export class MetricsExchange implements Service {
   readonly #limitedLogger: Logger;
   readonly #spread: SampleSpread;
   #unsent: MetricsSample[] = [];
-  /** When this node told of itself last, and after how many intervals it does so next; undefined before the first time. */
+  /**
+   * When this node last published, and how many intervals until the next time; undefined before the first.
+   */
   #told: { readonly atMs: number; readonly intervals: number } | undefined;
   #unsubscribe: Unsubscribe | undefined;
 
@@ -77,7 +81,7 @@ export class MetricsExchange implements Service {
     this.#told = undefined;
   }
 
-  /** Takes a sample of this machine: remembers it at once, and tells the mesh when it is time to. */
+  /** Stores a sample of this machine immediately, and publishes it when due. */
   record(sample: MetricsSample): void {
     const nowMs = this.#components.clock.monotonic();
     this.#history.add(this.#self, [packSample(sample)], nowMs);
@@ -87,7 +91,7 @@ export class MetricsExchange implements Service {
     if (this.#isDue(nowMs)) this.#publish(nowMs);
   }
 
-  /** The last sample of a node; undefined when nothing was ever heard. */
+  /** A node's latest sample; undefined if none was received. */
   last(node: NodeId): HeardSample | undefined {
     return this.#history.last(node);
   }
@@ -117,12 +121,12 @@ export class MetricsExchange implements Service {
     return clocks;
   }
 
-  /** Age from which a value no longer stands for now, in a mesh of the present size, in ms. */
+  /** The age at which a value is stale at the current mesh size, in ms. */
   staleAfterMs(): number {
     return staleAfterMs(this.#components.memberCount());
   }
 
-  /** Drops what is remembered of a node, as when it was removed from the mesh. */
+  /** Drops a node's data, for example after it was removed from the mesh. */
   forget(node: NodeId): void {
     this.#history.forget(node);
     this.#spread.forget(node);
@@ -136,13 +140,14 @@ export class MetricsExchange implements Service {
 
   #publish(nowMs: number): void {
     const { random, memberCount } = this.#components;
-    // After the first time the others' times are spread evenly, however many peers started together.
+    // A random first interval spreads the peers evenly, even if many started together.
     const intervals = this.#told === undefined ? random.next() : jitter(random, 1, JITTER_FRACTION);
     this.#told = { atMs: nowMs, intervals };
     const samples = this.#unsent;
     this.#unsent = [];
     if (!spreadsByExchange(memberCount())) {
-      // Those of a time when the mesh was larger: when it grows again, they would be passed on in place of newer ones.
+      // Drop samples from when the mesh was larger. If it grew again, they would be relayed instead of newer
+      // ones.
       this.#spread.clear();
       return this.#send(samples.slice(-MAX_SAMPLES));
     }
@@ -174,11 +179,11 @@ export class MetricsExchange implements Service {
 }
 
 /**
- * One sample that stands for several: the newest one, with the CPU usage that they had on average, as a
- * single reading of it says little about minutes.
+ * Summarises samples as the newest one with their average CPU usage, because a single CPU reading says little
+ * about several minutes.
  *
  * @param samples oldest first
- * @returns undefined when there is none
+ * @returns undefined if there are none
  */
 function digest(samples: readonly MetricsSample[]): MetricsSample | undefined {
   const newest = samples.at(-1);

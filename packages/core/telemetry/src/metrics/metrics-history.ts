@@ -3,12 +3,12 @@ import type { MetricsSample, NodeId } from "@pi-controller/schema";
 import { MAX_NODES, pointsPerNode } from "./metrics-budget.ts";
 import { type PackedSample, unpackSample } from "./metrics-codec.ts";
 
-/** A sample with the moment it was heard. */
+/** A sample with the time it was received. */
 export interface HeardSample {
   readonly sample: MetricsSample;
   /**
-   * When this peer heard it, on this peer's monotonic clock: what its age is counted from, as the clock of
-   * the node that measured may be wrong. For samples that came in one message, spread as they were measured.
+   * On this peer's monotonic clock. Ages are measured from this, because the source node's clock may be
+   * wrong. Samples from one message keep the spacing at which they were measured.
    */
   readonly receivedAtMs: number;
 }
@@ -18,11 +18,11 @@ interface Point {
   readonly receivedAtMs: number;
 }
 
-/** The last samples of every node, bounded in all: see `metrics-budget.ts`. */
+/** The recent samples of every node, with a bounded total; see `metrics-budget.ts`. */
 export class MetricsHistory {
-  /** In the order in which nodes were last heard, the longest silent first. */
+  /** Ordered by when each node was last heard from, oldest first. */
   readonly #points = new RecentMap<NodeId, Point[]>(MAX_NODES);
-  /** Points that each node may have. */
+  /** The current limit on points per node. */
   #share = Number.POSITIVE_INFINITY;
 
   /**
@@ -35,7 +35,8 @@ export class MetricsHistory {
     const newestTimeMs = samples.at(-1)?.[0] ?? 0;
     const earliestMs = points.at(-1)?.receivedAtMs ?? Number.NEGATIVE_INFINITY;
     for (const packed of samples) {
-      // Both times are of one clock, so their difference holds whatever it shows; a jump in between does not count.
+      // Both times come from one clock, so their difference is valid even if it is wrong. The clamping limits
+      // the effect of a jump.
       const spreadMs = Math.max(newestTimeMs - packed[0], 0);
       points.push({
         packed,
@@ -43,7 +44,7 @@ export class MetricsHistory {
       });
     }
     this.#points.set(node, points);
-    // A node more leaves less room for each, also for those that are silent.
+    // Each new node shrinks the share of all nodes, including silent ones.
     const share = pointsPerNode(this.#points.size);
     const hasShrunk = share < this.#share;
     this.#share = share;
@@ -76,8 +77,8 @@ export class MetricsHistory {
   }
 
   /**
-   * @param afterMs only what was heard after this moment of the monotonic clock
-   * @param limit at most this many, the newest ones
+   * @param afterMs only samples received after this monotonic time
+   * @param limit keeps only this many of the newest
    * @returns oldest first
    */
   list(node: NodeId, afterMs: number, limit: number): HeardSample[] {

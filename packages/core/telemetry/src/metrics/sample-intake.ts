@@ -11,11 +11,11 @@ export interface SampleIntakeComponents {
   readonly signer: SelfReportSigner;
   readonly clock: Pick<Clock, "monotonic" | "setTimer">;
   readonly logger: Logger;
-  /** Called with each sample of another node that was taken. `measuredAtMs` is on the monotonic clock. */
+  /** Called for each accepted sample from another node. `measuredAtMs` is on the monotonic clock. */
   readonly onTaken: (node: NodeId, sample: PackedSample, measuredAtMs: number) => void;
-  /** The newest version that this node has made, as far as it knows. */
+  /** The newest version that this node knows it has signed. */
   readonly ownVersion: () => SampleVersion;
-  /** Called when this node has signed a newer one than it knows of, in a life that it lost. */
+  /** Called on seeing a newer version that this node signed before it lost its state. */
   readonly onOwn: (version: SampleVersion) => void;
 }
 
@@ -25,21 +25,24 @@ interface Waiting {
   readonly measuredAtMs: number;
 }
 
-/** 200 a second at most: a peer that joins a large mesh verifies for some seconds, at a fifth of a Pi Zero's core. */
+/**
+ * At most 200 verifications per second. A peer that joins a large mesh uses a fifth of a Pi Zero's core for a
+ * few seconds.
+ */
 const BATCH = 10;
 const PAUSE_MS = 50;
 const MAX_WAITING = 2 * MAX_NODES;
-/** Nothing is taken from a peer for so long after it passed on what was never signed. */
+/** How long a peer is ignored after it relays a forged sample. */
 const DISTRUST_MS = 60_000;
 const MAX_DISTRUSTED = 256;
 const LOG_PERIOD_MS = 60_000;
 
-/** Judges samples that came through the hands of others: each signature once, a few at a time. */
+/** Verifies relayed samples in small batches, checking each signature only once. */
 export class SampleIntake {
   readonly #components: SampleIntakeComponents;
   readonly #self: NodeId;
   readonly #limitedLogger: Logger;
-  /** Until when. */
+  /** When each peer's ban expires. */
   readonly #distrusted = new RecentMap<NodeId, number>(MAX_DISTRUSTED);
   readonly #pause: SingleTimer;
   #waiting: Waiting[] = [];
@@ -52,11 +55,11 @@ export class SampleIntake {
   }
 
   /**
-   * Takes what is new of it, now or soon. What there is no room for is left out: it is offered again.
+   * Queues samples and accepts the new ones. Overflow is dropped, since it will be offered again.
    *
-   * @param from who passed them on
-   * @param askedAtMs when they were asked for, on the monotonic clock. Ages count from then: an answer that was long
-   *   under way is not younger for it
+   * @param from the relaying peer
+   * @param askedAtMs when they were requested, on the monotonic clock. Ages count from then, so that a slow
+   * response does not make samples look fresher
    */
   add(from: NodeId, samples: readonly CarriedSample[], askedAtMs: number): void {
     const room = MAX_WAITING - this.#waiting.length;
@@ -66,13 +69,13 @@ export class SampleIntake {
     if (!this.#pause.isSet) this.#work();
   }
 
-  /** Whether this peer has lately passed on something that is not genuine. */
+  /** Whether a peer has recently relayed invalid data. */
   distrusts(peer: NodeId): boolean {
     const untilMs = this.#distrusted.get(peer);
     return untilMs !== undefined && this.#components.clock.monotonic() < untilMs;
   }
 
-  /** Takes nothing from a peer for a while. @param reason for the log */
+  /** Ignores a peer for a while. @param reason for the log */
   distrust(peer: NodeId, reason: string): void {
     const { clock } = this.#components;
     this.#distrusted.set(peer, clock.monotonic() + DISTRUST_MS);
@@ -94,7 +97,7 @@ export class SampleIntake {
     if (this.#waiting.length > 0) this.#pause.set(PAUSE_MS);
   }
 
-  /** @returns whether it cost anything */
+  /** @returns whether the sample needed checking, and so counts towards the batch */
   #judge({ from, sample, measuredAtMs }: Waiting): boolean {
     const { onOwn, onTaken, ownVersion, signer, table } = this.#components;
     const { node, version } = sample;
@@ -111,7 +114,7 @@ export class SampleIntake {
       }
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      // The peer that passed it on has checked it before, or should have.
+      // The relaying peer should have validated it.
       this.distrust(from, error.message);
     }
     return true;

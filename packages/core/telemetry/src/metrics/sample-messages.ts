@@ -6,29 +6,29 @@ import { MAX_NODES } from "./metrics-budget.ts";
 import { MAX_SAMPLE_BYTES } from "./metrics-codec.ts";
 
 /**
- * Which of two samples of a node is the newer one. Not by a time: clocks are wrong, and set back. Both are numbers of
- * the node that measured, so one that exaggerates spoils its own values only.
+ * Orders a node's samples. Timestamps are not used, because clocks can be wrong or set back. The node chooses
+ * both numbers itself, so inflating them harms only its own values.
  */
 export interface SampleVersion {
-  /** Grows with every start of the node. */
+  /** Increases with every start of the node. */
   readonly bootEpoch: number;
-  /** Grows with every sample that is signed. */
+  /** Increases with every signed sample. */
   readonly sequence: number;
 }
 
-/** Both numbers are below this, as in membership. */
+/** Exclusive upper bound for both numbers, as in membership. */
 export const VERSION_LIMIT = 2 ** 48;
 
-/** One sample of one node, which others can pass on and check. */
+/** A node's sample, which other peers can verify and relay. */
 export interface SignedSample {
   readonly node: NodeId;
   readonly version: SampleVersion;
-  /** The sample as its node wrote it (`encodeSample`), byte for byte: what is signed is not made anew. */
+  /** The exact bytes from the node's `encodeSample`. Signed data is never re-encoded. */
   readonly body: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** Keeps this signature apart from all others that the same key makes. */
+/** Domain separation from other signatures made with the same key. */
 const DOMAIN = "pi-controller/metrics/sample/1";
 
 export function isNewer(one: SampleVersion, other: SampleVersion): boolean {
@@ -44,7 +44,7 @@ export function signSample(
   return { node, version, body, signature: signer.sign(signedBytes(node, version, body)) };
 }
 
-/** Whether the node that it is of has signed it. */
+/** Whether the sample was signed by the node that it describes. */
 export function isGenuine(
   signer: SelfReportSigner,
   { node, version, body, signature }: SignedSample,
@@ -52,7 +52,7 @@ export function isGenuine(
   return signer.verify(node, signedBytes(node, version, body), signature);
 }
 
-/** No part but the last can hold a line break. */
+/** Only the last field can contain a line break. */
 function signedBytes(node: NodeId, { bootEpoch, sequence }: SampleVersion, body: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(`${[DOMAIN, node, bootEpoch, sequence].join("\n")}\n`), body]);
 }
@@ -66,9 +66,9 @@ export interface HeldVersion {
   readonly version: SampleVersion;
 }
 
-/** A sample on its way. Its age is what those who carried it say; nobody has signed it. */
+/** A sample in transit. Its age is reported by the relaying peers and is not signed. */
 export interface CarriedSample extends SignedSample {
-  /** How long ago it was measured, in ms, when it was sent on. */
+  /** Its age when it was sent, in ms. */
   readonly ageMs: number;
 }
 
@@ -81,18 +81,18 @@ export interface ComparisonAnswer {
 
 const FORMAT = 1;
 const MAX_NODE_ID_BYTES = 128;
-/** Some 30 years: nothing that runs is older. */
+/** About 30 years, longer than any uptime. */
 const MAX_AGE_MS = 1e12;
-/** Short id, two numbers of at most 7 bytes. */
+/** A short id and two varints of at most 7 bytes each. */
 const MAX_VERSION_BYTES = 6 + 2 * 7;
 const MAX_COMPARISON_BYTES = 8 + MAX_NODES * MAX_VERSION_BYTES;
-/** Samples that go into one message; what does not fit comes with the next. Room for 3,000 usual ones. */
+/** Limit on the samples in one message; the rest follow in the next. Fits 3,000 typical ones. */
 const MAX_SAMPLES_BYTES = 2 ** 20;
 export const MAX_ANSWER_BYTES = 16 + MAX_NODES * 6 + MAX_SAMPLES_BYTES;
 
 /**
- * 48 bits in place of 52 characters. Two nodes that have the same are told apart nowhere but in the samples: what
- * either has newer is then sent once too often, so that making such an id on purpose gains nothing.
+ * 48 bits instead of 52 characters. Colliding nodes are distinguished only in the samples themselves. A
+ * collision merely causes a redundant transfer of their newer samples, so forging one gains nothing.
  */
 export function shortIdOf(node: NodeId): ShortId {
   return hash("sha256", node, "buffer").readUIntBE(0, 6);
@@ -111,7 +111,7 @@ export function encodeComparison(held: readonly HeldVersion[]): Uint8Array {
   return writer.finish();
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names what is wrong with it */
+/** @throws MeshError INVALID_ARGUMENT, naming the problem */
 export function decodeComparison(payload: Uint8Array): HeldVersion[] {
   const reader = readerOf(payload, "metrics comparison", MAX_COMPARISON_BYTES);
   const held: HeldVersion[] = [];
@@ -122,7 +122,7 @@ export function decodeComparison(payload: Uint8Array): HeldVersion[] {
   return held;
 }
 
-/** Leaves out samples for which there is no room. */
+/** Omits samples that do not fit. */
 export function encodeAnswer({ wanted, samples }: ComparisonAnswer): Uint8Array {
   const writer = new ByteWriter();
   writer.number(FORMAT);
@@ -132,7 +132,7 @@ export function encodeAnswer({ wanted, samples }: ComparisonAnswer): Uint8Array 
   return writer.finish();
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names what is wrong with it */
+/** @throws MeshError INVALID_ARGUMENT, naming the problem */
 export function decodeAnswer(payload: Uint8Array): ComparisonAnswer {
   const reader = readerOf(payload, "answer to a metrics comparison", MAX_ANSWER_BYTES);
   const wanted: ShortId[] = [];
@@ -144,7 +144,7 @@ export function decodeAnswer(payload: Uint8Array): ComparisonAnswer {
   return { wanted, samples };
 }
 
-/** Leaves out samples for which there is no room. */
+/** Omits samples that do not fit. */
 export function encodeGift(samples: readonly CarriedSample[]): Uint8Array {
   const writer = new ByteWriter();
   writer.number(FORMAT);
@@ -152,7 +152,7 @@ export function encodeGift(samples: readonly CarriedSample[]): Uint8Array {
   return writer.finish();
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names what is wrong with it */
+/** @throws MeshError INVALID_ARGUMENT, naming the problem */
 export function decodeGift(payload: Uint8Array): CarriedSample[] {
   const reader = readerOf(payload, "gift of metrics", MAX_ANSWER_BYTES);
   const samples = readSamples(reader);
@@ -160,7 +160,7 @@ export function decodeGift(payload: Uint8Array): CarriedSample[] {
   return samples;
 }
 
-/** Each is preceded by 1, the last one followed by 0. */
+/** Each sample is preceded by 1, and the list ends with 0. */
 function writeSamples(writer: ByteWriter, samples: readonly CarriedSample[]): void {
   const end = writer.length + MAX_SAMPLES_BYTES;
   const largest = MAX_NODE_ID_BYTES + MAX_SAMPLE_BYTES + SIGNATURE_BYTES + 4 * 8;
@@ -208,7 +208,7 @@ function versionFrom(reader: ByteReader): SampleVersion {
   };
 }
 
-/** Not parsed at all when too large: parsing costs many times the bytes. */
+/** Oversized input is not parsed, because parsing costs many times its size. */
 function readerOf(payload: Uint8Array, what: string, maximumBytes: number): ByteReader {
   if (payload.byteLength > maximumBytes) {
     throw new MeshError("INVALID_ARGUMENT", `Invalid ${what}: it has more than ${maximumBytes} bytes`);

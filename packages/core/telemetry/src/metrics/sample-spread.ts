@@ -29,40 +29,43 @@ import { type HeldSample, SampleTable } from "./sample-table.ts";
 
 export interface SampleSpreadComponents
   extends Pick<SampleIntakeComponents, "signer" | "logger" | "onTaken"> {
-  /** To one connected peer: for a mesh of more than 32. */
+  /** Carries the pairwise exchanges in a mesh of more than 32. */
   readonly network: Pick<Network, "self" | "request" | "handle" | "status">;
   readonly clock: Clock;
   readonly random: Random;
   /** How many peers the mesh has, this one included. */
   readonly memberCount: () => number;
-  /** Whether a node belongs to the mesh: what others pass on is taken of members alone. */
+  /** Whether a node belongs to the mesh. Only members' samples are accepted. */
   readonly isMember: (node: NodeId) => boolean;
 }
 
 export interface SampleSpreadOptions {
-  /** Grows with every start of this peer. */
+  /** Increases with every start of this peer. */
   readonly bootEpoch: number;
 }
 
 export const EXCHANGE_METHOD = "metrics.exchange";
 export const GIFT_METHOD = "metrics.give";
 const TIMEOUT_MS = 5_000;
-/** Two requests of a peer that takes its time. */
+/** Allows for two slow requests. */
 const GIFT_WITHIN_MS = 2 * TIMEOUT_MS;
 const JITTER_FRACTION = 0.25;
-/** Peers whose gifts are waited for: more than are connected. */
+/** Limit on peers from which a push is expected; more than a peer has connections. */
 const MAX_GIVERS = 256;
-/** A peer with no other connection asks every 2 s at most. */
+/** Even a peer with no other connection asks at most every 2 s. */
 const ASKING_LIMIT = { burst: 10, perSecond: 1, maxSenders: MAX_NODES };
-/** Samples that a peer is given: all of them when it joins, and twice what there is to tell after that. */
+/**
+ * Limit on samples sent to one peer: the full set when it joins, then twice the rate at which new ones
+ * appear.
+ */
 const GIVING_LIMIT = { burst: MAX_NODES, perSecond: 30, maxSenders: MAX_NODES };
-/** And all peers together: when many have started at once some wait for the next exchange. */
+/** The limit across all peers. If many start at once, some wait for the next exchange. */
 const GIVING_LIMIT_IN_ALL = { burst: 4 * MAX_NODES, perSecond: 120, maxSenders: 1 };
 
 /**
- * Spreads samples in a mesh of more than 32 peers. Each peer asks one that it is connected to, again and again: it says
- * which sample of each node it has, gets those that are newer there, and gives those that are newer here. Nothing comes
- * that was not asked for.
+ * Spreads samples in a mesh of more than 32 peers by push-pull gossip. Each peer periodically sends a
+ * connected peer the version that it holds for each node, receives the newer samples, and pushes those that
+ * are newer here. Nothing is sent unsolicited.
  */
 export class SampleSpread {
   readonly #components: SampleSpreadComponents;
@@ -71,12 +74,12 @@ export class SampleSpread {
   readonly #asking = new RateLimiter(ASKING_LIMIT);
   readonly #giving = new RateLimiter(GIVING_LIMIT);
   readonly #givingInAll = new RateLimiter(GIVING_LIMIT_IN_ALL);
-  /** When peers that have not given yet were asked to, on the monotonic clock. */
+  /** When each outstanding push was requested, on the monotonic clock. */
   readonly #wantedAtMs = new RecentMap<NodeId, number>(MAX_GIVERS);
   readonly #subscriptions = new Subscriptions();
   #version: SampleVersion;
   #hasExchanged = false;
-  /** Exists while started. */
+  /** Defined while the service is running. */
   #running: AbortController | undefined;
 
   constructor(components: SampleSpreadComponents, options: SampleSpreadOptions) {
@@ -118,7 +121,7 @@ export class SampleSpread {
     this.#hasExchanged = false;
   }
 
-  /** Lets the mesh have a sample of this node, in place of the one before. */
+  /** Publishes a sample of this node, replacing the previous one. */
   share(sample: MetricsSample): void {
     this.#sign(encodeSample(sample), this.#components.clock.monotonic());
   }
@@ -127,12 +130,15 @@ export class SampleSpread {
     this.#table.forget(node);
   }
 
-  /** Has nothing to pass on any more. */
+  /** Drops all samples held for relaying. */
   clear(): void {
     this.#table.clear();
   }
 
-  /** Goes on after a version of this node that others have: its counter of starts was set back, with its disk. */
+  /**
+   * Continues after a version that other peers hold, because this node's boot counter was rolled back with
+   * its disk.
+   */
   #outdo(version: SampleVersion): void {
     this.#version = version;
     const own = this.#table.get(this.#components.network.self);
@@ -142,7 +148,7 @@ export class SampleSpread {
   #sign(body: Uint8Array, measuredAtMs: number): void {
     const { network, signer } = this.#components;
     const { bootEpoch, sequence } = this.#version;
-    // At the end of all numbers, where only this node's own key can have led it, there is nothing newer to say.
+    // The sequence is exhausted, which only this node's own key can cause, so no newer version exists.
     if (sequence + 1 >= VERSION_LIMIT) return;
     this.#version = { bootEpoch, sequence: sequence + 1 };
     this.#table.put(signSample(signer, network.self, this.#version, body), measuredAtMs);
@@ -152,7 +158,7 @@ export class SampleSpread {
     const { memberCount, random } = this.#components;
     const members = memberCount();
     if (!spreadsByExchange(members)) return MIN_INTERVAL_MS;
-    // A peer that has just started asks as soon as somebody is connected.
+    // A peer that has just started asks as soon as it has a connection.
     const intervalMs = this.#hasExchanged ? exchangeIntervalMs(members) : MIN_INTERVAL_MS;
     return jitter(random, intervalMs, JITTER_FRACTION);
   }
@@ -208,7 +214,7 @@ export class SampleSpread {
     return new Uint8Array();
   }
 
-  /** @returns undefined for what is malformed, after which nothing is taken from that peer for a while */
+  /** @returns undefined for a malformed message, after which the peer is ignored for a while */
   #read<T>(from: NodeId, decode: () => T): T | undefined {
     try {
       return decode();
@@ -219,7 +225,7 @@ export class SampleSpread {
     }
   }
 
-  /** As many as this peer may be given now. */
+  /** As many of the samples as the rate limits currently allow for this peer. */
   #carried(to: NodeId, samples: readonly HeldSample[]): CarriedSample[] {
     const nowMs = this.#components.clock.monotonic();
     const refused = samples.findIndex(
@@ -230,7 +236,7 @@ export class SampleSpread {
   }
 }
 
-/** @returns undefined when the other peer did not answer, or not to that: the next exchange is with another one */
+/** @returns undefined if the request failed; the next exchange picks a new partner */
 async function unlessItFails(answer: Promise<Uint8Array>): Promise<Uint8Array | undefined> {
   try {
     return await answer;

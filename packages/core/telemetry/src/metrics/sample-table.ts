@@ -23,24 +23,24 @@ export interface Difference {
   readonly wanted: readonly ShortId[];
 }
 
-/** The newest sample of each member, as it is passed on. */
+/** The newest sample of each member, in the form in which it is relayed. */
 export class SampleTable {
   readonly #isMember: (node: NodeId) => boolean;
-  /** In the order in which they came, the longest silent node first. */
+  /** Ordered by arrival, oldest first. */
   readonly #held = new RecentMap<NodeId, HeldSample>(MAX_NODES);
 
-  /** @param components `isMember`: whose samples are kept and passed on at all */
+  /** @param components `isMember`: whose samples are kept and relayed */
   constructor(components: { readonly isMember: (node: NodeId) => boolean }) {
     this.#isMember = components.isMember;
   }
 
-  /** Whether a sample would be taken: of a member, and newer than what is here. */
+  /** Whether a sample would be accepted: it is from a member, and newer than the one held. */
   isNews(node: NodeId, version: SampleVersion): boolean {
     const held = this.#held.get(node);
     return (held === undefined || isNewer(version, held.version)) && this.#isMember(node);
   }
 
-  /** @param sample is news, and genuine */
+  /** @param sample must be new and verified */
   put(sample: SignedSample, measuredAtMs: number): void {
     const { node, version, body, signature } = sample;
     const short = this.#held.get(node)?.short ?? shortIdOf(node);
@@ -59,14 +59,14 @@ export class SampleTable {
     this.#held.clear();
   }
 
-  /** All of them, what came last at the end. */
+  /** All samples, most recently received last. */
   all(): HeldSample[] {
-    // Nodes that are no longer members are dropped on the way.
+    // Also evict nodes that are no longer members.
     for (const node of this.#held.keys()) if (!this.#isMember(node)) this.#held.delete(node);
     return [...this.#held.values()];
   }
 
-  /** @param theirs what the other peer has */
+  /** @param theirs the versions that the other peer holds */
   compare(theirs: readonly HeldVersion[]): Difference {
     const held = this.all();
     const newer = held.filter(isNewsTo(theirs)).toReversed();
@@ -74,7 +74,7 @@ export class SampleTable {
     return { newer, wanted: [...new Set(wanted)] };
   }
 
-  /** @returns those of the nodes that are known here */
+  /** @returns the samples held for these nodes */
   of(shorts: Iterable<ShortId>): HeldSample[] {
     const chosen = new Set(shorts);
     return this.all()
@@ -84,8 +84,8 @@ export class SampleTable {
 }
 
 /**
- * Whether a version is news to the holder of `versions`. Of nodes that have the same short id the older version counts, so
- * that neither misses anything.
+ * Whether a version is new to the holder of `versions`. If short ids collide, the older version is used, so
+ * that neither node's update is missed.
  */
 function isNewsTo(versions: readonly HeldVersion[]): (offered: HeldVersion) => boolean {
   const oldest = new Map<ShortId, SampleVersion>();

@@ -5,7 +5,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { BYTES_PER_BYTE, BYTES_PER_REQUEST } from "../metrics/metrics-budget.ts";
 
-/** Counts what is published, for tests about how much and how often. */
+/** Records published messages, for tests of size and frequency. */
 export class CountingGossip implements Gossip {
   readonly published: { readonly topic: string; readonly bytes: number }[] = [];
   readonly #gossip: Gossip;
@@ -24,7 +24,7 @@ export class CountingGossip implements Gossip {
   }
 }
 
-/** A network with the bytes of requests and answers counted, in both directions, transport included. */
+/** Wraps a network to count request and response bytes in both directions, including transport overhead. */
 
 function countingNetwork(network: Network) {
   let bytes = 0;
@@ -64,9 +64,9 @@ export async function simulatedMesh(ids: readonly NodeId[], seed = 1) {
     }
     await clock.advance(200);
   };
-  /** Everyone with everyone, as in a mesh of up to 32. */
+  /** A full mesh, as with up to 32 peers. */
   const connectAll = () => connect(() => ids);
-  /** As the connector does it in a larger one. */
+  /** The connector's topology for a larger mesh. */
   const connectNeighbours = () => connect((id) => neighbours(id, ids));
   const stopAll = async () => {
     for (const { network } of peers) {

@@ -15,9 +15,9 @@ export interface AlarmState {
 
 export const noAlarms: AlarmState = { hot: false, lowVoltage: false, voltageGoodSinceMs: null };
 
-/** The firmware starts to slow the board down here (Raspberry Pi documentation, "Frequency management"). */
+/** The firmware starts throttling at this temperature (Raspberry Pi documentation, "Frequency management"). */
 const HIGH_CELSIUS = 80;
-/** Well below, so that a board that hovers at the limit gives one event and not one a second. */
+/** Hysteresis, so that a board hovering at the limit emits one event instead of one per second. */
 const NORMAL_CELSIUS = 75;
 /** A weak supply sags at every load peak, so the voltage must be good for this long before the alarm ends. */
 const VOLTAGE_SETTLES_MS = 10_000;

@@ -1,7 +1,7 @@
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
-/** For calls of one device, which takes them one at a time. @param maxWaiting beyond them calls are refused */
+/** Serializes calls to one device. @param maxWaiting queue length beyond which calls are rejected */
 export function deviceQueue(maxWaiting = 256): SerialQueue {
   const refusal = () =>
     new MeshError("RESOURCE_EXHAUSTED", "This hardware is overloaded: try again in a moment", {
@@ -15,10 +15,7 @@ export interface KeptOpenComponents<Handle> {
   readonly close: (handle: Handle) => Promise<void>;
 }
 
-/**
- * A file of the kernel that one task uses at a time: opened with the first use, kept for the next ones, and opened
- * again after it was closed.
- */
+/** A device file used by one task at a time. It is opened lazily, kept open, and reopened after a close. */
 export class KeptOpen<Handle> {
   readonly #components: KeptOpenComponents<Handle>;
   readonly #queue = deviceQueue();
@@ -33,20 +30,24 @@ export class KeptOpen<Handle> {
     return this.#queue.run(task);
   }
 
-  /** Within a task only. @throws what `open` throws */
+  /** Call only from within a task. @throws whatever `open` throws */
   async handle(): Promise<Handle> {
     this.#handle ??= await this.#components.open();
     return this.#handle;
   }
 
-  /** Within a task only. Not open: no error. @throws what `close` throws; it is opened again then, too */
+  /**
+   * Call only from within a task. Does nothing if the file is not open.
+   *
+   * @throws whatever `close` throws; the next use still reopens the file
+   */
   async close(): Promise<void> {
     const handle = this.#handle;
     this.#handle = undefined;
     if (handle !== undefined) await this.#components.close(handle);
   }
 
-  /** Closes it after the tasks that wait. */
+  /** Closes the file after the queued tasks have run. */
   stop(): Promise<void> {
     return this.run(() => this.close());
   }

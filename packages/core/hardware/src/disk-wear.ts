@@ -13,7 +13,7 @@ export interface WearWatchComponents {
   readonly machine: Pick<Machine, "diskCounters">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Takes that the disk may not last: once a run for each reason. */
+  /** Reports that the disk may fail soon. Called at most once per reason per process. */
   readonly emit: (data: CoreEvents["storage.wear.high"]) => void;
 }
 
@@ -23,15 +23,15 @@ export interface WearWatch extends Service {
 }
 
 const INTERVAL_MS = 3_600_000;
-/** Back to a day ago. */
+/** One day of hourly readings. */
 const READINGS = 24;
 
 /**
- * Watches how the disk of this machine wears out. It writes nothing itself: the kernel counts since the start of the machine,
- * the file system for all its life, and the last day is kept in memory.
+ * Monitors disk wear without writing to the disk: the kernel counts writes since boot, the file system counts lifetime
+ * writes, and the last day's readings are kept in memory.
  */
 export function wearWatch({ machine, clock, logger, emit }: WearWatchComponents): WearWatch {
-  /** One an hour, oldest first. */
+  /** Hourly, oldest first. */
   let readings: DiskCounters[] = [];
   const told = new Set<DiskWear["state"]>();
   let timer: Timer | undefined;
@@ -51,7 +51,7 @@ export function wearWatch({ machine, clock, logger, emit }: WearWatchComponents)
   return {
     name: "wear-watch",
     current: async () => diskWear(await machine.diskCounters(), dayAgo()),
-    /** The first reading follows an hour later, when a peer has written what it does at its start. */
+    /** The first reading is taken an hour later, after the peer's startup writes. */
     async start() {
       const onError = (error: unknown) => logger.warn({ error }, "Cannot read what was written to the disk.");
       timer?.cancel();
@@ -68,16 +68,16 @@ export function wearWatch({ machine, clock, logger, emit }: WearWatchComponents)
 export type DiskWear = Omit<NodeWear, "node">;
 
 export const DAY_SECONDS = 86_400;
-/** A start writes much: before this, an average says nothing of a day. */
+/** Startup writes heavily, so an average over a shorter period cannot be extrapolated to a day. */
 const LEAST_SECONDS = 3_600;
-/** At least this much of its life, and a disk is near its end. */
+/** Reported life usage at or above which a disk is near end of life. */
 const NEAR_END_PERCENT = 100;
 
 /**
- * How a disk wears, by its counters.
+ * Estimates disk wear from its counters.
  *
- * @param dayAgo the counters as they were a day ago; undefined: this process does not run for that long, and averages go
- *   back to the start of the machine, and of the process
+ * @param dayAgo the counters from a day ago; undefined if the process is younger than that, in which case averages
+ *   cover the time since boot and since process start
  */
 export function diskWear(now: DiskCounters | null, dayAgo: DiskCounters | undefined): DiskWear {
   if (now === null) return { ...UNKNOWN, summary: "It is not known which disk the system is on." };
@@ -131,7 +131,7 @@ function averages(now: DiskCounters, dayAgo: DiskCounters | undefined): DiskWear
   return { total, peer, k3s, others: Math.max(0, total - (peer ?? 0) - (k3s ?? 0)) };
 }
 
-/** K3s counts from 0 again when it is restarted. */
+/** The K3s counter resets to 0 on restart. */
 function since(now: number, before: number): number {
   return now >= before ? now - before : now;
 }

@@ -4,15 +4,16 @@ import { errorCode } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 
 const load = createRequire(import.meta.url);
-/** In a checkout. A bundle is one file elsewhere, without it. */
+/** Exists only in a source checkout, not in a bundle. */
 const BUILDER = new URL("../../../../scripts/build-addons.mjs", import.meta.url);
 
 /**
- * Loads an npm package that is compiled on the machine where it is installed. Called when it is used first, never
- * when a peer starts: most never need it.
+ * Loads an npm package that is compiled at install time. Called on first use rather than at startup, because most peers
+ * never need it.
  *
- * @param purpose what it is for, as `I2C`
- * @throws MeshError FAILED_PRECONDITION that says what to install, when it is missing or was built for another Node
+ * @param purpose the feature that needs it, such as `I2C`
+ * @throws MeshError FAILED_PRECONDITION with installation instructions, if it is missing or was built for another Node
+ *   version
  */
 export function loadNativePart(name: string, purpose: string): unknown {
   try {
@@ -36,9 +37,9 @@ export function whatBuildsIt(inCheckout: boolean): string {
 }
 
 /**
- * What an error of the kernel means to the user of a device; one that says so already stays as it is.
+ * Converts a kernel error to a MeshError. A MeshError is returned unchanged.
  *
- * @param meaningOf its code, as `EBUSY`: empty for none
+ * @param meaningOf maps an error code such as `EBUSY` (empty if there is none) to a code and message
  */
 export function deviceError(
   error: unknown,

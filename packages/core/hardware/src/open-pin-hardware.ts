@@ -166,7 +166,7 @@ function headerFor(board: Board, { chip }: PinHardwareOptions, choice: DriverCho
   return named === undefined ? header : headerOfChip(named.lines);
 }
 
-/** Drivers of hardware that is not there: each call fails with the problem. Releasing, ending and stopping succeed. */
+/** Stub drivers for missing hardware. Each call fails with `problem`, except that release, end and stop succeed. */
 function absentHardware(problem: string): PinAdapters {
   const refuse = async (): Promise<never> => {
     throw new MeshError("FAILED_PRECONDITION", problem);

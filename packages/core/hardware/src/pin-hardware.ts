@@ -26,11 +26,11 @@ export interface PinHardware {
 }
 
 export interface PinHardwareOptions {
-  /** `auto`: by the board; pigpio where its daemon answers and the board is no Pi 5, else gpiod. */
+  /** `auto` uses pigpio if its daemon responds and the board is not a Pi 5, and otherwise gpiod. */
   readonly driver: "auto" | "gpiod" | "pigpio" | "simulated";
-  /** Label or name of the GPIO chip of a machine that is no Raspberry Pi, as `gpio-sim.0`; empty for none. */
+  /** Label or name of the GPIO chip on a non-Pi machine, such as `gpio-sim.0`; empty for none. */
   readonly chip: string;
-  /** Where pigpiod listens, as `127.0.0.1:8888`. */
+  /** pigpiod's address, such as `127.0.0.1:8888`. */
   readonly pigpiodAddress: string;
   /** The file that shows the pin levels of a simulated board; empty for none. */
   readonly simulationFile: string;

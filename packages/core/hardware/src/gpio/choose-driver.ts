@@ -18,7 +18,7 @@ export function chooseDriver(
   const headerChip = headerChipLabel(board);
   const chip = wantedChip === "" ? headerChip : wantedChip;
   if (driver === "pigpio") {
-    // joan2937/pigpio issue 589: the Pi 5's GPIO is in another chip, of which pigpio knows nothing.
+    // joan2937/pigpio issue 589: the Pi 5's GPIO is on a separate chip that pigpio does not support.
     if (headerChip === RP1) return none("pigpio does not run on a Raspberry Pi 5, 500 or CM5: use gpiod");
     return { kind: "pigpio" };
   }

@@ -8,7 +8,7 @@ import type { Edges, Level, Pull } from "../schemas/pin.ts";
  */
 export type LinePull = Pull | "power-up";
 
-/** How one line is set up. Levels are logical: `activeLow` swaps them at the line. */
+/** Configuration of one line. Levels are logical: `activeLow` inverts the physical level. */
 export type LineConfig =
   | {
       readonly direction: "input";
@@ -25,7 +25,7 @@ export type LineConfig =
       readonly level: Level;
     };
 
-/** A line that nobody drives or reads. */
+/** Configuration of an unused line. */
 export const idleInput: LineConfig = {
   direction: "input",
   pull: "power-up",
@@ -34,7 +34,7 @@ export const idleInput: LineConfig = {
   debounceMs: 0,
 };
 
-/** Logical, as in `LineConfig`. */
+/** The level is logical, as in `LineConfig`. */
 export interface LineLevel {
   readonly line: number;
   readonly level: Level;
@@ -42,7 +42,7 @@ export interface LineLevel {
 
 /** An edge on an input that has edge detection enabled. */
 export interface Edge extends LineLevel {
-  /** When the kernel (or the daemon, or the simulation) saw it: ns of the machine's monotonic clock. */
+  /** When the kernel, daemon or simulator saw the edge, on the machine's monotonic clock. */
   readonly timestampNs: bigint;
   /** The number of edges on this line that were lost just before this one, because they were not read in time. */
   readonly lostBefore: number;
@@ -91,7 +91,7 @@ export interface GpioDriver extends Service {
   read(lines: readonly number[]): Promise<readonly Level[]>;
   /** Drives outputs. @throws MeshError FAILED_PRECONDITION for a line that is not held as an output, UNAVAILABLE */
   write(levels: readonly LineLevel[]): Promise<void>;
-  /** Edges of all inputs that report them, in the kernel's order for one line. Listeners must not throw. */
+  /** Subscribes to edges on all inputs with edge detection, in kernel order per line. Listeners must not throw. */
   observe(listener: (edges: readonly Edge[]) => void): Unsubscribe;
 }
 
@@ -99,7 +99,7 @@ export function opposite(level: Level): Level {
   return level === "low" ? "high" : "low";
 }
 
-/** Whether a change to this level is one of the edges that were asked for. */
+/** Whether a transition to `level` matches the requested edges. */
 export function isAskedFor(edges: Edges, level: Level): boolean {
   return edges === "both" || edges === (level === "high" ? "rising" : "falling");
 }

@@ -1,11 +1,11 @@
 import { bcm2711Functions, bcm2835Functions, functionsOf, rp1Functions } from "./function-tables.ts";
 import type { BusPins, Header, PinFunction, PwmPin, UartPins } from "./header.ts";
 
-/** What the chip behind a header decides. */
+/** Header properties that depend on the chip. */
 export interface HeaderChip {
-  /** What the kernel calls its GPIO; a line there has its BCM number. Source: Linux, drivers/pinctrl. */
+  /** The kernel's label for the GPIO chip, whose line offsets are BCM numbers. Source: Linux, drivers/pinctrl. */
   readonly label: string;
-  /** Of GPIO0 to GPIO27. */
+  /** Alternate functions of GPIO0 to GPIO27. */
   readonly functions: () => readonly (readonly PinFunction[])[];
   readonly buses: readonly BusPins[];
   readonly uarts: readonly UartPins[];
@@ -14,9 +14,9 @@ export interface HeaderChip {
 }
 
 /*
- * Buses have the pins that their overlays take by default. Which pins they are on when config.txt says otherwise can
- * be seen by root alone. Source: Linux for Raspberry Pi, arch/arm/boot/dts/overlays/README, "i2c3" to "i2c6",
- * "i2c0-pi5" to "i2c3-pi5" and "spi1-3cs" to "spi6-2cs", with those of the Pi 5 that take their place.
+ * Buses use their overlays' default pins, because only root can see overrides from config.txt. Source: Linux for
+ * Raspberry Pi, arch/arm/boot/dts/overlays/README, "i2c3" to "i2c6", "i2c0-pi5" to "i2c3-pi5" and "spi1-3cs" to
+ * "spi6-2cs", and their Pi 5 replacements.
  */
 const i2c0: BusPins = { bus: "i2c-0", shared: [0, 1], chipSelects: [] };
 const i2c1: BusPins = { bus: "i2c-1", shared: [2, 3], chipSelects: [] };
@@ -25,8 +25,8 @@ const spi0: BusPins = { bus: "spi-0", shared: [9, 10, 11], chipSelects: [8, 7] }
 const spi1: BusPins = { bus: "spi-1", shared: [19, 20, 21], chipSelects: [18, 17, 16] };
 
 /**
- * One of the two: the other one serves Bluetooth, or nothing. Those of the BCM2711 and the RP1 beyond them have the
- * pins of their overlays, as above: "uart2" to "uart5", "uart0-pi5" to "uart4-pi5".
+ * Only one of the two is on the header; the other serves Bluetooth or is unused. The additional UARTs of the BCM2711
+ * and RP1 use their overlays' pins, as above: "uart2" to "uart5", "uart0-pi5" to "uart4-pi5".
  */
 const bcmUarts: readonly UartPins[] = [
   { uart: "uart-0", pins: [14, 15] },
@@ -34,9 +34,9 @@ const bcmUarts: readonly UartPins[] = [
 ];
 
 /**
- * The total is no limit of the chip: the 3.3 V supply was laid out for about 3 mA at each of the 17 pins of the first
- * header, 51 mA in all, and no later document gives another figure. The BCM2711 keeps its specified voltages up to
- * 8 mA only, half of what the others do ("How Drive Strength is Controlled"); 16 mA damages none of them.
+ * The total is not a chip limit: the 3.3 V supply was designed for about 3 mA on each of the original header's 17 pins
+ * (51 mA), and no later document gives another figure. The BCM2711 meets its voltage specification only up to 8 mA,
+ * half as much as the others ("How Drive Strength is Controlled"), but 16 mA damages none of them.
  */
 const bcmLimits: Header["limits"] = {
   pinMilliamperes: 16,
@@ -47,7 +47,7 @@ const bcmLimits: Header["limits"] = {
     'pads to the maximum current?"',
 };
 
-/** BCM2835, 2836 and 2837, which the kernel drives alike. PWM: BCM2835 ARM Peripherals, section 9.5. */
+/** BCM2835, 2836 and 2837, which share a kernel driver. PWM: BCM2835 ARM Peripherals, section 9.5. */
 export const bcm2835: HeaderChip = {
   label: "pinctrl-bcm2835",
   functions: () => functionsOf(bcm2835Functions),
@@ -62,7 +62,7 @@ export const bcm2835: HeaderChip = {
   limits: bcmLimits,
 };
 
-/** Its second PWM block is on GPIO40 and 41 alone, which are not on the header. */
+/** The second PWM block is only on GPIO40 and 41, which are not on the header. */
 export const bcm2711: HeaderChip = {
   label: "pinctrl-bcm2711",
   functions: () => functionsOf(bcm2711Functions),
@@ -91,7 +91,7 @@ export const bcm2711: HeaderChip = {
   limits: bcmLimits,
 };
 
-/** SPI4 can only be a slave there. PWM: RP1 Peripherals, section 3.1.1 "Function select". */
+/** SPI4 is slave-only on this chip. PWM: RP1 Peripherals, section 3.1.1 "Function select". */
 export const rp1: HeaderChip = {
   label: "pinctrl-rp1",
   functions: () => functionsOf(rp1Functions),
@@ -122,7 +122,7 @@ export const rp1: HeaderChip = {
     { gpio: 19, channel: "pwm3" },
   ],
   limits: {
-    // The strongest setting of a pad; the board's supply sets a total that no document gives.
+    // A pad's maximum drive strength. The total depends on the board's supply and is undocumented.
     pinMilliamperes: 12,
     totalMilliamperes: null,
     boardMilliwatts: null,

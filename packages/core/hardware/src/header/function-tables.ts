@@ -1,9 +1,9 @@
 import type { PinFunction } from "./header.ts";
 
 /**
- * What the pins of each chip can carry instead of GPIO, one line a pin, one column a function select; `-` for nothing
- * or for what the datasheet keeps to itself. Names are those of the datasheet, for the RP1 those of Raspberry Pi's
- * program `pinctrl`, which writes an index without brackets.
+ * A chip's alternate pin functions, with one row per pin and one column per function select; `-` means none or
+ * reserved. Names follow the datasheet, except that the RP1's follow Raspberry Pi's `pinctrl` tool, which writes
+ * indexes without brackets.
  */
 interface FunctionTable {
   readonly columns: readonly string[];

@@ -3,8 +3,8 @@ import { bcm2711, bcm2835, type HeaderChip, rp1 } from "./chips.ts";
 import type { Header, HeaderPlace } from "./header.ts";
 
 /**
- * The 40 places, 1 to 40: numbers are GPIOs by BCM number.
- * Source: Raspberry Pi documentation, "GPIO and the 40-pin header"; the same on every board since the B+.
+ * Header positions 1 to 40; numbers are BCM GPIO numbers. Source: Raspberry Pi documentation, "GPIO and the 40-pin
+ * header". The layout is the same on every board since the B+.
  */
 const layout = [
   ...["3v3", "5v", 2, "5v", 3, "ground", 4, 14, "ground", 15],
@@ -17,8 +17,8 @@ const layout = [
 const reserved = new Map([0, 1].map((gpio) => [gpio, "the ID EEPROM of HATs (I2C0)"]));
 
 /**
- * What boards with a header of their own have on it. A module leaves that to its carrier.
- * Source: Raspberry Pi documentation, "GPIO and the 40-pin header", "Inputs"; 1.8 kΩ in the schematics of each board.
+ * On-board wiring, for boards with their own header; a compute module leaves this to its carrier. Source: Raspberry Pi
+ * documentation, "GPIO and the 40-pin header", "Inputs"; the 1.8 kΩ value is from each board's schematics.
  */
 const wired = new Map([2, 3].map((gpio) => [gpio, "a resistor of 1.8 kΩ to 3.3 V: it is always pulled up"]));
 
@@ -39,7 +39,7 @@ type KnownBoard = Pick<Board, "family" | "gpioChips">;
 
 interface Family {
   readonly chip: HeaderChip;
-  /** Set for those without a header of their own, or that we know nothing of. */
+  /** Set for unknown boards and boards without their own header. */
   readonly note?: string;
 }
 
@@ -66,14 +66,14 @@ const families: Readonly<Record<string, Family>> = {
   "cm5-lite": { chip: rp1, note: `${CARRIER} Compute Module 5 IO Board` },
 };
 
-/** Those with 26 pins; no Node of today runs on them. */
+/** Boards with a 26-pin header, which current Node versions do not support. */
 const tooOld: ReadonlySet<string> = new Set(["pi-a", "pi-b"]);
 
 const chips: readonly HeaderChip[] = [bcm2835, bcm2711, rp1];
 
 /**
- * Looks up the header of a board, by its family, or, for a Pi that we do not know yet, by its GPIO chip. A machine
- * that is no Raspberry Pi has an empty one, and so has the first Pi with its 26 pins.
+ * Looks up a board's header by family, or by GPIO chip for an unknown Pi. The header is empty for other machines and
+ * for the original 26-pin Pi.
  */
 export function headerOf(board: KnownBoard): Header {
   const found = families[board.family];
@@ -82,12 +82,12 @@ export function headerOf(board: KnownBoard): Header {
   return chip === undefined ? emptyHeader : headerWith({ chip, note: UNKNOWN });
 }
 
-/** Label of the GPIO chip behind a board's header, as `pinctrl-rp1`; undefined for a board without one. */
+/** Label of the header's GPIO chip, such as `pinctrl-rp1`; undefined if the board has none. */
 export function headerChipLabel(board: KnownBoard): string | undefined {
   return chipOf(board)?.label;
 }
 
-/** A machine that is no Pi may carry a chip of such a label too, a simulated one: its header is a Pi's then. */
+/** Any machine with a matching chip label, such as a simulated chip, is treated as having a Pi's header. */
 function chipOf({ family, gpioChips }: KnownBoard): HeaderChip | undefined {
   if (tooOld.has(family)) return undefined;
   return families[family]?.chip ?? chips.find((chip) => gpioChips.some(({ label }) => label === chip.label));
@@ -136,8 +136,7 @@ const emptyHeader: Header = {
 };
 
 /**
- * For a machine that is no Raspberry Pi, and was told which GPIO chip to use: its first 40 lines, line N in the place
- * of GPIO N at position N + 1.
+ * Header for a non-Pi machine with a configured GPIO chip: its first 40 lines, with line N as GPIO N at position N + 1.
  */
 export function headerOfChip(lines: number): Header {
   const places = Array.from({ length: Math.min(lines, MAX_PLACES) }, (_, line): HeaderPlace => {

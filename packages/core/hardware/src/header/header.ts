@@ -1,57 +1,59 @@
 import type { Board } from "@pi-controller/schema";
 import type { HeaderPin, NodeGpio } from "../schemas/header.ts";
 
-/** What a pin is for when a bus or PWM uses it. */
+/** A pin's alternate function, such as a bus signal or PWM. */
 export type PinFunction = HeaderPin["functions"][number];
 
 export type PowerUpPull = NonNullable<HeaderPin["powerUpPull"]>;
 
-/** One of the 40 pins, without what uses it at the moment. `gpio` is its BCM number. */
+/** Static description of one of the 40 pins, without its current use. `gpio` is the BCM number. */
 export interface HeaderPlace extends Readonly<Omit<HeaderPin, "bus" | "functions" | "reservation">> {
   readonly functions: readonly PinFunction[];
-  /** What pulls the pin at power-up, before anybody has set it up; null where no document of ours says. */
+  /** The pull at power-up; null if undocumented. */
   readonly powerUpPull: PowerUpPull | null;
 }
 
-/** Which pins a bus of the header takes. */
+/** The header pins that a bus uses. */
 export interface BusPins {
-  /** As `i2c-1` or `spi-0`. */
+  /** Such as `i2c-1` or `spi-0`. */
   readonly bus: string;
   /** BCM numbers of pins that all devices of the bus use. */
   readonly shared: readonly number[];
-  /** Of an SPI bus: the pin of each chip select, `0` first. */
+  /** For SPI buses: the pin of each chip select, starting with `0`. */
   readonly chipSelects: readonly number[];
-  /** What the name of its overlay ends with on boards with this chip, as `-pi5`; left out: nothing. */
+  /** Suffix of the bus's overlay name on boards with this chip, such as `-pi5`. */
   readonly overlaySuffix?: string;
 }
 
 export interface UartPins {
-  /** As `uart-0`. */
+  /** Such as `uart-0`. */
   readonly uart: string;
-  /** BCM numbers: where it sends and where it receives. */
+  /** BCM numbers of the TX and RX pins. */
   readonly pins: readonly number[];
 }
 
 export interface PwmPin {
   readonly gpio: number;
-  /** As `pwm0`: pins with the same one share it. */
+  /** Such as `pwm0`. Several pins can share a channel. */
   readonly channel: string;
 }
 
 export interface Header {
   readonly places: readonly HeaderPlace[];
-  /** Every bus that the header can carry; which ones are on, the board's device files say. */
+  /** Every bus that the header supports. The board's device files show which are enabled. */
   readonly buses: readonly BusPins[];
-  /** Every UART that the header can carry; which ones are on, the board says. */
+  /** Every UART that the header supports. The board reports which are enabled. */
   readonly uarts: readonly UartPins[];
   readonly pwm: readonly PwmPin[];
-  /** The totals are null where no document says; `boardMilliwatts` is 3.3 V times the current. `source` has title and section. */
+  /**
+   * Totals are null if undocumented. `boardMilliwatts` is 3.3 V times the current. `source` gives title and section.
+   */
   readonly limits: Readonly<NodeGpio["limits"]>;
-  /** What people should know before they trust this, as that a module's header depends on its carrier. */
+  /** A caveat for users, for example that a compute module's header depends on its carrier. */
   readonly note?: string;
 }
 
-/** Those of a board's buses that are on its header: others serve displays, cameras and what is soldered on. */
+/** The board's buses that are on the header. The others serve displays, cameras and on-board devices. */
 export function headerBuses(
   { i2cBuses, spiDevices }: Pick<Board, "i2cBuses" | "spiDevices">,
   { buses }: Pick<Header, "buses">,
@@ -63,12 +65,12 @@ export function headerBuses(
   };
 }
 
-/** BCM numbers of the lines that anybody may have. */
+/** BCM numbers of the lines available for general use. */
 export function freeLines({ places }: Pick<Header, "places">): readonly number[] {
   return places.flatMap(({ gpio, reservedFor }) => (gpio === null || reservedFor !== null ? [] : [gpio]));
 }
 
-/** What pulls each line at power-up, by BCM number; without those of which nobody knows. */
+/** Power-up pull by BCM number. Lines with an unknown pull are omitted. */
 export type PowerUpPulls = ReadonlyMap<number, PowerUpPull>;
 
 export function powerUpPulls({ places }: Pick<Header, "places">): PowerUpPulls {

@@ -1,7 +1,7 @@
 import { fieldError, type MeshError } from "@pi-controller/schema";
 import type { HeaderPlace } from "./header.ts";
 
-/** What is needed of a header, which `GET .../gpio` has too. */
+/** The subset of a header needed for parsing, which `GET .../gpio` also returns. */
 interface PinLayout {
   readonly places: readonly Pick<HeaderPlace, "gpio" | "kind" | "position">[];
 }
@@ -17,10 +17,10 @@ const nameOfKind: Readonly<Record<HeaderPlace["kind"], string>> = {
 };
 
 /**
- * Reads `GPIO18`, `18` or `header:12`, which mean the same pin.
+ * Parses `GPIO18`, `18` or `header:12`, which all name the same pin.
  *
- * @returns the BCM number; also of a pin that is reserved for something on the board
- * @throws MeshError INVALID_ARGUMENT that names the field `resource` and what was expected there
+ * @returns the BCM number, even for a pin that the board reserves
+ * @throws MeshError INVALID_ARGUMENT naming the field `resource` and the expected format
  */
 export function parsePin(text: string, header: PinLayout): number {
   const position = PLACE.exec(text)?.[1];

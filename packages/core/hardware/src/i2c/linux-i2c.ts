@@ -11,7 +11,7 @@ export interface LinuxI2cOptions {
   readonly buses: readonly number[];
 }
 
-/** I2C through the kernel's `/dev/i2c-N`, by the npm package i2c-bus, which is loaded with the first use. */
+/** I2C through `/dev/i2c-N`, using the npm package i2c-bus, which is loaded on first use. */
 export function linuxI2c(options: LinuxI2cOptions): I2cDriver {
   const keptOpen = (bus: number) =>
     new KeptOpen<NativeI2cBus>({ open: () => native().openPromisified(bus), close: (open) => open.close() });
@@ -28,7 +28,7 @@ export function linuxI2c(options: LinuxI2cOptions): I2cDriver {
 
     async scan(bus) {
       return busOf(bus).run(async () => {
-        // Of its own, and closed afterwards: it holds a file for each address.
+        // Use a separate, temporary handle, because it keeps a file open for each address.
         const open = await native().openPromisified(bus);
         try {
           return await answering(open);
@@ -49,8 +49,8 @@ export function linuxI2c(options: LinuxI2cOptions): I2cDriver {
           try {
             results.push(await apply(open, address, operation));
           } catch (error) {
-            // i2c-bus 5.2 keeps the file of an address that it was refused (EBUSY): what it would write there next would
-            // go to address 0, which all devices listen to. So it starts over with new files.
+            // i2c-bus 5.2 caches the file of an address that was refused with EBUSY, and its next write would go to
+            // address 0, the general call address. Start over with new files.
             if (!isNoAnswer(error)) await kept.close();
             throw i2cError(error, bus, { address, operation: index + 1 });
           }
@@ -70,9 +70,9 @@ function native(): NativeI2c {
 }
 
 /**
- * Who answers, asked as i2cdetect asks: with a quick write, but by reading a byte where EEPROMs and such are, which a
- * quick write could damage (0x30 to 0x37 and 0x50 to 0x5f; i2c-tools, i2cdetect(8), "-q" and "-r"). Addresses that a
- * driver of the kernel uses are left alone.
+ * Probes addresses as i2cdetect does: with a quick write, except for a byte read in the EEPROM ranges, where a quick
+ * write could corrupt data (0x30 to 0x37 and 0x50 to 0x5f; i2c-tools, i2cdetect(8), "-q" and "-r"). Skips addresses in
+ * use by a kernel driver.
  */
 async function answering(bus: NativeI2cBus): Promise<number[]> {
   const { smbusQuick, smbusReceiveByte } = await bus.i2cFuncs();
@@ -83,7 +83,7 @@ async function answering(bus: NativeI2cBus): Promise<number[]> {
   for (let address = FIRST_I2C_ADDRESS; address <= LAST_I2C_ADDRESS; address++) {
     const delicate = (address >= 0x30 && address <= 0x37) || (address >= 0x50 && address <= 0x5f);
     const reads = smbusReceiveByte && (delicate || !smbusQuick);
-    // Where the controller can only do what is not safe, the address is left out.
+    // Skip the address if the controller supports only the unsafe probe.
     if (delicate && !reads) continue;
     try {
       if (reads) await bus.receiveByte(address);
@@ -91,7 +91,7 @@ async function answering(bus: NativeI2cBus): Promise<number[]> {
       found.push(address);
     } catch (error) {
       if (isNoAnswer(error) || errorCode(error) === "EBUSY") continue;
-      // A device that answers and then fails (arbitration, timeout) is no reason not to look for others.
+      // Keep scanning after a device-level failure (arbitration, timeout).
       if (isNoBus(error)) throw error;
     }
   }
@@ -137,7 +137,7 @@ function complete(done: number, wanted: number): void {
   }
 }
 
-/** What is used here of a bus of the npm package i2c-bus 5. Buffers must be as long as what is read or written. */
+/** The subset of an i2c-bus 5 bus that we use. Buffers must be as long as the transfer. */
 export interface NativeI2cBus {
   i2cFuncs(): Promise<{ readonly smbusQuick: boolean; readonly smbusReceiveByte: boolean }>;
   receiveByte(address: number): Promise<number>;
@@ -157,14 +157,14 @@ export interface NativeI2cBus {
 }
 
 export interface NativeI2c {
-  /** Touches no file: whether the bus is there shows with its first use. */
+  /** Opens no file, so a missing bus is detected only on first use. */
   openPromisified(bus: number): Promise<NativeI2cBus>;
 }
 
-/** What a transfer fails with when nobody acknowledges: which one depends on the controller. */
+/** Error codes for an unacknowledged transfer, which vary by controller. */
 const NO_ANSWER = new Set(["ENXIO", "EREMOTEIO", "ENODEV"]);
 
-/** Whether an error means only that nobody is at an address. */
+/** Whether an error only means that no device is at the address. */
 function isNoAnswer(error: unknown): boolean {
   return NO_ANSWER.has(errorCode(error) ?? "") && !isNoBus(error);
 }
@@ -175,9 +175,8 @@ function isNoBus(error: unknown): boolean {
 }
 
 /**
- * @param at where it happened; left out for what concerns the whole bus
- * @returns what an error of the kernel means to the user of the bus
- *   (Linux, Documentation/i2c/fault-codes.rst)
+ * @param at the failing address and operation; omitted for errors of the whole bus
+ * @returns the kernel error as a MeshError (Linux, Documentation/i2c/fault-codes.rst)
  */
 function i2cError(
   error: unknown,

@@ -6,15 +6,15 @@ import { setOrDelete, useUp } from "../simulated/faults.ts";
 import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 
 export interface SimulatedI2cOptions {
-  /** Devices by address, by number of the bus. */
+  /** Devices by bus number, then by address. */
   readonly buses: ReadonlyMap<number, ReadonlyMap<number, SimulatedI2cDevice>>;
 }
 
-/** What a test or a demonstration does behind the driver's back. */
+/** Lets tests and demos manipulate the simulated buses directly. */
 export interface SimulatedI2cControl {
-  /** Puts a device on a bus, in the place of one that was there; null: takes it off, and nothing answers there. */
+  /** Attaches a device, replacing any at that address; null removes it. */
   plug(bus: number, address: number, device: SimulatedI2cDevice | null): void;
-  /** Lets the device answer nothing for this many transfers, then well again. */
+  /** Makes the device ignore its next `transfers` transfers. */
   failNext(bus: number, address: number, transfers: number): void;
 }
 
@@ -24,7 +24,6 @@ interface Bus {
   readonly failing: Map<number, number>;
 }
 
-/** I2C buses that are not there. */
 export function simulatedI2c(
   options: SimulatedI2cOptions,
 ): I2cDriver & { readonly control: SimulatedI2cControl } {
@@ -60,7 +59,7 @@ export function simulatedI2c(
       return queue.run(async () => {
         const results: (readonly number[] | null)[] = [];
         for (const [index, operation] of operations.entries()) {
-          // As on a wire: others get a turn of the processor between two transfers, though not of the bus.
+          // Like real hardware, yield to other tasks between transfers while keeping the bus.
           await Promise.resolve();
           const device = devices.get(address);
           if (device === undefined || !answers(bus, address)) {
@@ -104,10 +103,10 @@ export interface SimulatedI2cDevice {
 const REGISTERS = 256;
 
 /**
- * 256 registers of one byte behind a pointer that each byte moves on, which is how most sensors look: the first byte
- * of a write sets the pointer, the others are stored, a read begins at the pointer.
+ * 256 one-byte registers behind an auto-incrementing pointer, like most sensors. The first byte of a write sets the
+ * pointer and the rest are stored; a read starts at the pointer.
  *
- * @param initial what registers hold at first; 0 where it says nothing
+ * @param initial initial register values; the rest are 0
  */
 export function registerMemory(initial: Readonly<Record<number, number>> = {}): SimulatedI2cDevice {
   const registers = new Uint8Array(REGISTERS);
@@ -129,10 +128,10 @@ export function registerMemory(initial: Readonly<Record<number, number>> = {}): 
 }
 
 /**
- * What looks like an LM75 thermometer: register 0 holds the temperature in steps of 1/2 °C, as nine bits at the top of
- * two bytes (LM75 datasheet, "Temperature data format").
+ * Emulates an LM75 thermometer: register 0 holds the temperature in 0.5 °C steps, in the top nine bits of two bytes
+ * (LM75 datasheet, "Temperature data format").
  *
- * @param celsius asked at each read
+ * @param celsius called on each read
  */
 export function simulatedThermometer(celsius: () => number): SimulatedI2cDevice {
   const memory = registerMemory();

@@ -8,10 +8,10 @@ import { parseAssignment, parseCpuInfo, parseMemory } from "./parse.ts";
 import { decodeRevision, familyFromModel } from "./revision.ts";
 
 /**
- * Reads what the machine is from its files.
+ * Identifies the machine from its system files.
  *
- * @param inventory names a machine of which no file says what it is
- * @param attempt runs one reading, and gives its second argument when that fails
+ * @param inventory fallback if no file gives the model
+ * @param attempt runs one reading, and returns `otherwise` if it fails
  */
 export async function detectBoard(
   files: FileTree,
@@ -31,7 +31,7 @@ export async function detectBoard(
     (await attempt("model", async () => inventory?.() ?? "", ""));
   return {
     model: model === "" ? "Unknown machine" : model,
-    // A PC's CPU information may hold a word "revision" too: only a Raspberry Pi's is one of these codes.
+    // A PC's CPU information may also have a "revision" field, but only a Raspberry Pi's is a revision code.
     family: model.startsWith("Raspberry Pi") ? (decoded?.family ?? familyFromModel(model)) : "generic",
     revision,
     ...(serial === undefined ? {} : { serial }),
@@ -78,15 +78,14 @@ async function operatingSystem(files: FileTree): Promise<string> {
   return parseAssignment(osRelease, "PRETTY_NAME") ?? "Linux";
 }
 
-/** What Docker, Podman, and systemd in any other container say that it is one. */
+/** Marker files that Docker, Podman and systemd create inside a container. */
 const CONTAINER_MARKS = [".dockerenv", "run/.containerenv", "run/systemd/container"];
 
 /**
- * The name of a machine without a device tree, from what the firmware of PCs and virtual machines says (SMBIOS, in
- * sysfs), else that it is a container. Read here although systeminformation knows it too: that costs 4 to 11 MB of
- * memory, and runs commands synchronously, so that this process does nothing else for 25 ms in the middle of its start.
+ * Names a machine without a device tree from its SMBIOS data in sysfs, or else detects a container. systeminformation
+ * could do this too, but it costs 4 to 11 MB of memory and runs commands synchronously, which blocks startup for 25 ms.
  *
- * @returns undefined when no file says it
+ * @returns undefined if no file identifies the machine
  */
 async function machineName(files: FileTree): Promise<string | undefined> {
   const parts = [
@@ -99,12 +98,12 @@ async function machineName(files: FileTree): Promise<string | undefined> {
   return undefined;
 }
 
-/** Names a machine that none of its files names. */
+/** Fallback that names a machine when its system files do not. */
 export type Inventory = () => Promise<string>;
 
 /**
- * Asks systeminformation, which knows the many ways in which PCs, hypervisors and containers tell what
- * they are. Loaded only when called: it costs 4 to 11 MB of memory, and hardly any machine needs it.
+ * Queries systeminformation, which recognizes many PCs, hypervisors and containers. It is loaded lazily, because it
+ * costs 4 to 11 MB of memory and is rarely needed.
  */
 export async function askSystemInformation(): Promise<string> {
   const { default: systemInformation } = await import("systeminformation");

@@ -1,15 +1,15 @@
 import type { FileTree } from "./file-tree.ts";
 
-/** The device tree as the kernel uses it: what overlays changed is in it. Anybody may read it. */
+/** The live device tree, with overlays applied. It is world-readable. */
 const DEVICE_TREE = "sys/firmware/devicetree/base";
 /** Nodes of pin controllers are no deeper than `/axi/pcie@1000120000/rp1/gpio@d0000`. */
 const MAX_DEPTH = 5;
 
 /**
- * Which pins of the header's chip are set up for a device: those of the pin groups that its node names in `pinctrl-0`.
+ * The GPIO pins assigned to a device, from the pin groups in its `pinctrl-0` property.
  *
- * @param node folder of its node
- * @returns BCM numbers; undefined where the device tree names none
+ * @param node directory of the device's node
+ * @returns BCM numbers; undefined if the device tree lists none
  */
 export async function pinsOfNode(files: FileTree, node: string): Promise<ReadonlySet<number> | undefined> {
   const groups = await files.bytes(`${node}/pinctrl-0`);
@@ -28,7 +28,7 @@ export async function pinsOfNode(files: FileTree, node: string): Promise<Readonl
   return pins.size === 0 ? undefined : pins;
 }
 
-/** Folders of pin groups: the children of all GPIO controllers, and theirs. */
+/** Directories of pin groups: the descendants of all GPIO controllers. */
 async function pinGroups(files: FileTree, folder: string, depth: number): Promise<string[]> {
   if (depth > MAX_DEPTH) return [];
   const found: string[] = [];
@@ -42,24 +42,25 @@ async function pinGroups(files: FileTree, folder: string, depth: number): Promis
   return found;
 }
 
-/** A device tree's cells: 32 bits, big end first. */
+/** Device tree cells are 32-bit big-endian. */
 function words(bytes: Buffer): number[] {
   return Array.from({ length: Math.floor(bytes.length / 4) }, (_, index) => bytes.readUInt32BE(index * 4));
 }
 
 const ALIASES = `${DEVICE_TREE}/aliases`;
-/** Of the header: 28 and up lead to what is on the board, as 32 and 33 to Bluetooth. */
+/** GPIO28 and above connect to on-board devices, such as Bluetooth on 32 and 33. */
 const LAST_HEADER_PIN = 27;
 
 /**
- * Which UARTs are on and led to the header, as the device tree says: which of them a program, a console or nobody has
- * open changes nothing of their pins. Where a node names no pins, the firmware has set them: those of the primary
- * UART, which `serial0` stands for, are on the header then (on a Pi 5 it has a connector of its own, as `uart10`).
+ * The UARTs that the device tree enables and routes to the header. They occupy their pins whether or not a program or
+ * console has them open. If a node lists no pins, the firmware has set them, and only the primary UART (alias
+ * `serial0`) is on the header. On a Pi 5 that is `uart10`, which has its own connector.
+ *
  * Source: Raspberry Pi documentation, "Configure UARTs", "Primary UART"; Linux for Raspberry Pi, aliases in
  * arch/arm/boot/dts/broadcom/bcm27*.dts and arch/arm64/boot/dts/broadcom/bcm2712-rpi.dtsi, and
  * arch/arm/boot/dts/overlays/disable-bt-overlay.dts, uart0-pi5-overlay.dts.
  *
- * @returns as `uart-0`
+ * @returns names such as `uart-0`
  */
 export async function headerUarts(files: FileTree): Promise<string[]> {
   const primary = await files.text(`${ALIASES}/serial0`);

@@ -7,7 +7,7 @@ type StorageDevice = Board["storage"][number];
 
 /** Not disks: memory, loop mounts, optical drives and the boot areas inside an eMMC. */
 const NOT_STORAGE = /^(loop|ram|zram|sr|fd|dm-|md|nbd)|^mmcblk\d+(boot|rpmb)/;
-/** /sys/block/*\/size and stat count these, whatever the device's own sectors are. */
+/** The unit of `size` and `stat` in /sys/block, regardless of the device's sector size. */
 const SECTOR_BYTES = 512;
 
 /** Disks of the machine, from /sys/block, and which one the root file system is on. */
@@ -33,7 +33,7 @@ export async function findStorage(files: FileTree): Promise<StorageDevice[]> {
 async function storageType(files: FileTree, name: string): Promise<StorageDevice["type"]> {
   if (name.startsWith("nvme")) return "nvme";
   if (name.startsWith("mmcblk")) {
-    // `SD` or `MMC`, as the card answered (Linux, drivers/mmc/core/bus.c).
+    // `SD` or `MMC`, as reported by the card (Linux, drivers/mmc/core/bus.c).
     return (await files.text(`sys/block/${name}/device/type`)) === "MMC" ? "emmc" : "sd-card";
   }
   if ((await files.resolve(`sys/block/${name}`))?.includes("/usb")) return "usb";
@@ -41,7 +41,7 @@ async function storageType(files: FileTree, name: string): Promise<StorageDevice
   return (await files.number(`sys/block/${name}/queue/rotational`)) === 1 ? "hdd" : "ssd";
 }
 
-/** Name of the partition or disk with the system, as `mmcblk0p2`. Where `/` is in memory, it has `/usr` alone. */
+/** The system partition or disk, such as `mmcblk0p2`. If `/` is in memory, it is the one mounted at `/usr`. */
 async function rootDevice(files: FileTree): Promise<string | undefined> {
   const mountInfo = (await files.text("proc/self/mountinfo")) ?? "";
   return (await deviceAt("/", mountInfo, files)) ?? (await deviceAt("/usr", mountInfo, files));
@@ -61,22 +61,22 @@ async function deviceAt(directory: string, mountInfo: string, files: FileTree): 
   return undefined;
 }
 
-/** Of K3s, and of the pods that it runs, by either of the kubelet's cgroup drivers. */
+/** The cgroups of K3s and its pods, under either of the kubelet's cgroup drivers. */
 const K3S_GROUPS = [
   "system.slice/k3s.service",
   "system.slice/k3s-agent.service",
   "kubepods",
   "kubepods.slice",
 ];
-/** They count what was ever written to them (Linux, Documentation/ABI/testing/sysfs-fs-ext4 and -f2fs). */
+/** File systems that count lifetime writes (Linux, Documentation/ABI/testing/sysfs-fs-ext4 and -f2fs). */
 const COUNTING_FILE_SYSTEMS = ["ext4", "f2fs"];
 
-/** Reads what was written to the disk with the root file system; null when it is not known which one that is. */
+/** Reads the write counters of the root file system's disk; null if that disk is unknown. */
 export async function readDiskCounters(files: FileTree): Promise<DiskCounters | null> {
   const disk = (await findStorage(files)).find(({ root }) => root);
   if (disk === undefined) return null;
   const folder = `sys/block/${disk.name}`;
-  // Fields of Documentation/block/stat: the seventh are sectors written.
+  // The seventh field is sectors written (Documentation/block/stat).
   const sectors = Number((await files.text(`${folder}/stat`))?.trim().split(/\s+/)[6]);
   if (!Number.isFinite(sectors)) return null;
   const usedPercent = lifeUsed(await files.text(`${folder}/device/life_time`));
@@ -90,14 +90,14 @@ export async function readDiskCounters(files: FileTree): Promise<DiskCounters | 
     peerSeconds: process.uptime(),
     lifetimeBytes: await writtenEver(files, [disk.name, ...(await files.list(folder))]),
     usedPercent,
-    // JEDEC's e.MMC 5.0, PRE_EOL_INFO: 2 is a warning, from 80 % of them on; 3 is urgent.
+    // JEDEC e.MMC 5.0, PRE_EOL_INFO: 2 is a warning (80 % of spare blocks used); 3 is urgent.
     lacksSpares: spares >= 2,
   };
 }
 
 /**
- * Two estimates, of the areas with one and with more bits a cell, as `0x02 0x01`. Each counts tenths of the life that are
- * over or have begun; 11 is beyond the end, 0 is not told (JEDEC's e.MMC 5.0, DEVICE_LIFE_TIME_EST). SD cards have none.
+ * Parses the two estimates for single- and multi-level cells, such as `0x02 0x01`. Each is the life used in tenths,
+ * rounded up; 11 means exceeded and 0 not reported (JEDEC e.MMC 5.0, DEVICE_LIFE_TIME_EST). SD cards have none.
  */
 function lifeUsed(text: string | undefined): number | null {
   const tenths = Math.max(0, ...(text ?? "").split(/\s+/).map(Number).filter(Number.isFinite));
@@ -105,7 +105,7 @@ function lifeUsed(text: string | undefined): number | null {
 }
 
 async function writtenByK3s(files: FileTree, device: string): Promise<number | null> {
-  // Version 1 has folders of another kind.
+  // cgroup v1 has a different layout.
   if ((await files.text("sys/fs/cgroup/cgroup.controllers")) === undefined) return null;
   let sum = 0;
   for (const group of K3S_GROUPS) {
@@ -113,14 +113,14 @@ async function writtenByK3s(files: FileTree, device: string): Promise<number | n
     if ((await files.list(folder)).length === 0) continue;
     const text = await files.text(`${folder}/io.stat`);
     if (text === undefined) return null;
-    // A line a disk: `179:0 rbytes=1 wbytes=2 rios=3 ...`, without one that was never used.
+    // One line per disk, such as `179:0 rbytes=1 wbytes=2 rios=3 ...`. Unused disks are omitted.
     const line = text.split("\n").find((each) => each.startsWith(`${device} `));
     sum += Number(/ wbytes=(\d+)/.exec(line ?? "")?.[1] ?? 0);
   }
   return sum;
 }
 
-/** Pages that this process has changed and that went to a disk (proc_pid_io(5)), without the file system's own. */
+/** Bytes that this process caused to be written to disk (proc_pid_io(5)), excluding file system overhead. */
 async function writtenByThisProcess(files: FileTree): Promise<number | null> {
   const text = (await files.text("proc/self/io")) ?? "";
   const [written, cancelled] = ["write_bytes", "cancelled_write_bytes"].map((name) =>

@@ -2,7 +2,7 @@ import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
 
-/** What "not there" looks like: also a device that a kernel driver lists and then does not have. */
+/** Error codes that mean "absent", including a device that a driver lists but does not have. */
 const ABSENT = new Set(["ENOENT", "ENOTDIR", "ENODEV", "ENXIO"]);
 
 /** Text files and folders below a root: the machine's own, or a copy of another machine's files. */
@@ -14,10 +14,10 @@ export class FileTree {
   }
 
   /**
-   * Contents of a text file without the NUL characters and line ends that device trees and sysfs put
-   * after them; undefined when there is none.
+   * Reads a text file, stripping the NULs and trailing newlines that device trees and sysfs add. Undefined if it is
+   * missing.
    *
-   * @throws Error when it is there and cannot be read
+   * @throws Error if the file exists but cannot be read
    */
   async text(path: string): Promise<string | undefined> {
     return orAbsent(async () =>
@@ -43,7 +43,7 @@ export class FileTree {
     return (names ?? []).sort(new Intl.Collator("en", { numeric: true }).compare);
   }
 
-  /** Where a path leads, with links resolved, as seen from the machine's own root. */
+  /** Resolves symbolic links, and returns the path as seen from the tree's root. */
   async resolve(path: string): Promise<string | undefined> {
     return orAbsent(async () => {
       const [root, target] = await Promise.all([realpath(this.root), realpath(join(this.root, path))]);

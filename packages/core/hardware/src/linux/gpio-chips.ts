@@ -4,9 +4,9 @@ import type { FileTree } from "./file-tree.ts";
 type GpioChip = Board["gpioChips"][number];
 
 /**
- * The label and number of lines of the controllers that carry a Pi's header, by the name of their driver
- * in the device tree: for kernels built without GPIO's old sysfs interface, where only an ioctl would tell.
- * Source: Linux, drivers/pinctrl/bcm/pinctrl-bcm2835.c and drivers/pinctrl/pinctrl-rp1.c.
+ * Label and line count of the Pi header's controllers, by device tree `compatible` string. Needed on kernels without
+ * the legacy GPIO sysfs interface, where only an ioctl provides them. Source: Linux,
+ * drivers/pinctrl/bcm/pinctrl-bcm2835.c and drivers/pinctrl/pinctrl-rp1.c.
  */
 const chipOfCompatible: Readonly<Record<string, Omit<GpioChip, "name">>> = {
   "brcm,bcm2835-gpio": { label: "pinctrl-bcm2835", lines: 54 },
@@ -60,7 +60,7 @@ async function chipFromDeviceTree(files: FileTree, name: string): Promise<Omit<G
     const chip = chipOfCompatible[driver];
     if (chip !== undefined) return chip;
   }
-  // Last resort: the device that it belongs to, as `1f000d0000.gpio`.
+  // Last resort: the parent device's name, such as `1f000d0000.gpio`.
   const device = (await files.resolve(folder))?.split("/").at(-2);
   return { label: device ?? name, lines: 0 };
 }

@@ -2,17 +2,16 @@ import type { MetricsSample } from "@pi-controller/schema";
 
 type NetworkCounters = MetricsSample["network"][number];
 
-/** Time that all CPUs together have spent since the machine started, in clock ticks. */
+/** Total time across all CPUs since boot, in clock ticks. */
 export interface CpuTimes {
   readonly busy: number;
   readonly total: number;
 }
 
 /**
- * Reads the first line of /proc/stat. Waiting for a disk counts as idle; time of guests is already
- * inside user time (proc(5)).
+ * Parses the first line of /proc/stat. I/O wait counts as idle, and user time already includes guest time (proc(5)).
  *
- * @throws Error when the file looks different
+ * @throws Error if the format is unexpected
  */
 export function parseCpuTimes(procStat: string): CpuTimes {
   const line = /^cpu +([\d ]+)$/m.exec(procStat)?.[1];
@@ -30,15 +29,11 @@ export function parseCpuTimes(procStat: string): CpuTimes {
 export function cpuUsage(before: CpuTimes, after: CpuTimes): number | null {
   const total = after.total - before.total;
   if (total <= 0) return null;
-  // The kernel's idle counters can step back a little, so that a share may fall outside.
+  // The kernel's idle counters can go backwards slightly, so clamp the result.
   return Math.min(Math.max((after.busy - before.busy) / total, 0), 1);
 }
 
-/**
- * Reads /proc/meminfo. Used is what programs could not get: total less `MemAvailable`.
- *
- * @throws Error when one of both is missing
- */
+/** Parses /proc/meminfo. Used memory is `MemTotal` minus `MemAvailable`. @throws Error if either is missing */
 export function parseMemory(procMeminfo: string): { usedBytes: number; totalBytes: number } {
   const kibibytes = (name: string) => {
     const text = new RegExp(`^${name}: +(\\d+) kB$`, "m").exec(procMeminfo)?.[1];
@@ -68,7 +63,7 @@ export function parseUptime(procUptime: string): number {
   return seconds;
 }
 
-/** Reads /proc/net/dev: two lines of headings, then name and 16 counters a line; 1st and 9th are bytes. */
+/** Parses /proc/net/dev: two header lines, then a name and 16 counters per line. The 1st and 9th count bytes. */
 export function parseNetworkCounters(procNetDev: string): NetworkCounters[] {
   return procNetDev
     .split("\n")

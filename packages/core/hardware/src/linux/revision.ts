@@ -1,5 +1,5 @@
 export interface Revision {
-  /** As `pi-4`; `pi-<type in hexadecimal>` for a type that is newer than this table. */
+  /** Such as `pi-4`, or `pi-<type in hexadecimal>` for a type newer than this table. */
   readonly family: string;
   readonly memoryBytes: number;
   /** The `1` of "Rev 1.1"; the leading number is always 1. */
@@ -34,7 +34,7 @@ const familyOfType: Readonly<Record<number, string>> = {
   0x1a: "cm5-lite",
 };
 
-/** Codes from before the Pi 2, which count up instead of carrying fields. Same source. */
+/** Sequential codes from before the Pi 2, which have no bit fields. Same source. */
 const oldStyle: Readonly<Record<number, readonly [family: string, mebibytes: number]>> = {
   0x02: ["pi-b", 256],
   0x03: ["pi-b", 256],
@@ -58,12 +58,11 @@ const oldStyle: Readonly<Record<number, readonly [family: string, mebibytes: num
 const NEW_STYLE = 1 << 23;
 
 /**
- * Decodes a revision code: `NOQuuuWuFMMMCCCCPPPPTTTTTTTTRRRR` in bits, F (bit 23) set, M the memory
- * (256 MiB doubled M times), T the type, R the revision. Bits above F tell about warranty and
- * overvoltage and are left out of account.
+ * Decodes a revision code with the bit layout `NOQuuuWuFMMMCCCCPPPPTTTTTTTTRRRR`: F (bit 23) is set, M is the memory
+ * size (256 MiB times 2^M), T the type and R the revision. The warranty and overvoltage bits above F are ignored.
  *
- * @param code hexadecimal, as `d04170`
- * @returns undefined when it is not a revision code
+ * @param code hexadecimal, such as `d04170`
+ * @returns undefined if it is not a revision code
  */
 export function decodeRevision(code: string): Revision | undefined {
   if (!/^[0-9a-f]{1,8}$/i.test(code)) return undefined;
@@ -95,7 +94,7 @@ const familyOfModel: readonly (readonly [name: string, family: string])[] = [
   ["Raspberry Pi 3", "pi-3"],
 ];
 
-/** Family by the name in the device tree; `generic` for a machine that is no Raspberry Pi we know. */
+/** Derives the family from the device tree's model name; `generic` if it is not a known Raspberry Pi. */
 export function familyFromModel(model: string): string {
   return familyOfModel.find(([name]) => model.startsWith(name))?.[1] ?? "generic";
 }

@@ -29,17 +29,17 @@ export async function findTemperatureFile(files: FileTree): Promise<string | und
 
 /** The kernel's driver for a Pi's firmware; its devices are named differently on every model. */
 const DRIVER = "sys/bus/platform/drivers/raspberrypi-firmware";
-/** What the driver of the firmware's voltage alarm is called. Source: Linux, drivers/hwmon/raspberrypi-hwmon.c. */
+/** hwmon name of the firmware's voltage alarm. Source: Linux, drivers/hwmon/raspberrypi-hwmon.c. */
 const ALARM_NAME = "rpi_volt";
 const VCGENCMD_TIMEOUT_MS = 1_000;
-/** It starts a process: where the kernel tells of low voltage by itself, the rest may be this old. */
+/** `vcgencmd` spawns a process, so its flags are cached this long if the kernel reports under-voltage itself. */
 const COMMAND_INTERVAL_MS = 10_000;
 
-/** How this machine tells what is wrong with its power; each of them undefined where it does not. */
+/** Readers for the power status; each is undefined if this machine does not support it. */
 export interface FirmwareSensors {
   /** Whether the voltage is, or was within two seconds, too low. */
   readonly underVoltage: (() => Promise<boolean | null>) | undefined;
-  /** All flags. @throws Error when they are there and cannot be had */
+  /** Reads all flags. @throws Error if they exist but cannot be read */
   readonly throttling: (() => Promise<Throttling | null>) | undefined;
 }
 
@@ -50,8 +50,9 @@ export interface FirmwareOptions {
 }
 
 /**
- * Finds out how this machine tells its flags. Raspberry Pi's kernels before 6.12 have a file with all of them. Later ones
- * have an alarm of low voltage that everybody may read, and `vcgencmd` for the rest, which needs the group `video`.
+ * Detects how this machine exposes its throttling flags. Raspberry Pi kernels before 6.12 have a file with all of them.
+ * Later kernels have a world-readable under-voltage alarm, and the rest come from `vcgencmd`, which needs the group
+ * `video`.
  */
 export async function findFirmwareSensors(
   files: FileTree,
@@ -100,7 +101,7 @@ async function askFirmware(vcgencmd: string): Promise<Throttling | null> {
   }
 }
 
-/** Repeats the last answer, or the last failure, until it is old. */
+/** Caches the last result or failure for `intervalMs`. */
 function atMostEvery<T>(
   intervalMs: number,
   monotonicMs: () => number,

@@ -16,16 +16,16 @@ import { type MachineNames, machineNames } from "./machine-names.ts";
 interface Components {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** `readMachineNames` when left out. */
+  /** Defaults to `readMachineNames`. */
   readonly read?: () => Promise<MachineNames>;
 }
 
-/** Names and addresses change without a word: another network, `hostnamectl`, a namesake that mDNS finds. */
+/** Names and addresses change without notification: a new network, `hostnamectl`, or an mDNS name conflict. */
 const INTERVAL_MS = 10_000;
 const NONE = machineNames({ hostName: "", mdnsName: undefined, searchDomains: [], interfaces: {} });
 
 export interface MachineNamesWatch extends Service {
-  /** As they were found last; none before the start. */
+  /** The most recently found names; empty before `start`. */
   current(): MachineNames;
   observe(listener: () => void): Unsubscribe;
 }
@@ -51,18 +51,18 @@ export function machineNamesWatch({ clock, logger, read = readMachineNames }: Co
   return { ...service, current: () => current, observe: (listener) => changes.on(listener) };
 }
 
-/** Where Avahi answers programs that do without D-Bus: a line with a question, a line with the answer. */
+/** Avahi's line-based request/response socket, for clients without D-Bus. */
 const AVAHI_SOCKET = "/run/avahi-daemon/socket";
 const AVAHI_WITHIN_MS = 1_000;
 const MAX_ANSWER_LENGTH = 1_000;
 const MAX_QUESTIONS = 4;
 
-/** All names and addresses of this machine, as they are now. Whatever cannot be found out is left out. */
+/** Reads this machine's current names and addresses, omitting any that cannot be determined. */
 export async function readMachineNames(): Promise<MachineNames> {
   const interfaces = lastingInterfaces();
   const known = { hostName: hostname(), searchDomains: await readSearchDomains(), interfaces };
   const { addresses } = machineNames({ ...known, mdnsName: undefined });
-  // All at once: Avahi does not speak on every interface, and takes its time to say so.
+  // Query in parallel: Avahi does not serve every interface, and is slow to report that.
   const answers = await Promise.all(addresses.slice(0, MAX_QUESTIONS).map(askAvahi));
   return machineNames({ ...known, mdnsName: answers.find((answer) => answer !== undefined) });
 }
@@ -71,14 +71,14 @@ async function readSearchDomains(): Promise<readonly string[]> {
   return searchDomainsIn(await readFile("/etc/resolv.conf", "utf8").catch(() => ""));
 }
 
-/** Pure: those of the last `search` or `domain` line, which is the one that counts: resolv.conf(5). */
+/** Returns the domains of the last `search` or `domain` line, which takes precedence (resolv.conf(5)). */
 export function searchDomainsIn(resolvConf: string): readonly string[] {
   const lines = [...resolvConf.matchAll(/^(?:search|domain)[ \t]+(.*)$/gm)];
   const domains = (lines.at(-1)?.[1] ?? "").split(/[ \t]+/);
   return domains.filter((domain) => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?\.?$/i.test(domain));
 }
 
-/** What mDNS calls one of this machine's addresses: after a conflict no other file or setting has that name. */
+/** Looks up the mDNS name of a local address. After a name conflict, no file or setting contains that name. */
 function askAvahi(address: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     let text = "";
@@ -89,7 +89,7 @@ function askAvahi(address: string): Promise<string | undefined> {
       text += part;
       if (text.includes("\n") || text.length > MAX_ANSWER_LENGTH) socket.destroy();
     });
-    // There is no Avahi, or it does not let us.
+    // Avahi is not running, or denies access.
     socket.on("error", () => {});
     socket.on("close", () => {
       clearTimeout(timer);

@@ -1,38 +1,38 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { homeDomains } from "@pi-controller/schema";
 
-/** By what other machines reach this one. Each list has the best first, each entry once. */
+/** The names and addresses at which this machine is reachable. Each list is deduplicated and sorted best first. */
 export interface MachineNames {
-  /** Names that somebody answers for now, as `pi-a.local`. */
+  /** Names known to resolve now, such as `pi-a.local`. */
   readonly answered: readonly string[];
-  /** What routers, resolvers and mDNS may make of the host name, and that itself. */
+  /** The host name, and the names that routers, resolvers and mDNS may derive from it. */
   readonly likely: readonly string[];
-  /** IP addresses: IPv4, unique-local and global IPv6, each of a cable before Wi-Fi. None that is loopback or link-local. */
+  /** IPv4, unique-local IPv6, then global IPv6, each with wired before Wi-Fi. Excludes loopback and link-local. */
   readonly addresses: readonly string[];
-  /** IP addresses in networks within this machine, as of its containers. */
+  /** IP addresses on host-internal networks, such as container bridges. */
   readonly innerAddresses: readonly string[];
 }
 
 export interface NameSources {
   readonly hostName: string;
-  /** What Avahi answers for, as `pi-a-2.local` when another machine is `pi-a`; undefined when it does not run. */
+  /** The name that Avahi publishes, such as `pi-a-2.local` if `pi-a` is taken; undefined if Avahi is not running. */
   readonly mdnsName: string | undefined;
-  /** Of /etc/resolv.conf. */
+  /** From /etc/resolv.conf. */
   readonly searchDomains: readonly string[];
   readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 }
 
 /** Interfaces between this machine and its own containers and virtual machines. */
 const INNER = /^(br-|cali|cni|docker|flannel|kube|lxc|lxdbr|podman|veth(?!0$)|virbr)/;
-/** A cable before the air, that before the rest: what is most likely there for people. */
+/** Wired, then wireless, then the rest: the order in which users are most likely to reach them. */
 const USUAL = [/^(eth|en)/, /^wl/];
 
-/** Pure: all names and addresses of a machine. */
+/** Derives all names and addresses of a machine, without I/O. */
 export function machineNames(sources: NameSources): MachineNames {
   const hostName = plain(sources.hostName);
   const [label = ""] = hostName.split(".");
   const answered = sources.mdnsName === undefined ? [] : [plain(sources.mdnsName)];
-  // Where mDNS gave this machine another name, its own in `local` is another machine's.
+  // If mDNS renamed this machine, `<hostname>.local` belongs to another one.
   const domains = [...sources.searchDomains.map(plain), ...homeDomains].filter(
     (domain) => domain !== "local" || answered.length === 0,
   );
@@ -52,7 +52,7 @@ export function machineNames(sources: NameSources): MachineNames {
   };
 }
 
-/** IPv4 first, which most can open; then what certificates have, then what is good on the internet. */
+/** IPv4 first (most widely reachable), then unique-local IPv6 (covered by certificates), then global IPv6. */
 function reach(address: string): number {
   if (!address.includes(":")) return 0;
   return /^f[cd]/i.test(address) ? 1 : 2;

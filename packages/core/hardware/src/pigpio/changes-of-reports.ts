@@ -5,9 +5,9 @@ import type { Report } from "./wire.ts";
 export interface WatchedLine {
   readonly edges: Edges;
   readonly activeLow: boolean;
-  /** When it was set up; in ns, since ticks start over while a line is watched. */
+  /** When the line was configured. In ns rather than ticks, which wrap around while a line is watched. */
   readonly sinceNs: bigint;
-  /** What was last on the wire. */
+  /** The last physical level. */
   high: boolean;
   /** Reports that were lost since its last edge. */
   lost: number;
@@ -15,17 +15,17 @@ export interface WatchedLine {
 
 const SEQUENCES = 2 ** 16;
 /**
- * How much too early a report may be stamped: the daemon stamps its samples, which it keeps for so long before it
- * looks at them (its option -b). What is older is of the time before a line was set up.
+ * How early a report's timestamp can be, because the daemon buffers samples for this long (its -b option). Older
+ * reports predate the line's configuration.
  */
 const SAMPLES_NS = 120_000_000n;
 
-/** Makes edges of reports, which have the levels of all lines each. */
+/** Derives edges from reports, each of which holds the levels of all lines. */
 export class ChangesOfReports {
   readonly #lines = new Map<number, WatchedLine>();
   #nextSequence: number | undefined;
 
-  /** For a new connection, whose reports are counted anew. */
+  /** Resets the state for a new connection, whose sequence numbers start over. */
   restart(): void {
     this.#lines.clear();
     this.#nextSequence = undefined;
@@ -45,10 +45,10 @@ export class ChangesOfReports {
     return mask >>> 0;
   }
 
-  /** @param timeOf when a tick was, in ns */
+  /** @param timeOf converts a tick to ns */
   edgesOf(report: Report, timeOf: (tick: number) => bigint): Edge[] {
     const missing = this.#missingBefore(report);
-    // Which lines a lost report was of nobody knows: it counts for each, so that no loss goes untold.
+    // A lost report could have affected any line, so count it for all of them.
     for (const watched of this.#lines.values()) watched.lost += missing;
     if (report.flags !== 0) return [];
     const timestampNs = timeOf(report.tick);

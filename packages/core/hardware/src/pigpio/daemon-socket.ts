@@ -19,7 +19,7 @@ export interface DaemonSocketOptions {
   readonly port: number;
 }
 
-/** A daemon on this machine answers within a millisecond; one that does not for so long hangs. */
+/** A local daemon responds within a millisecond, so after this long it is considered hung. */
 const ANSWER_MS = 3_000;
 const CONNECT_MS = 3_000;
 const MAX_PENDING = 4_096;
@@ -31,17 +31,17 @@ interface Pending {
   readonly reject: (error: Error) => void;
 }
 
-/** One connection to pigpiod. It answers commands in the order in which they came. */
+/** One connection to pigpiod, which answers commands in order. */
 export class DaemonSocket {
   readonly #socket: Socket;
   readonly #deadline: SingleTimer;
   readonly #pending: Pending[] = [];
-  /** Undefined on a connection of commands. */
+  /** Undefined on a command connection. */
   #onReports: ((reports: readonly Report[]) => void) | undefined;
   #lost: MeshError | undefined;
   #onLost: (error: MeshError) => void = () => {};
 
-  /** @throws MeshError UNAVAILABLE when nobody answers there */
+  /** @throws MeshError UNAVAILABLE if the connection fails */
   static async open(
     components: { readonly clock: Clock },
     { host, port }: DaemonSocketOptions,
@@ -67,7 +67,7 @@ export class DaemonSocket {
 
   private constructor({ clock }: { readonly clock: Clock }, socket: Socket, where: string) {
     this.#socket = socket;
-    // On a connection of reports, too, the answer to the command that made it one comes first.
+    // Even on a notification connection, the response to the command that opened it comes first.
     const answers = () => this.#onReports === undefined || this.#pending.length > 0;
     const received: Report[] = [];
     const push = inPieces(
@@ -92,16 +92,16 @@ export class DaemonSocket {
     this.#deadline = new SingleTimer(clock, () => lose(`no answer for ${ANSWER_MS} ms`));
   }
 
-  /** Told once, when the connection is lost, but not of `close`. */
+  /** Called once if the connection is lost, but not after `close`. */
   set onLost(listener: (error: MeshError) => void) {
     this.#onLost = listener;
     if (this.#lost !== undefined) listener(this.#lost);
   }
 
   /**
-   * @param gpio the first parameter, in most commands the GPIO
-   * @returns the result, 0 or above
-   * @throws MeshError what the daemon says is wrong, or UNAVAILABLE when the connection is lost
+   * @param gpio the first parameter, which is the GPIO in most commands
+   * @returns the non-negative result
+   * @throws MeshError for an error from the daemon, or UNAVAILABLE if the connection is lost
    */
   request(which: Command, gpio = 0, second = 0, extension?: number): Promise<number> {
     if (this.#lost !== undefined) return Promise.reject(this.#lost);
@@ -117,14 +117,14 @@ export class DaemonSocket {
     });
   }
 
-  /** Makes this a connection of reports. @returns the handle that the daemon knows it by */
+  /** Turns this into a notification connection. @returns the daemon's handle for it */
   async beginReports(listener: (reports: readonly Report[]) => void): Promise<number> {
     const handle = this.request(command.NOIB);
     this.#onReports = listener;
     return handle;
   }
 
-  /** Ends the connection; what waits for an answer fails. */
+  /** Closes the connection and rejects pending commands. */
   close(): void {
     this.#onLost = () => {};
     this.#lose(new MeshError("UNAVAILABLE", "The connection to pigpiod was closed"));

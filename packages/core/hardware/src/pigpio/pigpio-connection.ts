@@ -16,14 +16,14 @@ export interface PigpioConnectionComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The machine's monotonic clock, in ns: what edges are stamped with. */
+  /** The machine's monotonic clock, used to timestamp edges. */
   readonly nowNs: () => bigint;
 }
 
 export interface PigpioConnectionOptions {
-  /** As `127.0.0.1:8888`. */
+  /** Such as `127.0.0.1:8888`. */
   readonly address: string;
-  /** Whether a daemon that is not there at the start is looked for until it is, as one that is lost later. */
+  /** Whether to keep retrying if the daemon is unreachable at startup, as after a lost connection. */
   readonly waits?: boolean;
 }
 
@@ -32,13 +32,13 @@ export type Request = (which: Command, gpio?: number, second?: number, extension
 
 /** An adapter whose set-up has to be restored when the daemon was restarted. */
 export interface PigpioUser {
-  /** Sets all of it up over a new connection, before anybody else may use that. */
+  /** Restores the configuration over a new connection, before that connection is available to other callers. */
   restore(request: Request): Promise<void>;
   reports?(reports: readonly Report[]): void;
 }
 
 const RECONNECT: BackoffOptions = { initialMs: 500, maximumMs: 30_000, jitterFraction: 0.2 };
-/** Short against 35 minutes, beyond which a tick is ambiguous, and against what two clocks drift apart in. */
+/** Well below the 35 minutes after which a tick is ambiguous, and short enough to keep clock drift negligible. */
 const TICK_INTERVAL_MS = 10_000;
 
 interface Session {
@@ -49,8 +49,8 @@ interface Session {
 }
 
 /**
- * The way to pigpiod, shared by `pigpioGpio`, which starts and stops it, and `pigpioPwm`. When it is lost it comes back,
- * with all that was set up.
+ * The connection to pigpiod, shared by `pigpioGpio`, which starts and stops it, and `pigpioPwm`. It reconnects
+ * automatically and restores the configuration.
  */
 export class PigpioConnection implements Service {
   readonly name = "pigpiod";
@@ -72,12 +72,12 @@ export class PigpioConnection implements Service {
     this.#waits = waits ?? false;
   }
 
-  /** Why nothing can be asked of the daemon now, for people; null when it can, or when nobody tries. */
+  /** Human-readable reason why the daemon is unreachable; null while connected or stopped. */
   get problem(): string | null {
     return this.#running && this.#session === undefined ? this.#lost.message : null;
   }
 
-  /** @throws MeshError FAILED_PRECONDITION when there is no daemon and it does not wait for one */
+  /** @throws MeshError FAILED_PRECONDITION if the daemon is unreachable and `waits` is off */
   async start(signal: AbortSignal): Promise<void> {
     if (this.#running) return;
     signal.throwIfAborted();
@@ -110,7 +110,7 @@ export class PigpioConnection implements Service {
     this.#lost = new MeshError("FAILED_PRECONDITION", "The connection to pigpiod is not started");
   }
 
-  /** A user that is added is restored with each new connection from then on. */
+  /** Registers a user to be restored on every subsequent connection. */
   addUser(user: PigpioUser): void {
     this.#users.push(user);
   }
@@ -121,14 +121,14 @@ export class PigpioConnection implements Service {
       ? Promise.reject(this.#lost)
       : this.#session.commands.request(which, gpio, second, extension);
 
-  /** Has changes of the lines whose bits are set be reported, and of no others. */
+  /** Subscribes to changes of exactly the lines in `mask`. */
   async watch(mask: number, request: Request = this.request): Promise<void> {
     const handle = this.#session?.handle ?? this.#opening?.handle;
     if (handle === undefined) throw this.#lost;
     await request(command.NB, handle, mask);
   }
 
-  /** When a tick of the daemon was, in ns of the machine's monotonic clock. */
+  /** Converts a daemon tick to ns on the machine's monotonic clock. */
   timeOf(tick: number): bigint {
     const anchor = (this.#session ?? this.#opening)?.anchor;
     return anchor === undefined ? this.#components.nowNs() : timeOfTick(anchor, tick);
@@ -160,7 +160,7 @@ export class PigpioConnection implements Service {
     }
   }
 
-  /** The daemon's time was asked for in the middle between two moments of ours. */
+  /** Assumes that the daemon read its tick halfway through the round trip. */
   async #anchor(request: Request): Promise<TickAnchor> {
     const { nowNs } = this.#components;
     const before = nowNs();
@@ -176,7 +176,7 @@ export class PigpioConnection implements Service {
       async () => {
         session.anchor = await this.#anchor(request);
       },
-      // Lost connections are told by their sockets.
+      // The sockets report lost connections.
       (error) => this.#components.logger.debug({ error }, "pigpiod did not tell its time"),
     );
   }

@@ -12,15 +12,15 @@ export type PigpioHardwareComponents = Omit<PigpioConnectionComponents, "nowNs">
 export interface PigpioHardwareOptions {
   readonly board: Pick<Board, "i2cBuses" | "spiDevices">;
   readonly header: Header;
-  /** As `127.0.0.1:8888`. */
+  /** Such as `127.0.0.1:8888`. */
   readonly address: string;
 }
 
 const nowNs = () => process.hrtime.bigint();
 
 /**
- * A header through pigpio's daemon; I2C and SPI through the kernel. A daemon that is not there yet, as when a machine
- * starts, is looked for until it is; until then calls fail.
+ * GPIO and PWM through pigpiod; I2C and SPI through the kernel. If the daemon is not running yet, as during boot, calls
+ * fail while the connection is retried.
  */
 export function pigpioHardware(
   components: PigpioHardwareComponents,
@@ -34,9 +34,9 @@ export function pigpioHardware(
 }
 
 /**
- * The same, if the daemon answers.
+ * Like `pigpioHardware`, but returns undefined if the daemon does not respond.
  *
- * @param withinMs a daemon on this machine answers at once, or there is none
+ * @param withinMs can be short, because a local daemon responds immediately
  */
 export async function pigpioHardwareIfThere(
   components: PigpioHardwareComponents,

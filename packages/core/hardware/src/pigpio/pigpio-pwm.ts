@@ -26,20 +26,19 @@ export interface PigpioPwmOptions {
 }
 
 /**
- * Of hardware: it divides 250 MHz (375 on a Pi 4); at 5 MHz fifty steps of a duty cycle are left.
- * Source: pigpio.c, `gpioHardwarePWM`.
+ * Hardware PWM divides 250 MHz (375 on a Pi 4), which leaves 50 duty cycle steps at 5 MHz. Source: pigpio.c,
+ * `gpioHardwarePWM`.
  */
 const HARDWARE = { minFrequencyHz: 1, maxFrequencyHz: 5_000_000 } as const;
 const HARDWARE_RANGE = 1_000_000;
 /**
- * By DMA there are 18 frequencies, and the nearest one is taken: 8000, 4000, 2000, 1600, 1000, 800, 500, 400, 320,
- * 250, 200, 160, 100, 80, 50, 40, 20 and 10 Hz unless the daemon was told to sample otherwise than each 5 us
- * (abyz.me.uk/rpi/pigpio/pigs.html, "PFS"). A servo takes 50 Hz and a duty cycle of 0.025 to 0.125 (500 to 2500 us),
- * in steps of 5 us.
+ * DMA PWM uses the nearest of 18 frequencies. At the default 5 us sample interval they are 8000, 4000, 2000, 1600,
+ * 1000, 800, 500, 400, 320, 250, 200, 160, 100, 80, 50, 40, 20 and 10 Hz (abyz.me.uk/rpi/pigpio/pigs.html, "PFS"). A
+ * servo needs 50 Hz and a duty cycle of 0.025 to 0.125 (500 to 2500 us), in steps of 5 us.
  */
 const BY_DMA = { minFrequencyHz: 10, maxFrequencyHz: 8_000 } as const;
 
-/** PWM through pigpiod, by hardware at the pins that have it and by DMA, called software, at all. */
+/** PWM through pigpiod: hardware PWM on the pins that have it, and DMA PWM (reported as software) on all pins. */
 export function pigpioPwm({ connection }: PigpioPwmComponents, { pins, lines }: PigpioPwmOptions): PwmDriver {
   const outputs = [...hardwareOutputs(pins, HARDWARE, false), ...softwareOutputs(lines, BY_DMA)];
   const queue = deviceQueue();
@@ -86,7 +85,7 @@ export function pigpioPwm({ connection }: PigpioPwmComponents, { pins, lines }: 
         const output = claims.check(line, method, setting);
         const { request } = connection;
         const signal = signalOf(setting, await stepsAt(output, setting, request));
-        // Before the pin hears of it: what is attached to it may be a motor.
+        // Check before changing the pin, which may be driving a motor.
         if (!isCloseTo(setting, signal.made, granted)) throw notMadeSo(line, method, setting, [signal.made]);
         claims.hold(output);
         settings.set(line, setting);
@@ -106,17 +105,17 @@ export function pigpioPwm({ connection }: PigpioPwmComponents, { pins, lines }: 
   };
 }
 
-/** What is told to the daemon. */
+/** The parameters sent to the daemon. */
 interface Signal {
   readonly hertz: number;
-  /** Of `range`, for how many it is high. */
+  /** Number of steps out of `range` for which the pin is high. */
   readonly steps: number;
   readonly range: number;
-  /** What that makes of the pin. */
+  /** The resulting signal. */
   readonly made: PwmSetting;
 }
 
-/** What an output has at a frequency. Only reads: a signal that runs at the line is left alone. */
+/** An output's actual frequency and resolution for a requested frequency. Does not disturb a running signal. */
 async function stepsAt(
   { line, method }: PwmOutput,
   { frequencyHz }: PwmSetting,
@@ -132,14 +131,14 @@ async function stepsAt(
 }
 
 function signalOf({ dutyCycle, inverted }: PwmSetting, { frequencyHz, range }: DmaSteps): Signal {
-  // pigpio turns no signal upside down; one that is on for the rest of the time is the same.
+  // pigpio cannot invert a signal, but the complementary duty cycle is equivalent.
   const steps = Math.round((inverted ? 1 - dutyCycle : dutyCycle) * range);
   const share = steps / range;
   const made = { frequencyHz, dutyCycle: inverted ? 1 - share : share, inverted };
   return { hertz: frequencyHz, steps, range, made };
 }
 
-/** @returns what it has become */
+/** @returns the actual signal */
 async function apply(
   { line, method }: PwmOutput,
   { hertz, made, range, steps }: Signal,
@@ -150,36 +149,38 @@ async function apply(
     return { ...made, frequencyHz: await request(command.PFG, line) };
   }
   await request(command.PFS, line, hertz);
-  // As many steps as there are at this frequency; it keeps the share of a signal that runs.
+  // Use the full resolution at this frequency. Changing the range preserves a running signal's duty cycle.
   await request(command.PRS, line, range);
   await request(command.PWM, line, steps);
   return made;
 }
 
-/** How long one turn of each of pigpio's frequencies takes, in samples. Source: pigpio.c, `pwmRealRange`. */
+/** The period of each pigpio frequency, in samples. Source: pigpio.c, `pwmRealRange`. */
 const SAMPLES = [
   25, 50, 100, 125, 200, 250, 400, 500, 625, 800, 1_000, 1_250, 2_000, 2_500, 4_000, 5_000, 10_000, 20_000,
 ];
-/** Microseconds between two samples, as the daemon is told at its start. Source: pigpio.h, `gpioCfgClock`. */
+/** The sample intervals that the daemon can be started with. Source: pigpio.h, `gpioCfgClock`. */
 const SAMPLE_US = [1, 2, 4, 5, 8, 10];
 const DEFAULT_SAMPLE_US = 5;
 
 export interface DmaSteps {
   readonly frequencyHz: number;
-  /** So many steps has a duty cycle. */
+  /** Number of duty cycle steps. */
   readonly range: number;
 }
 
-/** How often a daemon samples, in us, by what it has at any line. */
+/** Infers the daemon's sample interval, in us, from any line's frequency and range. */
 export function sampleIntervalOf({ frequencyHz, range }: DmaSteps): number {
-  // Somebody else has left hardware PWM on there.
+  // Another program left hardware PWM enabled on this line.
   if (!SAMPLES.includes(range)) return DEFAULT_SAMPLE_US;
   const measured = 1e6 / (frequencyHz * range);
   const distance = (us: number) => Math.abs(us - measured);
   return SAMPLE_US.reduce((nearest, us) => (distance(us) < distance(nearest) ? us : nearest));
 }
 
-/** What the daemon makes of a frequency: the nearest one, the higher of two. Source: pigpio.c, `gpioSetPWMfrequency`. */
+/**
+ * Rounds a frequency as the daemon does: to the nearest, with ties going up. Source: pigpio.c, `gpioSetPWMfrequency`.
+ */
 export function nearestSteps(wantedHz: number, sampleUs: number): DmaSteps {
   const all = SAMPLES.map((range) => ({ frequencyHz: Math.round(1e6 / (range * sampleUs)), range }));
   const distance = ({ frequencyHz }: DmaSteps) => Math.abs(frequencyHz - wantedHz);

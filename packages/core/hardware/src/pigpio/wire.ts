@@ -13,7 +13,7 @@ export const command = {
   PWM: 5,
   /** Range of the duty cycle. */
   PRS: 6,
-  /** Frequency of PWM by DMA; gives the one that it has become. */
+  /** Sets the DMA PWM frequency and returns the actual one. */
   PFS: 7,
   /** Levels of GPIO0 to 31, as bits. */
   BR1: 10,
@@ -29,21 +29,21 @@ export const command = {
   PRG: 22,
   /** Frequency of PWM, of either kind. */
   PFG: 23,
-  /** Range that the hardware has at the frequency now. */
+  /** The real range at the current frequency. */
   PRRG: 24,
   PIGPV: 26,
   /** Duty cycle of PWM, of either kind. */
   GDC: 83,
   /** Hardware PWM: frequency, and as extension the duty cycle in millionths. */
   HP: 86,
-  /** Glitch filter: a level has to stand for so many microseconds to be reported. */
+  /** Glitch filter: a level must be stable for this many microseconds to be reported. */
   FG: 97,
-  /** Makes the connection that it comes over one of reports; gives a handle. */
+  /** Turns the current connection into a notification connection and returns a handle. */
   NOIB: 99,
 } as const;
 export type Command = (typeof command)[keyof typeof command];
 
-/** Commands whose result is 32 bits without a sign: they cannot fail. */
+/** Commands that cannot fail and return an unsigned 32-bit result. */
 const unsigned: ReadonlySet<number> = new Set([command.BR1, command.TICK, command.PIGPV]);
 
 export const RESPONSE_BYTES = 16;
@@ -56,9 +56,9 @@ export interface Response {
 }
 
 export interface Report {
-  /** Grows by one with each report, modulo 2 to the 16. */
+  /** Incremented with each report, modulo 2^16. */
   readonly sequence: number;
-  /** 0 for changes; anything else is a watchdog, a sign of life or an event. */
+  /** 0 for level changes; anything else is a watchdog, keep-alive or event. */
   readonly flags: number;
   /** Microseconds, 32 bits. */
   readonly tick: number;
@@ -66,7 +66,7 @@ export interface Report {
   readonly levels: number;
 }
 
-/** Four numbers of 32 bits, low byte first: command, two parameters, length of the extension; then the extension. */
+/** Four little-endian 32-bit words (command, two parameters, extension length), followed by the extension. */
 export function encodeCommand(which: Command, first: number, second: number, extension?: number): Buffer {
   const bytes = Buffer.alloc(extension === undefined ? RESPONSE_BYTES : RESPONSE_BYTES + 4);
   bytes.writeUInt32LE(which, 0);
@@ -79,7 +79,7 @@ export function encodeCommand(which: Command, first: number, second: number, ext
   return bytes;
 }
 
-/** @param bytes the 16 bytes of an answer: command and parameters come back, the last number is the result */
+/** @param bytes a 16-byte response: the echoed command and parameters, then the result */
 export function decodeResponse(bytes: Buffer): Response {
   const which = bytes.readUInt32LE(0);
   return { command: which, result: unsigned.has(which) ? bytes.readUInt32LE(12) : bytes.readInt32LE(12) };
@@ -96,11 +96,11 @@ export function decodeReport(bytes: Buffer): Report {
 }
 
 /**
- * Cuts a stream into pieces, however it arrives; keeps less than one piece.
+ * Splits a stream into frames regardless of chunk boundaries, buffering less than one frame.
  *
- * @param sizeOfNext in bytes, asked before each piece
- * @param take given each piece before the size of the next one is asked for
- * @returns what takes the chunks of the stream
+ * @param sizeOfNext size in bytes, called before each frame
+ * @param take receives each frame before `sizeOfNext` is called again
+ * @returns a function that consumes the stream's chunks
  */
 export function inPieces(sizeOfNext: () => number, take: (piece: Buffer) => void): (chunk: Buffer) => void {
   let rest: Buffer = Buffer.alloc(0);
@@ -111,12 +111,12 @@ export function inPieces(sizeOfNext: () => number, take: (piece: Buffer) => void
       from += size;
       take(all.subarray(from - size, from));
     }
-    // Copied: what is left of a chunk would keep all of it in memory.
+    // Copy the remainder, because a subarray would keep the whole chunk in memory.
     rest = Buffer.from(all.subarray(from));
   };
 }
 
-/** What an error of pigpiod means (pigpio.h, "Error Codes"). */
+/** Converts a pigpiod error code to a MeshError (pigpio.h, "Error Codes"). */
 export function commandError(which: number, gpio: number, result: number): MeshError {
   const name = Object.entries(command).find(([, number]) => number === which)?.[0] ?? String(which);
   switch (result) {
@@ -147,20 +147,20 @@ export function commandError(which: number, gpio: number, result: number): MeshE
   }
 }
 
-/** How pigpiod's time lies to the machine's: at `tick` it was `ns`. */
+/** The same instant on pigpiod's clock and on the machine's. */
 export interface TickAnchor {
-  /** Microseconds, 32 bits: starts over every 72 minutes. */
+  /** Microseconds, 32 bits; wraps every 72 minutes. */
   readonly tick: number;
   /** Nanoseconds of the machine's monotonic clock. */
   readonly ns: bigint;
 }
 
-/** From one tick to another in microseconds, over the point where they start over; right within 35 minutes. */
+/** Microseconds between two ticks, allowing for wraparound. Valid for up to 35 minutes. */
 export function ticksBetween(from: number, to: number): number {
   return (to - from) | 0;
 }
 
-/** @returns when a tick was, in ns of the machine's monotonic clock; right within 35 minutes of the anchor */
+/** @returns the tick in ns on the machine's monotonic clock; valid within 35 minutes of the anchor */
 export function timeOfTick(anchor: TickAnchor, tick: number): bigint {
   return anchor.ns + BigInt(ticksBetween(anchor.tick, tick)) * 1_000n;
 }

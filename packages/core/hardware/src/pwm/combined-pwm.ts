@@ -3,10 +3,10 @@ import { deviceQueue } from "../device-queue.ts";
 import type { PwmDriver, PwmOutput } from "./pwm-driver.ts";
 import { otherMethod } from "./pwm-rules.ts";
 
-/** Two drivers as one: asked for a method, it asks the one that has it. */
+/** Combines a hardware and a software PWM driver, dispatching by method. */
 export function combinedPwm(byMethod: Readonly<Record<PwmOutput["method"], PwmDriver>>): PwmDriver {
   const queue = deviceQueue();
-  /** By which method a line has its signal. */
+  /** The method of each line's active signal. */
   const methods = new Map<number, PwmOutput["method"]>();
 
   return {
@@ -25,7 +25,7 @@ export function combinedPwm(byMethod: Readonly<Record<PwmOutput["method"], PwmDr
     outputs() {
       const hardware = byMethod.hardware.outputs();
       const fixed = new Set(hardware.filter(({ fixedFunction }) => fixedFunction).map(({ line }) => line));
-      // By software the line would be taken as GPIO.
+      // Software PWM would claim a fixed-function pin as a GPIO line.
       const software = byMethod.software.outputs().filter(({ line }) => !fixed.has(line));
       return [...hardware, ...software];
     },
@@ -43,7 +43,7 @@ export function combinedPwm(byMethod: Readonly<Record<PwmOutput["method"], PwmDr
     async end(line, leave) {
       await queue.run(async () => {
         const method = methods.get(line);
-        // One that failed to begin may go on trying.
+        // A signal that failed to start may still be retrying.
         const drivers = method === undefined ? [byMethod.hardware, byMethod.software] : [byMethod[method]];
         for (const driver of drivers) await driver.end(line, leave);
         methods.delete(line);

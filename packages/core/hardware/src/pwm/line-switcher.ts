@@ -1,32 +1,32 @@
 import type { Level } from "../schemas/pin.ts";
 
-/** What a switcher makes of a line that is an output already. */
+/** The signal to generate on a line that is already an output. */
 export interface LineSignal extends Pick<Waveform, "periodMs" | "onMs"> {
-  /** On is low. */
+  /** Active low. */
   readonly inverted: boolean;
 }
 
-/** Port: switches lines on and off in time, for PWM by software. */
+/** Port: toggles lines on schedule, for software PWM. */
 export interface LineSwitcher {
   /**
-   * Begins a signal or changes it. The line is as the signal has it when this resolves. One that could not be driven
-   * keeps its signal: it is tried again with each change.
+   * Starts or changes a signal. The line matches the signal when this resolves. A line that could not be driven keeps
+   * its signal and is retried at each transition.
    *
    * @throws MeshError as `GpioDriver.write`
    */
   change(line: number, signal: LineSignal): Promise<void>;
-  /** Leaves a line as it is at this moment. Nothing switches it any more when this resolves. */
+  /** Stops toggling a line and leaves it at its current level. No more writes occur once this resolves. */
   halt(line: number): Promise<void>;
 }
 
-/** What a line has to be for a signal to be on or off. */
+/** The line level for a signal's on or off phase. */
 export function levelWhen(on: boolean, inverted: boolean): Level {
   return on === inverted ? "low" : "high";
 }
 
-/** A signal in time: when it began, how long a turn is and for how much of each it is on. */
+/** A periodic signal's origin, period and on time. */
 export interface Waveform {
-  /** When a turn began, in ms of the monotonic clock; all others begin a multiple of the period from it. */
+  /** Monotonic start time of one period. All other periods start a whole number of periods from it. */
   readonly originMs: number;
   readonly periodMs: number;
   /** From 0 to the period. */
@@ -35,19 +35,16 @@ export interface Waveform {
 
 export interface Phase {
   readonly on: boolean;
-  /** When it changes next, in ms of the monotonic clock; null when it never does. */
+  /** Monotonic time of the next transition; null if there is none. */
   readonly changesAtMs: number | null;
 }
 
-/**
- * A timer that fires at the very moment of a change must find the change done: sums of fractions are off by less than
- * this, in ms.
- */
+/** Tolerance for floating-point error, so that a timer firing exactly at a transition sees the new phase. */
 const ROUNDING_MS = 1e-6;
 
 /**
- * Where a signal is at a moment. Computed from its origin, never from the change before: a timer that is late makes one
- * edge late and shifts no other, and a process that slept through turns leaves them out.
+ * A signal's phase at a given time. It is computed from the origin rather than the previous transition, so a late timer
+ * delays only one edge and a stalled process skips the periods that it missed.
  */
 export function phaseAt({ originMs, periodMs, onMs }: Waveform, nowMs: number): Phase {
   if (onMs <= 0) return { on: false, changesAtMs: null };
@@ -58,10 +55,10 @@ export function phaseAt({ originMs, periodMs, onMs }: Waveform, nowMs: number): 
 }
 
 /**
- * Begins a signal, or changes one within its turn: frequent changes do not make it stay on, as beginning a
- * new turn with each change would.
+ * Starts a signal, or changes one without restarting its period. Restarting on each change would let frequent changes
+ * hold the signal on.
  *
- * @param before undefined: there was none
+ * @param before undefined if there was no signal
  */
 export function changed(
   before: Waveform | undefined,

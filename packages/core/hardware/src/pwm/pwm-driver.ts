@@ -10,9 +10,9 @@ export interface PwmOutput {
   readonly minFrequencyHz: number;
   readonly maxFrequencyHz: number;
   /**
-   * Whether the machine gave the pin to this channel when it started, and nothing gives it back later: taking the
-   * pin as a GPIO line ends its PWM until the next start. Such a pin is made low or high by its channel alone, and
-   * cannot become an input. Source: Linux, drivers/pinctrl/bcm/pinctrl-bcm2835.c (`bcm2835_pmx_gpio_set_direction`,
+   * Whether the pin was assigned to this channel at boot and cannot be reassigned to it: requesting it as a GPIO line
+   * disables its PWM until the next boot. Such a pin can be set low or high only through its channel, and cannot become
+   * an input. Source: Linux, drivers/pinctrl/bcm/pinctrl-bcm2835.c (`bcm2835_pmx_gpio_set_direction`,
    * `bcm2835_pmx_gpio_disable_free`) and pinctrl-rp1.c (`rp1_pmx_gpio_set_direction`).
    */
   readonly fixedFunction: boolean;

@@ -25,11 +25,11 @@ export function softwareOutputs(lines: readonly number[], range: FrequencyRange)
   return lines.map((line) => ({ line, method: "software", channel: `software-${line}`, ...common }));
 }
 
-/** Which output has which channel, and what may be asked of it: the rules that all adapters keep alike. */
+/** Tracks channel ownership and validates requests, with the same rules for all adapters. */
 export class PwmClaims {
   #outputs: readonly PwmOutput[] = [];
   readonly #byLine = new Map<number, PwmOutput>();
-  /** Why nothing can be asked; undefined while the adapter is started. */
+  /** Creates the error that rejects calls; undefined while the adapter is started. */
   #refusal: (() => MeshError) | undefined = pwmNotStarted;
 
   start(outputs: readonly PwmOutput[]): void {
@@ -38,7 +38,7 @@ export class PwmClaims {
     this.#refusal = undefined;
   }
 
-  /** @returns what was held */
+  /** @returns the outputs that were held */
   stop(refusal = pwmNotStarted): readonly PwmOutput[] {
     const held = this.allHeld();
     this.#byLine.clear();
@@ -47,11 +47,11 @@ export class PwmClaims {
   }
 
   /**
-   * Says whether a setting could be given to an output now. Changes nothing: `hold` does, once the hardware agreed.
+   * Validates a setting without changing anything. Call `hold` once the hardware has accepted it.
    *
    * @returns the output
-   * @throws MeshError OUT_OF_RANGE, FAILED_PRECONDITION when its channel is in use by another pin,
-   *   the line has a signal by the other method, or the adapter is stopped
+   * @throws MeshError OUT_OF_RANGE; FAILED_PRECONDITION if another pin uses the channel, the line has a signal by the
+   *   other method, or the adapter is stopped
    */
   check(line: number, method: PwmOutput["method"], setting: PwmSetting): PwmOutput {
     this.#demandStarted();
@@ -114,21 +114,21 @@ function checkRange(output: PwmOutput, { frequencyHz, dutyCycle }: PwmSetting): 
   }
 }
 
-/** What the adapters of `PwmDriver` say in the same words. */
+/** An error that all `PwmDriver` adapters share. */
 
 function pwmNotStarted(): MeshError {
   return new MeshError("FAILED_PRECONDITION", "PWM is not started");
 }
 
 /**
- * How far a signal may be from what was asked for: a hundredth of a turn in its duty cycle, a fiftieth in its frequency.
- * What is further off would move a servo or a motor to where nobody sent it.
+ * Maximum deviation from the requested signal: 0.01 in duty cycle and 2 % in frequency. More would move a servo or
+ * motor to an unintended position.
  */
 const TOLERANCE = { dutyCycle: 0.01, frequency: 0.02 } as const;
-/** Sums of fractions are off by less. */
+/** Tolerance for floating-point error. */
 const ROUNDING = 1e-9;
 
-/** Whether a signal is what was asked for, as closely as PWM promises; of what was granted the nearest is close enough. */
+/** Whether a signal is within tolerance of the request. For a `granted` value, the nearest match always passes. */
 export function isCloseTo(asked: PwmSetting, made: PwmSetting, granted?: GrantedSignal): boolean {
   return (
     (asked.dutyCycle === granted?.dutyCycle ||
@@ -138,7 +138,7 @@ export function isCloseTo(asked: PwmSetting, made: PwmSetting, granted?: Granted
   );
 }
 
-/** @param possible what comes closest */
+/** @param possible the closest achievable signals */
 export function notMadeSo(
   line: number,
   method: PwmOutput["method"],
@@ -160,7 +160,7 @@ export function otherMethod(line: number, held: PwmOutput["method"], wanted: Pwm
   );
 }
 
-/** Waits for all signals that are being ended. @throws AggregateError of those that could not be */
+/** Waits for all signals to end. @throws AggregateError with the failures */
 export async function allEnded(endings: readonly Promise<void>[]): Promise<void> {
   const results = await Promise.allSettled(endings);
   const failed = results.flatMap((result) =>

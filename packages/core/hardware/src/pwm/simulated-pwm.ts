@@ -7,19 +7,19 @@ import { hardwareOutputs, PwmClaims } from "./pwm-rules.ts";
 export interface SimulatedPwmOptions {
   /** The pins of the header that have PWM. */
   readonly pins: readonly PwmPin[];
-  /** As with PWM of the kernel; false when left out. */
+  /** True emulates the kernel's PWM. Defaults to false. */
   readonly fixedFunction?: boolean;
 }
 
-/** What a test or a demonstration sees and does behind the driver's back. */
+/** Lets tests and demos inspect and manipulate the simulated PWM directly. */
 export interface SimulatedPwmControl {
-  /** What is at a pin; null when there is no signal. */
+  /** The signal on a pin, or null if there is none. */
   signalAt(line: number): PwmSetting | null;
-  /** Lets each call for the pin fail for this reason; null: it works again. */
+  /** Makes every call for the pin fail with this reason; null clears the fault. */
   fail(line: number, reason: string | null): void;
 }
 
-/** The clock that it divides, so that a step is 20 ns. */
+/** The source clock, which gives a 20 ns step. */
 const CLOCK_HZ = 50_000_000;
 const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 1_000_000 };
 
@@ -56,7 +56,7 @@ export function simulatedPwm(
       const output = claims.check(line, method, setting);
       throwIfFailing(line);
       claims.hold(output);
-      // A signal that was left on at another pin of the channel is over.
+      // End any signal left running on another pin of this channel.
       for (const other of outputs) if (other.channel === output.channel) signals.delete(other.line);
       const became = divided(setting);
       signals.set(line, became);
@@ -73,7 +73,7 @@ export function simulatedPwm(
   };
 }
 
-/** What a divider of whole steps makes of a setting. */
+/** Rounds a setting as an integer clock divider would. */
 function divided({ frequencyHz, dutyCycle, inverted }: PwmSetting): PwmSetting {
   const period = Math.round(CLOCK_HZ / frequencyHz);
   return {

@@ -5,7 +5,7 @@ import type { PwmDriver } from "./pwm-driver.ts";
 import { allEnded, PwmClaims, softwareOutputs } from "./pwm-rules.ts";
 
 export interface SoftwarePwmComponents {
-  /** Started and stopped by others; its lines stay with it after the end of a signal, as outputs that are off. */
+  /** Started and stopped by the caller. After a signal ends, its line remains held as an inactive output. */
   readonly gpio: Pick<GpioDriver, "configure" | "write">;
   readonly switcher: LineSwitcher;
 }
@@ -15,15 +15,12 @@ export interface SoftwarePwmOptions {
   readonly lines: readonly number[];
 }
 
-/**
- * Edges are late by a tenth of a millisecond at times, see `switching-thread.ts`: at 100 Hz that is as much as a duty
- * cycle may be off.
- */
+/** Edges can be 0.1 ms late (see `switching-thread.ts`), which at 100 Hz equals the duty cycle tolerance. */
 const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 100 };
-/** A thousandth of the shortest turn: no duty cycle is off by more than half of that. */
+/** A thousandth of the shortest period, so rounding changes a duty cycle by at most 0.0005. */
 const STEP_MS = 0.01;
 
-/** PWM by switching a line in time: up to 100 Hz, with pulses in steps of 10 us. */
+/** Software PWM that toggles a line at up to 100 Hz, with a pulse resolution of 10 us. */
 export function softwarePwm(
   { gpio, switcher }: SoftwarePwmComponents,
   options: SoftwarePwmOptions,
@@ -34,7 +31,7 @@ export function softwarePwm(
   const invertedAt = new Map<number, boolean>();
   const claims = new PwmClaims();
 
-  /** Makes an output of the line that is off. One that is turned upside down begins anew. */
+  /** Configures the line as an inactive output. Also restarts a signal whose polarity changes. */
   async function begin(line: number, inverted: boolean): Promise<void> {
     await off(line);
     const level = levelWhen(false, inverted);

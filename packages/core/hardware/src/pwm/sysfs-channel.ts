@@ -6,7 +6,7 @@ import { deviceError } from "../native-part.ts";
 import type { PwmSetting } from "./pwm-driver.ts";
 
 export interface SysfsChannelOptions {
-  /** Folder of the controller, as `/sys/class/pwm/pwmchip0`. */
+  /** The controller's directory, such as `/sys/class/pwm/pwmchip0`. */
   readonly chip: string;
   readonly number: number;
 }
@@ -20,17 +20,17 @@ const PERMISSION_HINT =
 
 /** One channel of a PWM controller in sysfs. Its calls must not overlap. */
 export interface SysfsChannel {
-  /** @returns what the kernel says that it has become */
+  /** @returns the resulting state, read back from the kernel */
   apply(wanted: SysfsPwmState): Promise<SysfsPwmState>;
-  /** Ends the signal, with the pin off, and gives the channel back. Not open: nothing happens. */
+  /** Turns the pin off and unexports the channel. Does nothing if it is not exported. */
   close(): Promise<void>;
 }
 
 /**
- * Makes the kernel show the channel's files. One that is shown already is taken over: sysfs knows no owners, and it
- * may be what a process of ours left when it was killed.
+ * Exports a channel. An already exported channel is taken over, because sysfs has no owners and a killed peer may have
+ * left it.
  *
- * @throws MeshError FAILED_PRECONDITION when a driver of the kernel uses the channel, or files may not be written
+ * @throws MeshError FAILED_PRECONDITION if a kernel driver uses the channel or its files are not writable
  */
 export async function openChannel(
   { clock }: { readonly clock: Clock },
@@ -69,7 +69,7 @@ export async function openChannel(
     try {
       await write(`${chip}/export`, String(number));
     } catch (error) {
-      // Between the look and the write somebody else may have done it.
+      // Another process may have exported it since the check.
       if (!(await exists())) throw error;
     }
   }
@@ -86,7 +86,7 @@ export async function openChannel(
     async close() {
       if (!(await exists())) return;
       const state = await read();
-      // A controller that is stopped within a period may leave the pin as it was at that moment.
+      // A controller that is disabled mid-period may leave the pin at its current level.
       if (state.dutyNs !== 0) await write(`${folder}/duty_cycle`, "0");
       if (state.enabled) await write(`${folder}/enable`, "0");
       await write(`${chip}/unexport`, String(number));
@@ -111,14 +111,14 @@ async function readText(path: string): Promise<string> {
 
 async function write(path: string, value: string): Promise<void> {
   try {
-    // Neither created, since one that is missing is a channel that is gone, nor read: `export` cannot be.
+    // No O_CREAT, because a missing file means that the channel is gone. Write-only, because `export` is unreadable.
     await writeFile(path, value, { flag: constants.O_WRONLY });
   } catch (error) {
     throw sysfsError(error, path, value);
   }
 }
 
-/** @returns what an error of the kernel means to the caller */
+/** @returns the kernel error as a MeshError */
 function sysfsError(error: unknown, path: string, value?: string): MeshError {
   return deviceError(error, (code) => {
     switch (code) {
@@ -140,10 +140,10 @@ function sysfsError(error: unknown, path: string, value?: string): MeshError {
   });
 }
 
-/** The files of one channel in sysfs, as they are or are to be. */
+/** The current or desired contents of a channel's sysfs files. */
 export interface SysfsPwmState {
   readonly periodNs: number;
-  /** For how much of the period it is on. */
+  /** On time per period. */
   readonly dutyNs: number;
   readonly inverted: boolean;
   readonly enabled: boolean;
@@ -156,21 +156,21 @@ export interface SysfsWrite {
 
 const NS_PER_SECOND = 1e9;
 
-/** @returns the whole nanoseconds nearest to a setting */
+/** @returns the setting rounded to whole nanoseconds */
 export function stateOf({ frequencyHz, dutyCycle, inverted }: PwmSetting): SysfsPwmState {
   const periodNs = Math.round(NS_PER_SECOND / frequencyHz);
   return { periodNs, dutyNs: Math.round(periodNs * dutyCycle), inverted, enabled: true };
 }
 
-/** @returns the setting that a state is; its period must not be 0 */
+/** @returns the equivalent setting; the period must not be 0 */
 export function settingOf({ periodNs, dutyNs, inverted }: SysfsPwmState): PwmSetting {
   return { frequencyHz: NS_PER_SECOND / periodNs, dutyCycle: dutyNs / periodNs, inverted };
 }
 
 /**
- * What to write, and in which order, to get from one state to another. The kernel takes no duty above the period at
- * any moment, no polarity while the period is 0, and many of its drivers none while the signal runs
- * (Linux, drivers/pwm/core.c, `pwm_apply_state`; Documentation/ABI/testing/sysfs-class-pwm).
+ * The ordered writes that change one state into another. The kernel rejects a duty above the period at any step, and a
+ * polarity change while the period is 0; many drivers also reject one while enabled (Linux, drivers/pwm/core.c,
+ * `pwm_apply_state`; Documentation/ABI/testing/sysfs-class-pwm).
  */
 export function writesBetween(from: SysfsPwmState, to: SysfsPwmState): readonly SysfsWrite[] {
   const turns = from.inverted !== to.inverted;

@@ -13,19 +13,19 @@ import { openChannel, type SysfsChannel, settingOf, stateOf } from "./sysfs-chan
 export interface SysfsPwmOptions {
   /** The pins of the header that have PWM. */
   readonly pins: readonly PwmPin[];
-  /** Name of the controller on a machine that is no Raspberry Pi, as `pwmchip0`; left out: that of the header. */
+  /** Controller name on a non-Pi machine, such as `pwmchip0`. Defaults to the header's controller. */
   readonly chip?: string;
-  /** Where the files of the machine begin; `/` unless a test says otherwise. */
+  /** File system root; `/` except in tests. */
   readonly root?: string;
 }
 
 /**
- * The range that is told. Both kinds of controller divide a clock by 32 bits: that of the RP1 has 50 MHz (rp1.dtsi),
- * that of the BCM2835 what the overlay sets, 100 MHz by itself; at 5 MHz ten steps of a duty cycle are left.
+ * The advertised range. Both controller types have a 32-bit clock divider. The RP1's clock is 50 MHz (rp1.dtsi), and
+ * the BCM2835's is set by the overlay (100 MHz by default). At 5 MHz, ten duty cycle steps remain.
  */
 const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 5_000_000 };
 
-/** PWM by the hardware of the board, through the kernel's sysfs interface. */
+/** Hardware PWM through the kernel's sysfs interface. */
 export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPwmOptions): PwmDriver {
   const queue = deviceQueue();
   const channels = new Map<number, SysfsChannel>();
@@ -40,7 +40,7 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
 
   return {
     name: "sysfs-pwm",
-    /** Finds the controller. One that is off is no error: there are no outputs then, and `set` says how to turn it on. */
+    /** Finds the controller. If it is disabled, there are no outputs and `set` explains how to enable it. */
     async start() {
       const { pins, chip: wanted = "", root = "/" } = options;
       const chip = await findHeaderPwmChip(new FileTree(root), wanted);
@@ -77,7 +77,7 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
           claims.hold(output);
           return settingOf(became);
         } catch (error) {
-          // What never began has nothing to end: it must not keep the channel from others.
+          // The signal never started, so `end` will not release the channel. Release it here.
           await channel.close();
           throw error;
         }
@@ -87,7 +87,7 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
     async end(line, leave = "off") {
       await queue.run(async () => {
         if (claims.held(line) === undefined) return;
-        // What is not closed goes on in the kernel, until somebody sets the channel again.
+        // Without a close, the kernel keeps the signal running until the channel is set again.
         if (leave === "as-is") channels.delete(line);
         else await close(line);
         claims.release(line);
@@ -104,12 +104,12 @@ function pwmOff(): MeshError {
 }
 
 export interface HeaderPwmChip {
-  /** As `pwmchip0`. */
+  /** Such as `pwmchip0`. */
   readonly name: string;
   readonly channels: number;
   /**
-   * Pins that lead to it as the board is set up now, by `dtoverlay=pwm` or `pwm-2chan`; undefined where the device tree
-   * does not say. Another one carries no signal, whatever is written to the channel.
+   * The pins routed to the controller by `dtoverlay=pwm` or `pwm-2chan`; undefined if the device tree does not list
+   * them. Other pins carry no signal, whatever is written to the channel.
    */
   readonly connected: ReadonlySet<number> | undefined;
 }
@@ -125,10 +125,10 @@ const HEADER_DEVICE = /(?:^|\/)(?:(?:fe|3f|20|7e)20c000|1f00098000)\.pwm$/;
 const CLASS = "sys/class/pwm";
 
 /**
- * Finds the controller of the header. Its number depends on which one the kernel saw first.
+ * Finds the header's PWM controller, whose number depends on the kernel's probe order.
  *
- * @param chip name of the one to take on a machine that is no Raspberry Pi; empty: by its place on the bus
- * @returns undefined when it is off
+ * @param chip controller name on a non-Pi machine; empty to match by bus address
+ * @returns undefined if it is disabled
  */
 export async function findHeaderPwmChip(files: FileTree, chip: string): Promise<HeaderPwmChip | undefined> {
   for (const name of await files.list(CLASS)) {
@@ -139,7 +139,7 @@ export async function findHeaderPwmChip(files: FileTree, chip: string): Promise<
   return undefined;
 }
 
-/** Which of a controller's channels a channel of the header is: `pwm2` is number 2. */
+/** The controller's index for a header channel: `pwm2` is 2. */
 export function channelNumber({ channel }: Pick<PwmPin, "channel">): number {
   return Number(/\d+$/.exec(channel)?.[0] ?? Number.NaN);
 }

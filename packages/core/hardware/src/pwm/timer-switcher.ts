@@ -18,8 +18,8 @@ export interface TimerSwitcherComponents {
 const LOG_INTERVAL_MS = 60_000;
 
 /**
- * Switches lines with timers of the event loop: exact on a virtual clock, and late by a millisecond or more on that of
- * a machine. Good for lines that are simulated, and for no others.
+ * Toggles lines with event loop timers, which are exact on a virtual clock but a millisecond or more late on a real
+ * one. Suitable only for simulated lines.
  */
 export function timerSwitcher(components: TimerSwitcherComponents): LineSwitcher {
   const log = new LogLimiter(components.clock, LOG_INTERVAL_MS);
@@ -44,7 +44,7 @@ interface SwitchedLine {
   halt(): Promise<void>;
 }
 
-/** A slow pin makes edges late, and never lets writes pile up: one runs at a time. */
+/** Runs one write at a time, so a slow pin delays edges but never builds a backlog. */
 function switchedLine(
   { clock, logger, gpio }: TimerSwitcherComponents,
   log: LogLimiter,
@@ -52,13 +52,13 @@ function switchedLine(
 ): SwitchedLine {
   let waveform: Waveform | undefined;
   let inverted = false;
-  /** What was last written; undefined when that is not known. */
+  /** The last value written, or undefined if unknown. */
   let written: boolean | undefined;
   let timer: Timer | undefined;
   let turn: Promise<void> = Promise.resolve();
   let halted = false;
 
-  /** One step after the one that runs. */
+  /** Queues a step after the running one. */
   function go(): Promise<void> {
     timer?.cancel();
     const stepped = turn.then(step);
@@ -84,13 +84,13 @@ function switchedLine(
   function schedule(current: Waveform): void {
     const nowMs = clock.monotonic();
     const { on, changesAtMs } = phaseAt(current, nowMs);
-    // Late already, when driving took long; or at the next change, which is also when a failed write is repeated.
+    // Run now if a slow write made us late; otherwise at the next transition, which also retries a failed write.
     const atMs = written !== undefined && on !== written ? nowMs : changesAtMs;
     if (halted || atMs === null) return;
     timer = clock.setTimer(() => void go().catch(onError), atMs - nowMs);
   }
 
-  /** The signal tries again at its next change. */
+  /** The write is retried at the next transition. */
   function onError(error: unknown): void {
     log.limit("drive", (suppressed) =>
       logger.warn({ error, line, suppressed }, "A pin could not be driven for its PWM signal"),

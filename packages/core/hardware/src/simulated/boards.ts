@@ -1,12 +1,12 @@
 import type { Board } from "@pi-controller/schema";
 
-/** How a board takes heat. Figures are ours, chosen to look like published measurements without a fan. */
+/** A board's thermal behavior. The figures are our own, chosen to resemble published fanless measurements. */
 export interface ThermalModel {
-  /** Temperature that it settles at with idle cores. */
+  /** Steady-state temperature with idle cores. */
   readonly idleCelsius: number;
-  /** And with all of them busy. */
+  /** Steady-state temperature with all cores busy. */
   readonly busyCelsius: number;
-  /** Time in which it covers 63 % of the way to where it settles. */
+  /** Time to cover 63 % of the way to the steady state. */
   readonly timeConstantMs: number;
   /** Only the Pi 3 B+ and 3 A+ slow down early (Raspberry Pi documentation, "Frequency management"). */
   readonly softLimitCelsius: number | null;

@@ -6,14 +6,14 @@ import {
   watchedFile,
 } from "./watched-file.ts";
 
-/** What a simulated board can be told to suffer from. */
+/** Faults that can be injected into a simulated board. */
 const boardFaults = ["overheat", "brown-out", "worn-disk"] as const;
 export type BoardFault = (typeof boardFaults)[number];
 
 /**
- * Reads which faults a text asks for: names apart by spaces, commas or lines; upper case does not matter.
+ * Parses fault names separated by whitespace or commas, ignoring case.
  *
- * @returns the faults, and the words that are none, in short
+ * @returns the faults, and the first few unrecognized words, truncated
  */
 export function parseBoardFaults(text: string): {
   readonly faults: ReadonlySet<BoardFault>;
@@ -26,7 +26,7 @@ export function parseBoardFaults(text: string): {
   return { faults, unknown: unknown.slice(0, 5).map((word) => word.slice(0, 40)) };
 }
 
-/** Makes a simulated board suffer from exactly these faults. */
+/** Sets exactly these faults on a simulated board and clears the rest. */
 function applyBoardFaults(control: SimulatedControl, faults: ReadonlySet<BoardFault>): void {
   if (faults.has("overheat")) control.overheat();
   else control.cool();
@@ -41,12 +41,12 @@ export interface FaultFileComponents extends WatchedFileComponents {
 }
 
 const LOOK_INTERVAL_MS = 500;
-/** It holds a few words. */
+/** The file holds only a few words. */
 const MAX_BYTES = 1_024;
 
 /**
- * Lets somebody outside the process tell a simulated board to overheat or to brown out: by writing the faults
- * into a file. Without the file, or with an empty one, the board is well.
+ * Lets another process inject faults into a simulated board by writing their names to a file. A missing or empty file
+ * means no faults.
  */
 export function faultFile(
   components: FaultFileComponents,

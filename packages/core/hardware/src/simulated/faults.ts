@@ -1,4 +1,4 @@
-/** Counts down how often something is still to fail. @returns whether there was one left */
+/** Decrements a key's remaining failure count. @returns whether a failure was left */
 export function useUp<Key>(counts: Map<Key, number>, key: Key): boolean {
   const left = counts.get(key) ?? 0;
   if (left === 0) return false;
@@ -6,7 +6,7 @@ export function useUp<Key>(counts: Map<Key, number>, key: Key): boolean {
   return true;
 }
 
-/** As the controls of simulated drivers take things: null ends what was set. */
+/** Null deletes the entry, which is the convention of the simulated drivers' controls. */
 export function setOrDelete<Key, Value>(map: Map<Key, Value>, key: Key, value: Value | null): void {
   if (value === null) map.delete(key);
   else map.set(key, value);

@@ -1,13 +1,13 @@
 import { type Random, randomInteger } from "@pi-controller/runtime";
 import type { ThermalModel } from "./boards.ts";
 
-/** What moves in a simulated board. */
+/** The time-varying state of a simulated board. */
 export interface BoardState {
   /** 0 to 1. */
   readonly cpuUsage: number;
-  /** Where the usage drifts back to. */
+  /** The level that CPU usage reverts to. */
   readonly cpuBaseline: number;
-  /** Until when a burst of work lasts, in ms since the board started; 0 when there is none. */
+  /** Uptime at which the latest load burst ends; 0 if there has been none. */
   readonly burstUntilMs: number;
   readonly loadAverages: readonly [number, number, number];
   readonly temperatureCelsius: number;
@@ -19,16 +19,16 @@ export interface BoardState {
   readonly underVoltage: boolean;
   readonly underVoltageOccurred: boolean;
   readonly throttledOccurred: boolean;
-  /** Heat from outside, in degrees above the usual surroundings. */
+  /** Degrees above the normal ambient temperature. */
   readonly extraHeatCelsius: number;
 }
 
-/** The firmware caps the ARM cores from here on. Raspberry Pi documentation, "Frequency management". */
+/** The firmware caps the ARM clock from this temperature. Raspberry Pi documentation, "Frequency management". */
 export const CAP_CELSIUS = 80;
-/** And slows down everything here. Same source. */
+/** The firmware throttles the whole chip from this temperature. Same source. */
 export const THROTTLE_CELSIUS = 85;
 
-/** One step of the simulation, in ms: short against every thermal time constant. */
+/** Much shorter than every thermal time constant. */
 export const STEP_MS = 1_000;
 const DAY_MS = 24 * 3_600_000;
 const BURSTS_PER_MINUTE = 0.7;
@@ -53,7 +53,7 @@ export function initialState(thermal: ThermalModel, random: Random): BoardState 
   };
 }
 
-/** The board `STEP_MS` later. */
+/** Advances the state by `STEP_MS`. */
 export function step(state: BoardState, thermal: ThermalModel, cpuCores: number, random: Random): BoardState {
   const uptimeMs = state.uptimeMs + STEP_MS;
   const starts = state.burstUntilMs <= uptimeMs && random.next() < (BURSTS_PER_MINUTE * STEP_MS) / 60_000;
@@ -70,7 +70,7 @@ export function step(state: BoardState, thermal: ThermalModel, cpuCores: number,
     ...state,
     cpuUsage,
     burstUntilMs,
-    // The kernel's load averages fall to 1/e over their time.
+    // The kernel's load averages decay to 1/e over their window.
     loadAverages: [
       averaged(state.loadAverages[0], cpuUsage * cpuCores, 60_000),
       averaged(state.loadAverages[1], cpuUsage * cpuCores, 300_000),
@@ -86,7 +86,7 @@ export function step(state: BoardState, thermal: ThermalModel, cpuCores: number,
   };
 }
 
-/** Newton's law of cooling towards where the load would end, with what throttling takes off the load. */
+/** Newton's law of cooling towards the steady state for the current load, reduced by throttling. */
 function nextTemperature(state: BoardState, thermal: ThermalModel, cpuUsage: number): number {
   const { temperatureCelsius } = state;
   const overCap = (temperatureCelsius - CAP_CELSIUS) / (THROTTLE_CELSIUS - CAP_CELSIUS);

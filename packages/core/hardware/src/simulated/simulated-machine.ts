@@ -173,8 +173,8 @@ class SimulatedMachine implements Machine {
 }
 
 /**
- * What the firmware would say: from 80 °C on the ARM clock is capped, from 85 °C on, or with too little
- * voltage, the board is throttled (Raspberry Pi documentation, "Frequency management and thermal control").
+ * Emulates the firmware's flags: the ARM clock is capped from 80 °C, and the board is throttled from 85 °C or on
+ * under-voltage (Raspberry Pi documentation, "Frequency management and thermal control").
  */
 function throttlingOf(state: BoardState, softLimitCelsius: number | null): Throttling {
   const { temperatureCelsius, underVoltage } = state;

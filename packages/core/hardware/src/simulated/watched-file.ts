@@ -20,17 +20,17 @@ export interface WatchedFileOptions {
   /** Path of the file; it need not exist, which is the same as an empty one. */
   readonly file: string;
   readonly intervalMs: number;
-  /** All that is read of the file. */
+  /** Anything beyond this is ignored. */
   readonly maxBytes: number;
   /** Called with the text whenever it has changed, and at the start unless it is empty. Must not throw. */
   readonly onText: (text: string) => void;
 }
 
-/** A text file by which somebody outside the process tells it something, looked at again and again. */
+/** A polled text file through which another process controls this one. */
 export interface WatchedFile extends Service {
-  /** Looks at once, so that what the file says holds from the start. */
+  /** Reads the file immediately, so that its contents apply from the start. */
   start(): Promise<void>;
-  /** Reads the file, and tells its text when that has changed. Never throws: a file that cannot be read is told, and changes nothing. */
+  /** Reads the file and calls `onText` if it changed. Never throws: a read error is logged and changes nothing. */
   look(): Promise<void>;
 }
 
@@ -38,7 +38,7 @@ export function watchedFile(
   { clock, logger }: WatchedFileComponents,
   { name, file, intervalMs, maxBytes, onText }: WatchedFileOptions,
 ): WatchedFile {
-  // One look after the other: what was read earlier must not count later.
+  // Serializes reads, so that an older one cannot override a newer one.
   const queue = new SerialQueue();
   let timer: Timer | undefined;
   let known = "";
@@ -72,7 +72,7 @@ export function watchedFile(
       await look();
       timer = repeat(clock, intervalMs, look, () => {});
     },
-    /** What the file said last goes on to hold. */
+    /** The last contents remain in effect. */
     stop: async () => timer?.cancel(),
   };
 }

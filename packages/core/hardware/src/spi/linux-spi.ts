@@ -5,11 +5,11 @@ import { deviceError, loadNativePart } from "../native-part.ts";
 import { checkWholeWords, noSuchDevice, type SpiDriver, type SpiSettings } from "./spi-driver.ts";
 
 export interface LinuxSpiOptions {
-  /** Bus and chip select of the devices of the header, as `0.0`. */
+  /** Bus and chip select of each header device, such as `0.0`. */
   readonly devices: readonly string[];
 }
 
-/** SPI through the kernel's `/dev/spidevB.C`, by the npm package spi-device, which is loaded with the first use. */
+/** SPI through `/dev/spidevB.C`, using the npm package spi-device, which is loaded on first use. */
 export function linuxSpi(options: LinuxSpiOptions): SpiDriver {
   const keptOpen = (name: string) =>
     new KeptOpen({ open: () => opened(name), close: (open) => completed((done) => open.close(done)) });
@@ -26,7 +26,7 @@ export function linuxSpi(options: LinuxSpiOptions): SpiDriver {
         try {
           const open = await kept.handle();
           const { mode, bitsPerWord, speedHz: maxSpeedHz } = settings;
-          // Words are in the order of the processor in memory, and with the high byte first on the wire.
+          // Words are in host byte order in memory, but big-endian on the wire.
           const swap = bitsPerWord === 16;
           const message = transfers.map((bytes) => {
             const sendBuffer = Buffer.from(bytes);
@@ -49,7 +49,7 @@ export function linuxSpi(options: LinuxSpiOptions): SpiDriver {
   };
 }
 
-/** Opened without options: spi-device 3.1 leaves the file open when it does not like one. */
+/** Opens without options, because spi-device 3.1 leaks the file if it rejects one. */
 async function opened(device: string): Promise<NativeSpiDevice> {
   const [bus, chipSelect] = device.split(".").map(Number);
   const spi = loadNativePart("spi-device", "SPI") as NativeSpi;
@@ -72,7 +72,7 @@ function completed(call: (done: Done) => void): Promise<void> {
 
 type Done = (error: Error | null | undefined) => void;
 
-/** What is used here of the npm package spi-device 3. */
+/** The subset of spi-device 3 that we use. */
 export interface NativeSpiDevice {
   transfer(message: readonly NativeSpiTransfer[], done: Done): void;
   setOptions(options: NativeSpiOptions, done: Done): void;
@@ -95,7 +95,7 @@ export interface NativeSpi {
   open(bus: number, chipSelect: number, done: Done): NativeSpiDevice;
 }
 
-/** @returns what an error of the kernel means to the user of the device (Linux, drivers/spi/spidev.c) */
+/** @returns the kernel error as a MeshError (Linux, drivers/spi/spidev.c) */
 function spiError(error: unknown, device: string, settings: SpiSettings): MeshError {
   return deviceError(error, (code) => {
     switch (code) {

@@ -4,18 +4,18 @@ import { setOrDelete } from "../simulated/faults.ts";
 import { checkWholeWords, noSuchDevice, type SpiDriver } from "./spi-driver.ts";
 
 export interface SimulatedSpiDevice {
-  /** One transfer: gives as many bytes as it takes. `selected`: the chip was selected just now. */
+  /** One transfer, which returns as many bytes as it receives. `selected` is true if chip select was just asserted. */
   exchange(bytes: readonly number[], selected: boolean): readonly number[];
 }
 
 export interface SimulatedSpiOptions {
-  /** Devices by bus and chip select, as `0.0`. */
+  /** Devices by bus and chip select, such as `0.0`. */
   readonly devices: ReadonlyMap<string, SimulatedSpiDevice>;
 }
 
-/** What a test or a demonstration does behind the driver's back. */
+/** Lets tests and demos manipulate the simulated devices directly. */
 export interface SimulatedSpiControl {
-  /** Lets each transaction with the device fail for this reason; null: it works again. */
+  /** Makes every transaction with the device fail with this reason; null clears the fault. */
   fail(device: string, reason: string | null): void;
 }
 
@@ -51,7 +51,7 @@ export function simulatedSpi(
   };
 }
 
-/** Sends back what it receives: a wire from the one data line to the other. */
+/** Echoes its input, as if MOSI were wired to MISO. */
 export function loopbackDevice(): SimulatedSpiDevice {
   return { exchange: (bytes) => [...bytes] };
 }

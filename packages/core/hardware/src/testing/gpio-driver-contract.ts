@@ -7,9 +7,9 @@ import { describeLines } from "./gpio/lines.ts";
 import { describeOutputs } from "./gpio/outputs.ts";
 
 /**
- * What every adapter of `GpioDriver` does, whatever is behind it.
+ * Contract tests for every `GpioDriver` adapter.
  *
- * @param options `areExclusive` false where nothing keeps two programs from one line
+ * @param options `areExclusive` is false if nothing prevents two programs from using the same line
  */
 export function describeGpioDriverContract(
   name: string,

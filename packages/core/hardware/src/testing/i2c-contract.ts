@@ -8,12 +8,12 @@ export interface I2cUnderTest {
   readonly addresses: readonly [number, number];
   /** An address where nothing answers. */
   readonly absent: number;
-  /** Not every bus can send and receive bytes as they are: some know the register transfers of SMBus alone. */
+  /** Whether the bus supports raw reads and writes; some support only SMBus register transfers. */
   readonly rawTransfers: boolean;
   readonly dispose?: () => Promise<void>;
 }
 
-/** What every adapter of `I2cDriver` does, whatever is behind it. */
+/** Contract tests for every `I2cDriver` adapter. */
 export function describeI2cDriverContract(name: string, make: () => Promise<I2cUnderTest>): void {
   describe(`${name} as an I2cDriver`, () => {
     let subject: I2cUnderTest;

@@ -1,4 +1,4 @@
-// What tests outside of this package need of it: the contracts, and the adapters that need a kernel to keep them.
+// Exports for other packages' tests: the contracts, and the adapters that need a real kernel to be tested.
 
 export { gpiodDriver } from "../gpio/gpiod/gpiod-driver.ts";
 export { loadLibc } from "../gpio/gpiod/ioctl.ts";

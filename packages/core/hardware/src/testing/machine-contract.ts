@@ -8,7 +8,7 @@ export interface MachineUnderTest {
   readonly work: () => Promise<void>;
 }
 
-/** What every adapter of `Machine` does, whatever is behind it. */
+/** Contract tests for every `Machine` adapter. */
 export function describeMachineContract(name: string, make: () => Promise<MachineUnderTest>): void {
   describe(`${name} as a Machine`, () => {
     it("describes a board that the schema accepts, the same one each time", async () => {

@@ -4,20 +4,17 @@ import type { PwmDriver, PwmOutput, PwmSetting } from "../pwm/pwm-driver.ts";
 export interface PwmUnderTest {
   /** Not started. */
   readonly driver: PwmDriver;
-  /**
-   * What is at the pin in truth, looked at past the driver; null when there is no signal. Left out where nothing but
-   * the driver can look.
-   */
+  /** The actual signal on the pin, bypassing the driver; null if there is none. Omitted if it cannot be observed. */
   readonly signalAt?: (line: number) => Promise<PwmSetting | null>;
-  /** Frequencies that it makes of its first output, when it is these alone; in Hz, rising. */
+  /** The first output's frequencies in Hz, ascending, if it supports only a fixed set. */
   readonly frequencies?: readonly number[];
   readonly dispose?: () => Promise<void>;
 }
 
-/** Hardware divides clocks: what comes out is this close to what was asked. */
+/** Allowed deviation from the request, because hardware divides a clock. */
 const TOLERANCE = 0.02;
 
-/** What every adapter of `PwmDriver` does, whatever is behind it. */
+/** Contract tests for every `PwmDriver` adapter. */
 export function describePwmDriverContract(name: string, make: () => Promise<PwmUnderTest>): void {
   describe(`${name} as a PwmDriver`, () => {
     let subject: PwmUnderTest;
@@ -38,7 +35,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await subject.dispose?.();
     });
 
-    /** The nearest frequency that there is. */
+    /** The nearest supported frequency. */
     const possible = (hertz: number) =>
       subject.frequencies?.toSorted((a, b) => Math.abs(a - hertz) - Math.abs(b - hertz))[0] ?? hertz;
 
@@ -102,7 +99,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
 
     it("reaches both ends of the range that it tells", async () => {
       for (const frequencyHz of [output.minFrequencyHz, output.maxFrequencyHz]) {
-        // Two fifths: of the 25 steps that pigpio has at its highest frequency, half is none.
+        // 0.4, because pigpio has 25 steps at its highest frequency and cannot produce 0.5.
         const became = await set({ frequencyHz, dutyCycle: 0.4, inverted: false });
         expect(became.frequencyHz / frequencyHz).toBeCloseTo(1, 1);
       }

@@ -8,7 +8,7 @@ export interface LevelAt {
   readonly atMs: number;
 }
 
-/** For tests: lines that note when they were driven to which level, so that a signal can be measured. */
+/** Fake lines that record each level with its time, so that tests can measure a signal. */
 export class RecordedLines implements Pick<GpioDriver, "configure" | "write"> {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #history = new Map<number, LevelAt[]>();
@@ -30,7 +30,7 @@ export class RecordedLines implements Pick<GpioDriver, "configure" | "write"> {
     for (const { line, level } of levels) this.#note(line, level);
   }
 
-  /** Changes of a line from a moment on; the first entry is what it was then. */
+  /** A line's transitions since `fromMs`, starting with its level at that time. */
   since(line: number, fromMs: number): readonly LevelAt[] {
     const history = this.#history.get(line) ?? [];
     const later = history.filter(({ atMs }) => atMs > fromMs);
@@ -49,7 +49,7 @@ export class RecordedLines implements Pick<GpioDriver, "configure" | "write"> {
   }
 }
 
-/** What two whole turns of a signal are as a setting; null when there are none. */
+/** Measures the PWM setting from recorded transitions; null if they contain no complete period. */
 export function measured(changes: readonly LevelAt[], inverted: boolean): PwmSetting | null {
   const on = inverted ? "low" : "high";
   const begins = changes.slice(1).filter(({ level }) => level === on);

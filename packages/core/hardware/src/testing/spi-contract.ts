@@ -3,16 +3,16 @@ import type { SpiDriver, SpiSettings } from "../spi/spi-driver.ts";
 
 export interface SpiUnderTest {
   readonly driver: SpiDriver;
-  /** A device that sends back what it receives: its two data lines are one wire. */
+  /** A device that echoes its input, with MOSI wired to MISO. */
   readonly loopback: string;
-  /** Whether its controller takes words of 16 bits; that of the BCM2835 does not. */
+  /** Whether the controller supports 16-bit words; the BCM2835's does not. */
   readonly words16: boolean;
   readonly dispose?: () => Promise<void>;
 }
 
 const slow: SpiSettings = { mode: 0, speedHz: 500_000, bitsPerWord: 8 };
 
-/** What every adapter of `SpiDriver` does, whatever is behind it. */
+/** Contract tests for every `SpiDriver` adapter. */
 export function describeSpiDriverContract(name: string, make: () => Promise<SpiUnderTest>): void {
   describe(`${name} as an SpiDriver`, () => {
     let subject: SpiUnderTest;

@@ -3,14 +3,14 @@ import { errorCode } from "@pi-controller/runtime";
 import type { Edge } from "../gpio-driver.ts";
 import { decodeEvent, EVENT_BYTES } from "./uapi.ts";
 
-/** Events that one read of the kernel fetches at most. */
+/** Maximum number of events per read. */
 const EVENTS_A_READ = 64;
 
 /**
- * Fetches the events of a line request, and counts those that the kernel had to drop.
+ * Reads the events of a line request and counts those that the kernel dropped.
  *
- * @param descriptor of a request, that does not block
- * @returns what reads all that wait; it throws an Error of Node when the chip has gone
+ * @param descriptor non-blocking file descriptor of the request
+ * @returns a function that drains pending events; it throws a Node system error if the chip was removed
  */
 export function edgeReader(descriptor: number): () => readonly Edge[] {
   const buffer = Buffer.alloc(EVENTS_A_READ * EVENT_BYTES);
@@ -29,7 +29,7 @@ export function edgeReader(descriptor: number): () => readonly Edge[] {
     const { line, rising, timestampNs, lineSequence } = decodeEvent(buffer, at);
     const before = sequences.get(line) ?? 0;
     sequences.set(line, lineSequence);
-    // Setting a line up anew may begin its count anew.
+    // Reconfiguring a line may reset its sequence number.
     const expected = lineSequence > before ? before + 1 : 1;
     return { line, level: rising ? "high" : "low", timestampNs, lostBefore: lineSequence - expected };
   }

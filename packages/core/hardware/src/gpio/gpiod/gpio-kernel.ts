@@ -5,20 +5,20 @@ import { type Board, MeshError } from "@pi-controller/schema";
 import { type Ioctl, ioctlOf, loadLibc } from "./ioctl.ts";
 import { calls, decodeChipInfo, emptyChipInfo } from "./uapi.ts";
 
-/** What is needed of the kernel beyond files. */
+/** System calls that Node's file API does not provide. */
 export interface GpioKernel {
   readonly call: Ioctl;
-  /** close(2). Node's own warns of a descriptor that it did not open. */
+  /** close(2). Node's own `close` warns about descriptors that it did not open. */
   close(descriptor: number): void;
-  /** Calls back whenever there is something to read, or an error; a wait for it keeps no process alive. */
+  /** Calls back when the descriptor is readable or has an error. Does not keep the process alive. */
   watch(descriptor: number, onReadable: () => void): { close(): void };
 }
 
 /**
- * Loads the native part, which takes about 6 ms and 9 MB: not before GPIO is used. At once and not by a promise, so
- * that calls of a driver keep their order.
+ * Loads the native addon. This costs about 6 ms and 9 MB, so it is deferred until GPIO is used. It is synchronous so
+ * that driver calls stay in order.
  *
- * @throws MeshError FAILED_PRECONDITION when it is missing
+ * @throws MeshError FAILED_PRECONDITION if the addon is missing
  */
 export function loadGpioKernel(): GpioKernel {
   const library = libcOrRefusal();
@@ -30,8 +30,8 @@ export function loadGpioKernel(): GpioKernel {
     watch(descriptor, onReadable) {
       let scheduled = false;
       const handle = koffi.node.poll(descriptor, () => {
-        // Called in the middle of the event loop, where no promise goes on and nobody catches an error: only taken
-        // note of. Immediates come right after.
+        // This callback runs mid-event-loop, where microtasks do not run and errors are not caught, so defer the work
+        // to an immediate, which runs right afterwards.
         if (scheduled) return;
         scheduled = true;
         setImmediate(() => {
@@ -63,11 +63,11 @@ const DEVICES = "/dev";
 /**
  * Opens a GPIO chip.
  *
- * @param chip its label, as `pinctrl-rp1`, or its name, as `gpiochip0`
- * @param known the chips that the board is known to have
- * @param kernel asked for labels when the board does not tell of the chip
- * @returns a descriptor
- * @throws MeshError FAILED_PRECONDITION when there is no such chip or it may not be opened
+ * @param chip a label such as `pinctrl-rp1`, or a name such as `gpiochip0`
+ * @param known the board's known chips
+ * @param kernel queried for labels if the chip is not in `known`
+ * @returns a file descriptor
+ * @throws MeshError FAILED_PRECONDITION if the chip does not exist or access is denied
  */
 export function openChip(chip: string, known: Board["gpioChips"], kernel: () => GpioKernel): number {
   const name = known.find((candidate) => candidate.label === chip || candidate.name === chip)?.name;
@@ -84,7 +84,7 @@ export function openChip(chip: string, known: Board["gpioChips"], kernel: () => 
   );
 }
 
-/** @throws MeshError when the kernel does not tell */
+/** @throws MeshError if the ioctl fails */
 export function chipInfo(kernel: GpioKernel, descriptor: number): ReturnType<typeof decodeChipInfo> {
   const info = emptyChipInfo();
   const errno = kernel.call(descriptor, calls.chipInfo, info);
@@ -108,11 +108,7 @@ function open(name: string): number {
   }
 }
 
-/**
- * What an error number of the kernel means to the caller.
- *
- * @param what was tried, as `set up GPIO18`
- */
+/** Converts an errno to a MeshError. @param what the attempted action, such as `set up GPIO18` */
 export function gpiodError(errno: number, what: string): MeshError {
   const { EACCES, EBUSY, EINVAL, ENODEV, ENOTTY, EOPNOTSUPP, EPERM } = constants.errno;
   switch (errno) {

@@ -27,27 +27,27 @@ import { calls, decodeLineInfo, lineInfoOf } from "./uapi.ts";
 
 export interface GpiodDriverComponents {
   readonly logger: Logger;
-  /** Keeps outputs at their levels from one process to the next; without it the kernel decides. */
+  /** Preserves output levels across process restarts. Without it, the kernel decides what happens to them. */
   readonly store?: DescriptorStore | undefined;
 }
 
 export interface GpiodDriverOptions {
-  /** Label of the chip, as `pinctrl-rp1`, or its name, as `gpiochip0`. A line's number is its place on the chip. */
+  /** A chip label such as `pinctrl-rp1`, or a name such as `gpiochip0`. Line numbers are offsets on this chip. */
   readonly chip: string;
-  /** The chips of this board; one that is not among them is looked for. */
+  /** The board's known chips. Any other chip is found by scanning the devices. */
   readonly chips: Board["gpioChips"];
   readonly powerUpPulls: PowerUpPulls;
 }
 
 /**
- * The kernel's GPIO character device, version 2, called without a library in between. Its native part is loaded by
- * the first line that is set up.
+ * Driver that uses the kernel's GPIO character device (ABI v2) directly. The native addon is loaded when the first line
+ * is configured.
  */
 export function gpiodDriver(
   components: GpiodDriverComponents,
   options: GpiodDriverOptions,
 ): GpioDriver & {
-  /** Has a thread switch an output, until it is written or set up here again. @throws MeshError as `write` */
+  /** Lends an output to a thread until it is next written or configured here. @throws MeshError as `write` */
   lend(line: number): LineAccess;
 } {
   return new GpiodDriver(components, options);
@@ -60,7 +60,7 @@ interface Watched {
 
 class GpiodDriver implements GpioDriver {
   readonly name = "gpiod";
-  /** A chip that lacks one of these has it from the kernel, or refuses the line with UNIMPLEMENTED. */
+  /** If the chip lacks a feature, the kernel emulates it or the request fails with UNIMPLEMENTED. */
   readonly features = allFeatures;
   readonly #logger: Logger;
   readonly #options: GpiodDriverOptions;
@@ -85,7 +85,7 @@ class GpiodDriver implements GpioDriver {
     for (const { name, descriptor } of this.#store?.take() ?? []) this.#inherit(name, descriptor);
   }
 
-  /** Outputs that are still taken go on for the process after this one, where there is a store. */
+  /** If there is a descriptor store, outputs that are still held are handed to the next process. */
   async stop(): Promise<void> {
     for (const request of new Set(this.#requests.values())) {
       const { name } = request;
@@ -107,8 +107,8 @@ class GpiodDriver implements GpioDriver {
     for (const [line] of fresh) this.#checkFree(kernel, chip, line);
     const undo: (() => void)[] = [];
     try {
-      // Inputs by themselves, so that each can be given back alone; outputs in one request, to be set at once. They
-      // come last: nothing is driven until all else went well.
+      // Each input gets its own request so that it can be released separately. Outputs share one request so that they
+      // can be set atomically, and come last so that nothing is driven until the inputs have succeeded.
       const inputs = fresh.filter(([, { direction }]) => direction === "input");
       const outputs = fresh.filter(([, { direction }]) => direction === "output");
       for (const part of [...inputs.map((input) => [input]), outputs]) {
@@ -178,7 +178,7 @@ class GpiodDriver implements GpioDriver {
     return this.#edges.on(listener);
   }
 
-  /** Goes on with lines that the process before this one has left; nobody has set them up here yet. */
+  /** Adopts lines left by the previous process, which this process has not configured yet. */
   #inherit(name: string, descriptor: number): void {
     const kernel = this.#native();
     const lines = linesOfName(name);
@@ -204,7 +204,7 @@ class GpiodDriver implements GpioDriver {
     return this.#kernel;
   }
 
-  /** Before any line is taken: taking one and giving it back would move its wire. */
+  /** Must run before any line is requested, because requesting and releasing a line would glitch it. */
   #checkFree(kernel: GpioKernel, chip: number, line: number): void {
     this.#lineCount ??= chipInfo(kernel, chip).lines;
     if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
@@ -243,7 +243,7 @@ class GpiodDriver implements GpioDriver {
     this.#watched.set(request, { read: edgeReader(request.descriptor), close: () => watch.close() });
   }
 
-  /** Takes what waits from the kernel, and tells it. */
+  /** Drains pending edges from the kernel and emits them. */
   #fetch(request: LineRequest): void {
     const watched = this.#watched.get(request);
     if (watched === undefined) return;
@@ -251,7 +251,7 @@ class GpiodDriver implements GpioDriver {
       const edges = watched.read().filter(({ line, level }) => wants(request.config(line), level));
       if (edges.length > 0) this.#edges.emit(edges);
     } catch (error) {
-      // The chip has gone: it would be readable for ever.
+      // The chip was removed, and its descriptor would stay readable forever.
       this.#logger.warn({ error, lines: request.lines }, "Edges can no longer be read");
       this.#unwatch(request);
     }
@@ -262,7 +262,7 @@ class GpiodDriver implements GpioDriver {
     this.#watched.delete(request);
   }
 
-  /** The kernel frees lines as they are: pulled as they were set up last, and on a Pi driven on, too. */
+  /** Resets the lines first, because the kernel frees them with their last pull, and on a Pi still driven. */
   #abandon(request: LineRequest): void {
     try {
       request.reconfigure(new Map(request.lines.map((line) => [line, idleInput])));
@@ -278,7 +278,7 @@ class GpiodDriver implements GpioDriver {
   }
 }
 
-/** An edge may have waited from before its line was set up anew. */
+/** A queued edge may predate the line's current configuration. */
 function wants(config: LineConfig | undefined, level: Level): boolean {
   return config?.direction === "input" && isAskedFor(config.edges, level);
 }

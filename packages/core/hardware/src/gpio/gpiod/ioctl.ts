@@ -3,18 +3,13 @@ import type * as Koffi from "koffi";
 
 const load = createRequire(import.meta.url);
 
-/** koffi, and the C library that this process runs with. Loads nothing else: each thread that calls the kernel has its own. */
+/** Loads koffi and the process's C library. Nothing else is loaded, because each calling thread needs its own copy. */
 export function loadLibc(): { readonly koffi: typeof Koffi; readonly libc: Koffi.LibraryHandle } {
   const koffi = load("koffi") as typeof Koffi;
   return { koffi, libc: koffi.load(null) };
 }
 
-/**
- * ioctl(2).
- *
- * @param argument a structure that the kernel reads, fills or both
- * @returns 0, or the error's number
- */
+/** ioctl(2). @param argument a struct that the kernel reads, writes or both @returns 0 or an errno */
 export type Ioctl = (descriptor: number, request: number, argument: Uint8Array) => number;
 
 export function ioctlOf({ koffi, libc }: ReturnType<typeof loadLibc>): Ioctl {

@@ -1,18 +1,18 @@
 import type { LineConfig } from "../gpio-driver.ts";
 
-/** How a line of a request was left: null for one that was given up, and is with the request until all are. */
+/** Saved state of a line. Null marks a released line, which stays in the request until all its lines are released. */
 export type KeptLine = readonly [line: number, output: Output | null];
 type Output = LineConfig & { readonly direction: "output" };
 
 const PREFIX = "gpio";
-/** Of systemd's names for descriptors: no colon, and not longer. */
+/** systemd's length limit for descriptor names, which also must not contain colons. */
 const MAX_CHARACTERS = 255;
 const drives = { p: "push-pull", d: "open-drain", s: "open-source" } as const;
 
 /**
- * Writes down what a request has, as the kernel tells that nobody: `gpio.17ph.27dln.22x`.
+ * Encodes a request's lines and settings, which the kernel does not expose, as in `gpio.17ph.27dln.22x`.
  *
- * @returns undefined when it does not fit into a name
+ * @returns undefined if the name would be too long
  */
 export function nameOfLines(lines: readonly KeptLine[]): string | undefined {
   const texts = lines.map(([line, output]) => {
@@ -24,7 +24,7 @@ export function nameOfLines(lines: readonly KeptLine[]): string | undefined {
   return name.length > MAX_CHARACTERS ? undefined : name;
 }
 
-/** @returns undefined for a name that `nameOfLines` has not made */
+/** @returns undefined if the name was not produced by `nameOfLines` */
 export function linesOfName(name: string): readonly KeptLine[] | undefined {
   const [prefix, ...texts] = name.split(".");
   if (prefix !== PREFIX || texts.length === 0) return undefined;

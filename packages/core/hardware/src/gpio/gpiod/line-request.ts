@@ -8,12 +8,12 @@ import type { LineAccess } from "./switching-loop.ts";
 import { calls, descriptorOf, encodeConfig, encodeRequest } from "./uapi.ts";
 
 const CONSUMER = "pi-controller";
-/** Half a second of 1,000 edges a second, in 24 KB of the kernel's memory once a line reports edges. */
+/** Half a second at 1,000 edges per second. Uses 24 KB of kernel memory once a line has edge detection. */
 const EVENT_BUFFER_SIZE = 512;
 
 /**
- * Lines that were taken from the kernel in one request. It gives them back together only: one that was released by
- * itself stays with the request until all are.
+ * Lines acquired in one kernel request. The kernel can only free them together, so a released line stays in the request
+ * until all are released.
  */
 export class LineRequest {
   readonly descriptor: number;
@@ -23,14 +23,14 @@ export class LineRequest {
   readonly #indexes: ReadonlyMap<number, number>;
   readonly #states: LineState[];
   readonly #held: Set<number>;
-  /** Outputs that a thread switches past this request. */
+  /** Outputs that a thread drives directly, bypassing this object. */
   readonly #lent = new Set<number>();
   /** struct gpio_v2_line_values, as words: bits, mask. */
   readonly #values = new Uint32Array(4);
   readonly #valueBytes = new Uint8Array(this.#values.buffer);
 
   /**
-   * @param source the chip that the lines are taken of, or the request of an earlier process, which goes on
+   * @param source the chip to request the lines from, or a request inherited from an earlier process
    * @throws MeshError as `gpiodError`
    */
   constructor(
@@ -47,7 +47,7 @@ export class LineRequest {
     this.descriptor = "chip" in source ? this.#take(source.chip) : source.descriptor;
   }
 
-  /** As `nameOfLines` has it; undefined for inputs, which a later process can take anew as well. */
+  /** Encoded by `nameOfLines`. Undefined for inputs, which a later process can simply request again. */
   get name(): string | undefined {
     const lines = this.lines.map((line): KeptLine | undefined => {
       if (!this.#held.has(line)) return [line, null];
@@ -71,10 +71,10 @@ export class LineRequest {
   }
 
   /**
-   * Sets up some of the lines anew.
+   * Reconfigures some of the lines.
    *
-   * @returns what undoes it
-   * @throws MeshError as `gpiodError`; nothing has changed then, as far as the kernel takes care of that
+   * @returns a function that undoes the change
+   * @throws MeshError as `gpiodError`; nothing has changed, to the extent that the kernel guarantees it
    */
   reconfigure(configs: ReadonlyMap<number, LineConfig>): () => void {
     const before = [...this.#states];
@@ -89,18 +89,18 @@ export class LineRequest {
     };
   }
 
-  /** Has a thread switch an output, until it is written or set up here again. */
+  /** Lends an output to a thread until it is next written or configured here. */
   lend(line: number): LineAccess {
     this.#lent.add(line);
     return { descriptor: this.descriptor, index: this.#index(line) };
   }
 
-  /** One that was given up before this process had it. */
+  /** Marks a line that was released before this process inherited the request. */
   forget(line: number): void {
     this.#held.delete(line);
   }
 
-  /** Gives a line up. The request is to be closed once it `isFree`. */
+  /** Releases a line. The caller must close the request once `isFree` is true. */
   release(line: number, leave: "input" | "as-is"): void {
     this.#held.delete(line);
     if (leave === "as-is") return;
@@ -118,7 +118,7 @@ export class LineRequest {
     return lines.map((line) => (this.#isMarked(0, this.#index(line)) ? "high" : "low"));
   }
 
-  /** All at once; of two levels for one line the later one counts. @throws MeshError as `gpiodError` */
+  /** Sets all levels atomically; the last level for a line wins. @throws MeshError as `gpiodError` */
   set(levels: readonly LineLevel[]): void {
     this.#values.fill(0);
     for (const { line, level } of levels) {
@@ -156,7 +156,7 @@ export class LineRequest {
 
   #apply(states: LineState[], changing: readonly number[]): void {
     for (const line of changing) this.#lent.delete(line);
-    // The kernel sets up all lines of a request again: those that are switched elsewhere stay as they are now.
+    // The kernel reconfigures every line of the request, so preserve the current levels of lent lines.
     const lent = [...this.#lent];
     for (const [at, level] of (lent.length === 0 ? [] : this.get(lent)).entries()) {
       const index = this.#index(lent[at] ?? -1);

@@ -6,16 +6,16 @@ import { attributeIds, type LineAttribute, type LinesConfig, lineFlags, MAX_ATTR
 
 export interface LineState {
   readonly config: LineConfig;
-  /** Undefined: not known. */
+  /** Undefined if unknown. */
   readonly powerUpPull: PowerUpPull | undefined;
-  /** Logical; of an output what it drives or is to drive. */
+  /** Logical level that an output drives or should drive. */
   readonly level: Level;
 }
 
 /**
- * How a request's lines are set up, in the order of their numbers in it.
+ * Builds the kernel configuration for a request's lines, given in request order.
  *
- * @throws MeshError RESOURCE_EXHAUSTED when their settings differ in more ways than one request can tell
+ * @throws MeshError RESOURCE_EXHAUSTED if the settings need more attributes than a request can hold
  */
 export function linesConfig(lines: readonly LineState[]): LinesConfig {
   const flags = masksBy(lines, flagsOf);
@@ -69,7 +69,7 @@ const edgeFlags = {
   both: lineFlags.edgeRising | lineFlags.edgeFalling,
 } as const;
 
-/** Which lines share a value, as a mask of their numbers. */
+/** Groups lines by key, as bit masks of their indexes. */
 function masksBy<Key>(lines: readonly LineState[], keyOf: (line: LineState) => Key): Map<Key, bigint> {
   const masks = new Map<Key, bigint>();
   lines.forEach((line, index) => {

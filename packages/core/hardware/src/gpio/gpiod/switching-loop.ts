@@ -1,19 +1,19 @@
 import { changed, type LineSignal, phaseAt, type Waveform } from "../../pwm/line-switcher.ts";
 
-/** Where an output is, for a thread that drives it past the driver. */
+/** Locates an output for a thread that bypasses the driver. */
 export interface LineAccess {
-  /** Of the kernel's request that the line belongs to. */
+  /** File descriptor of the line's kernel request. */
   readonly descriptor: number;
-  /** Which of the request's lines it is. */
+  /** Index of the line within the request. */
   readonly index: number;
 }
 
 export interface SwitchingLoopComponents {
   /** Monotonic. */
   readonly nowMs: () => number;
-  /** @returns 0, or the number of the kernel's error */
+  /** @returns 0 or an errno */
   readonly drive: (access: LineAccess, high: boolean) => number;
-  /** Told of a line that cannot be driven any more, once until it can. */
+  /** Called when a line can no longer be driven, and not again until it has recovered. */
   readonly onFailure: (line: number, errno: number) => void;
 }
 
@@ -21,12 +21,14 @@ interface Switched {
   readonly access: LineAccess;
   readonly inverted: boolean;
   readonly waveform: Waveform;
-  /** What was last written; undefined when that is not known. */
+  /** The last value written, or undefined if unknown. */
   on: boolean | undefined;
   fails: boolean;
 }
 
-/** Switches many lines in time, in a thread that does nothing else: it looks, drives and says when to look again. */
+/**
+ * Toggles many lines on schedule in a dedicated thread. Each step drives the due lines and returns the next deadline.
+ */
 export class SwitchingLoop {
   readonly #components: SwitchingLoopComponents;
   readonly #lines = new Map<number, Switched>();
@@ -36,9 +38,9 @@ export class SwitchingLoop {
   }
 
   /**
-   * Begins or changes a signal, and has the line be as it says.
+   * Starts or changes a signal and drives the line accordingly.
    *
-   * @returns 0, or the number of the kernel's error; the line is tried again with each change of its signal
+   * @returns 0 or an errno; a failed line is retried at each transition of its signal
    */
   change(line: number, access: LineAccess, signal: LineSignal): number {
     const before = this.#lines.get(line);
@@ -53,7 +55,7 @@ export class SwitchingLoop {
     this.#lines.delete(line);
   }
 
-  /** Drives the lines that are due. @returns when the next one is; infinite when none changes any more */
+  /** Drives the lines that are due. @returns the next deadline, or Infinity if there is none */
   step(): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const [line, switched] of this.#lines) {

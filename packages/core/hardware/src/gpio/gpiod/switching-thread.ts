@@ -1,18 +1,18 @@
-// A thread that switches lines for PWM by software, whatever the event loop of the peer does meanwhile. It loads nothing
-// but the way to the kernel, as each thread has its own copy of what it loads.
+// Worker thread for software PWM, independent of the peer's event loop. It loads only the kernel bindings, because each
+// thread gets its own copy of every module.
 //
-// How late an edge is, in ms, on a machine of two busy x86-64 cores (Linux 6.12, 1,500 edges, half, 99 and 100 of 100):
-// 0.001, 0.11 and 9 with real-time scheduling; 0.001, 2.2 and 14 without. Nobody has measured it on a Pi.
+// Edge latency in ms at p50, p99 and maximum, on two busy x86-64 cores (Linux 6.12, 1,500 edges): 0.001, 0.11 and 9
+// with real-time scheduling; 0.001, 2.2 and 14 without. Not measured on a Pi.
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { LineSignal } from "../../pwm/line-switcher.ts";
 import { ioctlOf, loadLibc } from "./ioctl.ts";
 import { type LineAccess, SwitchingLoop } from "./switching-loop.ts";
 import { calls } from "./uapi.ts";
 
-/** What the thread is told; each order is answered, in turn, with 0 or the number of the kernel's error. */
+/** A command for the thread. Commands are answered in order, with 0 or an errno. */
 export interface SwitchingOrder {
   readonly line: number;
-  /** Undefined: the line is left as it is. */
+  /** Undefined stops switching and leaves the line at its current level. */
   readonly signal?: LineSignal & { readonly access: LineAccess };
 }
 
@@ -21,7 +21,7 @@ export interface SwitchingFailure {
   readonly errno: number;
 }
 
-/** The kernel wakes a thread some 50 us late: so much earlier it is woken, and then looks at the clock. */
+/** The kernel wakes a thread about 50 us late, so wake up this much earlier and busy-wait. */
 const WAKE_EARLIER_MS = 0.1;
 /** Source: Linux, include/uapi/linux/prctl.h and sched.h. */
 const PR_SET_TIMERSLACK = 29;
@@ -32,7 +32,7 @@ const library = loadLibc();
 beOnTime(library);
 const port = parentPort;
 if (port === null) throw new Error("This is the program of a thread");
-/** Grows with each order. */
+/** Incremented for each command. */
 const orders = workerData as Int32Array<SharedArrayBuffer>;
 const ioctl = ioctlOf(library);
 /** struct gpio_v2_line_values: bits and mask. */
@@ -66,7 +66,7 @@ function obey({ line, signal }: SwitchingOrder): number {
   return 0;
 }
 
-/** Before all that may wait, where the kernel allows it (`LimitRTPRIO`), and woken when it asked to be. */
+/** Minimizes timer slack, and enables real-time scheduling where permitted (`LimitRTPRIO`). */
 function beOnTime({ libc }: ReturnType<typeof loadLibc>): void {
   const prctl = libc.func(
     "int prctl(int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)",

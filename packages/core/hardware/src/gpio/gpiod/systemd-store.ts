@@ -2,13 +2,13 @@ import { closeSync } from "node:fs";
 import { loadLibc } from "./ioctl.ts";
 
 /**
- * Port: keeps what a process has open for the one after it. What is in there stays open when no process has it, until the
+ * Port: passes open file descriptors to the next process. Stored descriptors stay open between processes, until the
  * service is stopped for good.
  */
 export interface DescriptorStore {
-  /** What the process before this one has left; it is not in there any more. */
+  /** Removes and returns the descriptors left by the previous process. */
   take(): readonly { readonly name: string; readonly descriptor: number }[];
-  /** @returns whether it is in there; it may be closed here then */
+  /** @returns whether the descriptor was stored, in which case the caller may close it */
   keep(name: string, descriptor: number): boolean;
 }
 
@@ -16,13 +16,16 @@ const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const SOL_SOCKET = 1;
 const SCM_RIGHTS = 1;
-/** sd_listen_fds(3): the first one that systemd hands over. */
+/** sd_listen_fds(3): the first descriptor that systemd passes. */
 const FIRST = 3;
 
-/** What the process before this one has left was taken: their numbers are used again from then on. */
+/** Inherited descriptors can be taken only once, because their numbers are reused afterwards. */
 let isTaken = false;
 
-/** systemd's, for a service with `FileDescriptorStoreMax=`: `FDSTORE=1` of sd_notify(3). Without systemd it keeps nothing. */
+/**
+ * systemd's descriptor store, for a service with `FileDescriptorStoreMax=` (`FDSTORE=1` in sd_notify(3)). Stores
+ * nothing without systemd.
+ */
 export function systemdStore(env: Readonly<Record<string, string | undefined>>): DescriptorStore {
   const socket = env.NOTIFY_SOCKET ?? "";
   return {
@@ -37,12 +40,12 @@ export function systemdStore(env: Readonly<Record<string, string | undefined>>):
   };
 }
 
-/** Closes what nobody here can use. */
+/** Closes all inherited descriptors, for when this process cannot use them. */
 export function dropAll(store: DescriptorStore): void {
   for (const { descriptor } of store.take()) closeSync(descriptor);
 }
 
-/** Sends systemd a message, with a descriptor if one is given: Node cannot. @returns whether it was sent */
+/** Sends systemd a message with an optional descriptor, which Node cannot do. @returns whether it was sent */
 function notify(path: string, text: string, descriptor?: number): boolean {
   if (path === "") return false;
   const { koffi, libc } = loadLibc();

@@ -12,34 +12,34 @@ export interface ThreadSwitcherComponents {
   readonly clock: Pick<Clock, "setTimer">;
   readonly logger: Logger;
   readonly gpio: Pick<GpioDriver, "write"> & {
-    /** An output that a thread is to switch. */
+    /** Lends an output to the switching thread. */
     lend(line: number): LineAccess;
   };
 }
 
-/** In the sources the thread's program is beside this file; in the bundle, above the chunk that this is in. */
+/** The worker script is next to this file in the source tree, and one directory above this chunk in the bundle. */
 const PROGRAM = new URL(
   import.meta.url.endsWith(".ts") ? "switching-thread.ts" : "../switching-thread.mjs",
   import.meta.url,
 );
 const AGAIN_AFTER_MS = 1_000;
-/** How long the thread stays without a signal: a pin that is set up otherwise has none for a moment. */
+/** How long an idle thread is kept, because a pin briefly has no signal while it is reconfigured. */
 const IDLE_MS = 10_000;
 
 interface Thread {
   readonly worker: Worker;
   readonly orders: Int32Array<SharedArrayBuffer>;
-  /** Those that wait for an answer, in the order of their orders. */
+  /** Pending replies, in command order. */
   readonly waiting: PromiseWithResolvers<number>[];
 }
 
 /**
- * Switches lines of the kernel in a thread of their own, so that edges are on time while the peer is busy. The thread
- * takes some 20 MB, and is there for as long as there is a signal.
+ * Toggles GPIO lines in a worker thread, so that edges stay on time while the peer is busy. The thread uses about 20 MB
+ * and runs only while there is a signal.
  */
 export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents): LineSwitcher {
   const signals = new Map<number, LineSignal>();
-  /** Else a thread that just begins would be told of a line after that was given back. */
+  /** Without the queue, a thread that is still starting could receive a line that has since been released. */
   const queue = deviceQueue();
   let thread: Thread | undefined;
   let idle: Timer | undefined;
@@ -59,7 +59,7 @@ export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents
   }
 
   async function tell(order: SwitchingOrder): Promise<number> {
-    // Else the thread could be ended before it answers.
+    // Otherwise the thread could be terminated before it replies.
     idle?.cancel();
     thread ??= await begin();
     const { worker, orders, waiting } = thread;
@@ -86,7 +86,7 @@ export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents
     return begun;
   }
 
-  /** Nothing switches the lines any more: whatever is on would stay on. They are off until there is a thread again. */
+  /** Without the thread, active lines would stay on, so turn them off until a new thread starts. */
   function onLost(ended: Thread, error: unknown): void {
     if (thread === ended) thread = undefined;
     const lost = new MeshError("UNAVAILABLE", "The thread that makes PWM has ended", { cause: error });
@@ -103,7 +103,7 @@ export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents
     }, AGAIN_AFTER_MS);
   }
 
-  /** What was ended or changed meanwhile stays so. */
+  /** Uses the current signal, which may have been stopped or changed in the meantime. */
   async function resume(line: number): Promise<void> {
     const signal = signals.get(line);
     if (signal !== undefined) await drive(line, signal);

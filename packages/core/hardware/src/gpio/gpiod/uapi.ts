@@ -1,9 +1,9 @@
 /**
- * The kernel's GPIO interface as bytes. Source: Linux, include/uapi/linux/gpio.h, "ABI v2" (from Linux 5.10 on).
- * All machines that this runs on put the small end of a number first.
+ * Binary layout of the kernel's GPIO interface. Source: Linux, include/uapi/linux/gpio.h, "ABI v2" (Linux 5.10 and
+ * later). All supported machines are little-endian.
  */
 
-/** Numbers of the calls: direction, size of the structure, type 0xB4 and number. */
+/** ioctl request codes, which encode direction, struct size, type 0xB4 and number. */
 export const calls = {
   chipInfo: 0x8044_b401,
   lineInfo: 0xc100_b405,
@@ -40,7 +40,7 @@ export const lineFlags = {
 
 export const attributeIds = { flags: 1, values: 2, debounce: 3 } as const;
 
-/** What holds for some lines of a request. Bit N of a mask is the N-th of its lines. */
+/** A setting for a subset of a request's lines. Bit N of the mask selects the Nth line. */
 export interface LineAttribute {
   readonly id: (typeof attributeIds)[keyof typeof attributeIds];
   /** Flags, values as a mask, or microseconds. */
@@ -49,7 +49,7 @@ export interface LineAttribute {
 }
 
 export interface LinesConfig {
-  /** Of lines for which no attribute says otherwise. */
+  /** Default for lines that no attribute overrides. */
   readonly flags: number;
   /** 10 at most. */
   readonly attributes: readonly LineAttribute[];
@@ -72,10 +72,10 @@ export function encodeConfig({ flags, attributes }: LinesConfig): Buffer {
 export interface LinesRequest {
   /** 64 at most. */
   readonly lines: readonly number[];
-  /** Who has the lines, for people. */
+  /** Human-readable name of the lines' owner. */
   readonly consumer: string;
   readonly config: LinesConfig;
-  /** How many events the kernel keeps. */
+  /** Number of events that the kernel buffers. */
   readonly eventBufferSize: number;
 }
 
@@ -130,7 +130,7 @@ export interface LineEvent {
   readonly timestampNs: bigint;
   readonly rising: boolean;
   readonly line: number;
-  /** Of the events of this line since it was requested, from 1; goes round at 2^32. */
+  /** Per-line event counter since the line was requested. Starts at 1 and wraps at 2^32. */
   readonly lineSequence: number;
 }
 

@@ -2,16 +2,16 @@ import type { Clock, Timer } from "@pi-controller/runtime";
 import type { Level } from "../../schemas/pin.ts";
 import type { Edge } from "../gpio-driver.ts";
 
-/** How many edges may wait to be fetched: a Linux line request keeps 1,024 at most (linux/gpio.h, event_buffer_size). */
+/** A Linux line request buffers at most 1,024 edges (linux/gpio.h, event_buffer_size). */
 const MAX_WAITING = 1_024;
 
-/** Edges until they are fetched. When there are too many the oldest go, and are counted, as in the kernel. */
+/** Buffers edges until they are read. On overflow the oldest are dropped and counted, as in the kernel. */
 export class EdgeQueue {
   #waiting: Edge[] = [];
   readonly #lost = new Map<number, number>();
   readonly #lastNs = new Map<number, bigint>();
 
-  /** @param atMs monotonic; times of one line's edges always rise */
+  /** @param atMs monotonic time; the timestamps of a line's edges are forced to increase strictly */
   add(line: number, level: Level, atMs: number): void {
     const atNs = BigInt(Math.round(atMs * 1e6));
     const lastNs = this.#lastNs.get(line) ?? 0n;
@@ -23,12 +23,12 @@ export class EdgeQueue {
     if (oldest !== undefined) this.lose(oldest.line);
   }
 
-  /** Counts an edge that nobody will see. */
+  /** Counts a dropped edge. */
   lose(line: number): void {
     this.#lost.set(line, (this.#lost.get(line) ?? 0) + 1);
   }
 
-  /** @returns all that wait, and forgets them */
+  /** @returns all pending edges, and clears the queue */
   take(): readonly Edge[] {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -46,7 +46,7 @@ export class EdgeQueue {
   }
 }
 
-/** Lets a level count only once it has stood for some time, as the kernel does for lines whose chip cannot. */
+/** Accepts a level only after it has been stable for some time, like the kernel's software debounce. */
 export class Debounce {
   readonly #clock: Clock;
   readonly #durationMs: number;

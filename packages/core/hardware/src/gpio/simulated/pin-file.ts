@@ -15,8 +15,8 @@ const LOOK_INTERVAL_MS = 200;
 const MAX_BYTES = 8_192;
 
 /**
- * Lets somebody outside the process move the wires of a simulated header, by writing what is the matter there into a
- * file. What the file says holds for as long as it says so; without it, or with an empty one, all wires float.
+ * Lets another process control a simulated header's wires through a text file. Each setting applies while it is in the
+ * file. If the file is missing or empty, all wires float.
  */
 export function pinFile(
   components: PinFileComponents,
@@ -43,13 +43,13 @@ export function pinFile(
   });
 }
 
-/** What is the matter at the far ends of a simulated header's wires, all of it. */
+/** The complete external state of a simulated header's wires. */
 export type PinScene = ReturnType<typeof emptyScene>;
 
 function emptyScene() {
   return {
     levels: new Map<number, Level>(),
-    /** Pairs of lines, the smaller first, as `17 27`. */
+    /** Pairs of lines, lower number first, such as `17 27`. */
     wires: new Set<string>(),
     /** In Hz. */
     squares: new Map<number, number>(),
@@ -64,7 +64,7 @@ function emptyScene() {
 
 const MAX_UNKNOWN = 5;
 const MAX_UNKNOWN_LENGTH = 60;
-/** Faster than an event loop follows. */
+/** Already faster than the event loop can follow. */
 const MAX_SQUARE_HZ = 5_000;
 const MAX_BOUNCE_MS = 1_000;
 
@@ -74,11 +74,11 @@ export const pinSceneForms = [
 ] as const;
 
 /**
- * Reads a scene: a line each, as in `pinSceneForms`; upper case does not matter, `#` begins a remark. Of two lines that
- * say different things of one pin the later one counts.
+ * Parses a scene with one directive per line (see `pinSceneForms`). Case is ignored and `#` starts a comment. The last
+ * directive for a pin wins.
  *
- * @param lines how many lines the header has
- * @returns the scene, and the first lines of text that say nothing, in short
+ * @param lines number of lines on the header
+ * @returns the scene, and the first few unrecognized lines, truncated
  */
 export function parsePinScene(
   text: string,
@@ -96,7 +96,7 @@ export function parsePinScene(
 
 interface Match {
   readonly line: number;
-  /** Of a wire. */
+  /** The other end of a wire. */
   readonly other: number;
   readonly level: Level;
   readonly amount: number;
@@ -134,7 +134,7 @@ function add<Member>(into: Set<Member>, member: Member): true {
   return true;
 }
 
-/** @returns whether the words say something */
+/** @returns whether the directive was valid */
 function takeInto(scene: PinScene, words: string, lines: number): boolean {
   return forms.some(([form, use]) => {
     const groups = form.exec(words)?.groups;
@@ -149,7 +149,7 @@ function takeInto(scene: PinScene, words: string, lines: number): boolean {
 
 const OTHER_PROGRAM = "another-program";
 
-/** Changes what differs between two scenes, and touches nothing else: a wave that goes on keeps its beat. */
+/** Applies only the differences between two scenes, so an unchanged square wave keeps its phase. */
 function applyPinScene(pins: SimulatedPins, before: PinScene, after: PinScene): void {
   for (const [wire, there] of changedMembers(before.wires, after.wires)) {
     const [line = 0, other = 0] = wire.split(" ").map(Number);

@@ -11,7 +11,7 @@ import { loopbackDevice, type SimulatedSpiControl, simulatedSpi } from "../../sp
 import { pinFile } from "./pin-file.ts";
 import { type SimulatedPins, simulatedGpio } from "./simulated-gpio.ts";
 
-/** What a test or a demonstration does behind the drivers' backs. */
+/** Lets tests and demos manipulate the simulated hardware directly. */
 export interface PinSimulation {
   readonly pins: SimulatedPins;
   readonly pwm: SimulatedPwmControl;
@@ -22,14 +22,14 @@ export interface PinSimulation {
 export interface SimulatedHardwareOptions {
   readonly board: Pick<Board, "i2cBuses" | "spiDevices" | "simulated">;
   readonly header: Header;
-  /** That tells what happens at the pins; empty for none. */
+  /** Path of the file that controls the pins; empty for none. */
   readonly file: string;
 }
 
 const THERMOMETER_ADDRESS = 0x48;
 const ROOM_CELSIUS = 21.5;
 
-/** A header that is not there: a thermometer on its first I2C bus, and wires from MOSI to MISO of its SPI devices. */
+/** A simulated header, with a thermometer on its first I2C bus and MOSI looped back to MISO on its SPI devices. */
 export function simulatedHardware(
   components: { readonly clock: Clock; readonly logger: Logger },
   { board, header, file }: SimulatedHardwareOptions,
@@ -64,5 +64,5 @@ export function simulatedHardware(
   };
 }
 
-/** The usual ones of a Pi for a machine whose own are none of a simulated header's business. */
+/** A typical Pi's buses, used on a real machine, whose own buses are unrelated to the simulated header. */
 const usualBuses = { i2cBuses: [1], spiDevices: ["0.0", "0.1"] };

@@ -9,15 +9,15 @@ interface Square {
   level: Level;
 }
 
-/** A process that stood still for longer than this does not make up for all that it missed. */
+/** After a longer stall, missed transitions are skipped. */
 const MAX_BEHIND_MS = 1_000;
-/** How a contact settles, in parts of the time that it bounces: each is a change, the last one stays. */
+/** Transition times of a bouncing contact, as fractions of the bounce duration. The last level stays. */
 const BOUNCES = [0, 0.1, 0.2, 0.4, 0.6, 0.8, 1] as const;
 
-/** What moves the wires of a simulated header by and by: square waves, and contacts that bounce. */
+/** Time-based inputs to a simulated header: square waves and contact bounce. */
 export class Stimuli {
   readonly #clock: Clock;
-  /** Drives the wire of a line; with the time when that falls due. */
+  /** Drives a line's wire; `atMs` is when the change was due. */
   readonly #drive: (line: number, level: Level | null, atMs: number) => void;
   readonly #squares = new Map<number, Square>();
   readonly #bounceMs = new Map<number, number>();
@@ -42,7 +42,7 @@ export class Stimuli {
     for (const line of [...this.#bouncing.keys()]) this.#settle(line);
   }
 
-  /** Moves a wire once; a contact that bounces comes back several times before it stays. */
+  /** Changes a wire's level. With bounce enabled, it toggles several times before settling. */
   move(line: number, from: Level | null, to: Level | null): void {
     this.#settle(line);
     const durationMs = this.#bounceMs.get(line) ?? 0;
@@ -63,7 +63,7 @@ export class Stimuli {
     else this.#bounceMs.delete(line);
   }
 
-  /** @param frequencyHz 0 ends the wave where it is */
+  /** @param frequencyHz 0 stops the wave at its current level */
   setSquare(line: number, frequencyHz: number): void {
     this.#squares.delete(line);
     if (frequencyHz > 0) {
@@ -86,7 +86,7 @@ export class Stimuli {
     this.#timer = this.#clock.setTimer(() => this.#run(), delayMs);
   }
 
-  /** All changes that are due, in the order of their times: timers come late, and several waves share one. */
+  /** Applies all due transitions in time order, because timers fire late and all waves share one timer. */
   #run(): void {
     const nowMs = this.#clock.monotonic();
     for (let next = this.#next(); next !== undefined; next = this.#next()) {

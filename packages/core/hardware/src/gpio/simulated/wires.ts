@@ -1,6 +1,6 @@
 import type { Level, Pull } from "../../schemas/pin.ts";
 
-/** What a chip does at one of its pins. Levels are those of the wire. */
+/** The chip's configuration of one pin. Levels are electrical. */
 export type Pad =
   | { readonly direction: "input"; readonly pull: Pull }
   | {
@@ -11,28 +11,25 @@ export type Pad =
 
 interface Pin {
   pad: Pad;
-  /** What somebody outside moves the wire to; null: nobody does. */
+  /** The externally driven level, or null if there is none. */
   outside: Level | null;
   /** Shorted to ground or to 3.3 V. */
   stuck: Level | null;
   level: Level;
-  /** All pins on its wire, itself among them. */
+  /** All pins connected to this one, including itself. */
   net: readonly number[];
 }
 
 /**
- * Pins, and wires between them. A short circuit beats an output, that beats what comes from outside (as through a
- * resistor), and that the pulls; of two outputs that disagree low wins, and a wire that floats is low.
+ * Pins and the wires between them. Precedence, highest first: short circuit, output, external drive (as if through a
+ * resistor), pull. Low wins between conflicting outputs, and a floating wire reads low.
  */
 export class Wires {
   readonly #pins: readonly Pin[];
   readonly #connections: (readonly [number, number])[] = [];
   readonly #onChange: (line: number, level: Level) => void;
 
-  /**
-   * @param pads of GPIO0 and so on, before anybody sets them up
-   * @param onChange called with each pin whose level has changed
-   */
+  /** @param pads initial pad states, starting at GPIO0 @param onChange called for each pin whose level changed */
   constructor(pads: readonly Pad[], onChange: (line: number, level: Level) => void) {
     this.#onChange = onChange;
     this.#pins = pads.map((pad, line) => ({ pad, outside: null, stuck: null, level: "low", net: [line] }));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type GpioBench, input, output } from "./gpio-bench.ts";
 
-/** What calls mean that come at once, late or again. */
+/** Tests for concurrent, late and repeated calls. */
 export function describeCalls(bench: GpioBench): void {
   const { configure, levels, seenSoFar, move, soon, needs } = bench;
 

@@ -4,7 +4,7 @@ import { type GpioBench, input } from "./gpio-bench.ts";
 
 const BURST = 500;
 
-/** How changes of inputs are told. */
+/** Tests for edge reporting. */
 export function describeEdges(bench: GpioBench): void {
   const { configure, edgesOf, seenSoFar, move, soon, needs } = bench;
 

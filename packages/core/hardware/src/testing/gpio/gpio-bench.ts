@@ -4,29 +4,27 @@ import { type PowerUpPulls, powerUpPulls } from "../../header/header.ts";
 import { headerOf } from "../../header/header-of.ts";
 import type { Level } from "../../schemas/pin.ts";
 
-/** Of a Raspberry Pi. */
 export const piPulls: PowerUpPulls = powerUpPulls(headerOf({ family: "pi-4", gpioChips: [] }));
 
-/** An adapter with hardware, or what stands for it, that its contract is tested at. */
+/** An adapter under contract test, with its real or simulated hardware. */
 export interface GpioUnderTest {
-  /** Not started; made with `piPulls`. */
+  /** Created with `piPulls`, and not yet started. */
   readonly driver: GpioDriver;
-  /** BCM numbers of at least four lines that nobody uses; some up to 8, some above it. */
+  /** BCM numbers of at least four unused lines, some up to 8 and some above. */
   readonly lines: readonly number[];
   /**
-   * Moves the wire of a line from outside, as through a resistor; null lets go of it. Resolves once the chip has seen
-   * that.
+   * Drives a line externally, as if through a resistor; null releases it. Resolves once the chip has seen the change.
    */
   drive(line: number, level: Level | null): Promise<void> | void;
-  /** What is on the wire, looked at past the driver. */
+  /** Reads the physical level, bypassing the driver. */
   level(line: number): Promise<Level> | Level;
-  /** Lets another program take a line, under the name that is returned; left out where nothing knows whose a line is. */
+  /** Has another program claim a line, under the returned name. Omitted if the adapter has no line ownership. */
   takeElsewhere?(line: number): Promise<{ readonly consumer: string; release(): Promise<void> | void }>;
-  /** Cleans up behind the driver, which has been stopped. */
+  /** Cleans up after the driver has stopped. */
   stop(): Promise<void> | void;
 }
 
-/** How an input is set up, with what is given instead. */
+/** A default input configuration, with overrides. */
 export const input = (config: Partial<LineConfig & { direction: "input" }> = {}): LineConfig => ({
   direction: "input",
   pull: "none",
@@ -36,7 +34,7 @@ export const input = (config: Partial<LineConfig & { direction: "input" }> = {})
   ...config,
 });
 
-/** How an output is set up, with what is given instead. */
+/** A default output configuration, with overrides. */
 export const output = (
   level: Level,
   config: Partial<LineConfig & { direction: "output" }> = {},
@@ -48,7 +46,7 @@ export const output = (
   ...config,
 });
 
-/** A line that takes the feature. */
+/** For each feature, a configuration that requires it. */
 const needing: Readonly<Record<keyof GpioFeatures, LineConfig>> = {
   pulls: input({ pull: "up" }),
   openDrain: output("low", { drive: "open-drain" }),
@@ -57,7 +55,7 @@ const needing: Readonly<Record<keyof GpioFeatures, LineConfig>> = {
   edges: input({ edges: "both" }),
 };
 
-/** What the cases of the contract share: the adapter of the case that runs, four of its lines, and what was told. */
+/** Shared fixture for the contract tests: the current adapter, four of its lines, and the reported edges. */
 export class GpioBench {
   readonly #make: () => Promise<GpioUnderTest>;
   #subject: GpioUnderTest | undefined;
@@ -121,7 +119,7 @@ export class GpioBench {
 
   readonly seenSoFar = (): readonly string[] => this.#seen.map(({ line, level }) => `${line} ${level}`);
 
-  /** The wire goes to each of these in turn. */
+  /** Drives the line to each level in turn. */
   readonly move = async (line: number, ...to: Level[]): Promise<void> => {
     for (const level of to) await this.subject.drive(line, level);
   };
@@ -129,7 +127,7 @@ export class GpioBench {
   readonly soon = <T>(look: () => T): ReturnType<typeof expect.poll<T>> =>
     expect.poll(look, { timeout: 5_000, interval: 5 });
 
-  /** A case that not every adapter can pass: one that says that it lacks the feature has to refuse what takes it. */
+  /** Wraps a test of an optional feature. An adapter without the feature must reject a configuration that needs it. */
   readonly needs = (feature: keyof GpioFeatures, test: () => Promise<void>) => async () => {
     if (this.driver.features[feature]) return test();
     const refused = this.configure([this.a, needing[feature]]);

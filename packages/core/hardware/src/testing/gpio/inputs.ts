@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type GpioBench, input, output } from "./gpio-bench.ts";
 
-/** What inputs do, but for telling of changes. */
+/** Tests for inputs, apart from edge reporting. */
 export function describeInputs(bench: GpioBench): void {
   const { configure, levels, move, needs } = bench;
 

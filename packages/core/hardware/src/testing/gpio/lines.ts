@@ -4,7 +4,7 @@ import { type GpioBench, input, output } from "./gpio-bench.ts";
 
 const NO_SUCH_LINE = 300;
 
-/** How lines are taken, set up anew and let go of. */
+/** Tests for acquiring, reconfiguring and releasing lines. */
 export function describeLines(bench: GpioBench, { areExclusive }: { readonly areExclusive: boolean }): void {
   const { configure, levels, move } = bench;
 

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type GpioBench, output } from "./gpio-bench.ts";
 
-/** What outputs do. */
 export function describeOutputs(bench: GpioBench): void {
   const { configure, levels, move, needs } = bench;
 

@@ -5,7 +5,7 @@ import { signingKey, userKeysOf } from "./crypto/signing-keys.ts";
 import type { ActingUser } from "./enrolment/use-cases.ts";
 import type { Box, SigningKey, StatementOf, UserId } from "./statements/statements.ts";
 
-/** A user's key while it is unsealed: for one request, never kept. */
+/** A user's unsealed key. It lives for one request and is never stored. */
 export interface UserKey extends SigningKey {
   readonly user: StatementOf<"user">;
   /**
@@ -17,7 +17,7 @@ export interface UserKey extends SigningKey {
   open(box: Box, context: BoxContext): Promise<Uint8Array>;
 }
 
-/** The authority of the mesh while it is unsealed: for one request, never kept. Wipe it in `finally`. */
+/** The mesh's unsealed authority. It lives for one request and is never stored. Wipe it in `finally`. */
 export interface AuthorityKey extends SigningKey {
   /** Who unsealed it. */
   readonly user: UserKey;
@@ -35,11 +35,11 @@ export type UserReference = { readonly id: UserId } | { readonly userName: strin
 /** Unlocks keys with a password. Passwords are checked one at a time, with a bounded queue. */
 export interface Keyring {
   /**
-   * @throws MeshError UNAUTHENTICATED when the user is unknown, disabled, or the password is wrong (which of them is
-   *   not told, nor by the time it takes); RESOURCE_EXHAUSTED when too many wait
+   * @throws MeshError UNAUTHENTICATED if the user is unknown or disabled or the password is wrong (neither the error
+   *   nor its timing reveals which); RESOURCE_EXHAUSTED if the queue is full
    */
   unlockUser(name: UserReference, password: string): Promise<UserKey>;
-  /** @throws MeshError as `unlockUser`; PERMISSION_DENIED when the user is no keeper of the authority */
+  /** @throws MeshError as `unlockUser`; PERMISSION_DENIED if the user is not a keeper of the authority */
   unlockAuthority(user: UserId, password: string): Promise<AuthorityKey>;
 }
 
@@ -48,7 +48,7 @@ export function unsealedUser(user: StatementOf<"user">, seed: Uint8Array): UserK
   return { ...signing, user, seed, open: (sealed, context) => box.open(sealed, context) };
 }
 
-/** The authority, from what its keepers hold sealed. Takes `seed` and `rootKey` over: `wipe` overwrites them. */
+/** Builds the authority from its unsealed secrets. Takes ownership of `seed` and `rootKey`, which `wipe` overwrites. */
 export function unsealedAuthority(user: UserKey, seed: Uint8Array, rootKey: Uint8Array): AuthorityKey {
   let wiped = false;
   return {

@@ -19,14 +19,16 @@ import type { Issuer } from "./x509-builder.ts";
 
 export interface AuthorityComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now">;
-  /** Names in the roster. */
+  /** Looks up a node's name in the roster. */
   readonly nodeName: (node: NodeId) => string | undefined;
-  /** Addresses at which all nodes answer in turn; none when left out. */
+  /** Virtual addresses that any node may serve. Defaults to none. */
   readonly sharedAddresses?: () => readonly string[];
   readonly logger: Logger;
 }
 
-/** @returns the root of a new mesh; its private key as PKCS #8, DER: to be sealed, and wiped */
+/**
+ * @returns the root certificate for a new mesh, and its private key as PKCS #8 DER, which the caller must seal and wipe
+ */
 export async function createRoot(
   meshName: string,
   nowMs: number,
@@ -94,7 +96,7 @@ export async function certifyWaiting(
       const { node, version: requestVersion } = request;
       envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, certificate }, [authority]));
     } catch (error) {
-      // As one for so many long names that no statement holds it: nobody else waits because of that.
+      // For example, the names may not fit in a statement. One bad request must not block the others.
       logger.warn({ node: request.node, error }, "A node's certificate request cannot be answered");
     }
   }
@@ -162,11 +164,11 @@ function ownPolicy(shared: readonly string[] = []): ReviewPolicy {
 }
 
 /**
- * Certifies the authority of a node for what of its names it may have; the rest is logged.
+ * Issues a node's CA certificate for its permitted names, and logs the refused ones.
  *
- * @param claim of the node that asks
- * @param others of all members
- * @returns PEM; undefined when it may have nothing, or asks for what is no key
+ * @param claim the requesting node's claim
+ * @param others the claims of all members
+ * @returns PEM; undefined if no name is permitted or the request has no valid key
  */
 async function certifyRequest(
   request: StatementOf<"certificate-request">,

@@ -5,7 +5,7 @@ import { MeshError } from "@pi-controller/schema";
 import { readPrivateFile, writePrivateFile } from "../files/secret-files.ts";
 import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
 
-/** A leaf with its key, and the certificate of the authority that issued it; none for a self-signed one. */
+/** A leaf certificate with its key and its issuing CA's certificate, which is undefined if the leaf is self-signed. */
 export interface ServedLeaf {
   /** PKCS #8, PEM. */
   readonly key: string;
@@ -27,17 +27,17 @@ export function pemOf(privateKey: KeyObject): string {
 
 /** Where a node keeps its keys and certificates. */
 export interface CertificateFiles {
-  /** The peer's data directory; exists. */
+  /** The peer's data directory, which must exist. */
   readonly directory: string;
-  /** How the keys stand in their files; as they are when left out. */
+  /** Encrypts the key files. Defaults to plain text. */
   readonly keys?: KeyCipher;
 }
 
 /**
- * Private key of the node's own authority, made when there is none.
+ * Loads the private key of the node's CA, generating one if the file is missing.
  *
- * @throws MeshError FAILED_PRECONDITION when others can read it or it cannot be read or written; DATA_LOSS when it
- *   holds no key: it is never replaced by itself, since the mesh has certified it
+ * @throws MeshError FAILED_PRECONDITION if the file is readable by others, or cannot be read or written; DATA_LOSS if
+ *   it holds no key, which is never replaced automatically because the mesh has certified it
  */
 export async function loadAuthorityKey({
   directory,
@@ -51,7 +51,7 @@ export async function loadAuthorityKey({
   return privateKey;
 }
 
-/** @returns undefined when there is none, or none that can be served: a new one costs nothing */
+/** @returns undefined if the leaf is missing or unusable, because a new one is cheap */
 export async function loadLeaf({
   directory,
   keys = plainKeys,
@@ -85,7 +85,7 @@ function parseLeaf(text: string): ServedLeaf | undefined {
     if (!facts.parsed.checkPrivateKey(createPrivateKey(key))) return undefined;
     return { key, leaf: facts, authority: authority === undefined ? undefined : readCertificate(authority) };
   } catch (error) {
-    // Damaged, by OpenSSL's judgement; what else goes wrong is not thrown by these calls.
+    // These calls throw only if OpenSSL finds the data corrupt.
     if (error instanceof Error) return undefined;
     throw error;
   }

@@ -6,7 +6,7 @@ import { MESH_HOST_NAME } from "@pi-controller/schema";
 export interface CertificateNames {
   /** Lower case. */
   readonly dnsNames: readonly string[];
-  /** IPv6 as RFC 5952 writes it. */
+  /** IPv6 addresses are in RFC 5952 form. */
   readonly ipAddresses: readonly string[];
 }
 
@@ -15,9 +15,9 @@ export const MAX_DNS_NAMES = 16;
 const MAX_IP_ADDRESSES = 32;
 
 /**
- * Names of this machine for itself. Every node's authority may speak for them: an attacker who can answer on the loopback of
- * a machine needs no certificate to deceive its user. And so there is always a permitted subtree for IPv4 and
- * one for IPv6, which shuts out all other addresses of both (RFC 5280 section 4.2.1.10).
+ * Every node's CA may issue for the loopback names, because an attacker who controls a machine's loopback needs no
+ * certificate to deceive its user. This also ensures a permitted subtree for both IPv4 and IPv6, which excludes all
+ * other addresses of each family (RFC 5280 section 4.2.1.10).
  */
 const loopbackNames: CertificateNames = {
   dnsNames: ["localhost"],
@@ -35,7 +35,7 @@ export function namesOfNode(node: string, { dnsNames, ipAddresses }: Certificate
   return normalNames({ dnsNames: [node, `${node}.local`, MESH_HOST_NAME, ...dnsNames], ipAddresses });
 }
 
-/** In one form and order, each once, without the loopback and wildcards, and no more than a statement takes. */
+/** Normalizes, deduplicates and sorts names, drops loopback and wildcards, and truncates to the statement's limits. */
 export function normalNames({ dnsNames, ipAddresses }: CertificateNames): CertificateNames {
   const isOther = (list: readonly string[]) => (name: string) => !list.includes(name);
   const dns = dnsNames.map((name) => name.toLowerCase().replace(/\.$/, "")).filter(isDnsName);
@@ -73,7 +73,7 @@ export function isEmpty({ dnsNames, ipAddresses }: CertificateNames): boolean {
   return dnsNames.length === 0 && ipAddresses.length === 0;
 }
 
-/** Host names as in RFC 1123 section 2.1; underscores and wildcards are none. */
+/** Host names as in RFC 1123 section 2.1, so no underscores or wildcards. */
 export function isDnsName(name: string): boolean {
   return (
     name.length <= 253 &&

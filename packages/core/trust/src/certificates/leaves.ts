@@ -20,7 +20,7 @@ export interface LeafSituation {
   readonly authorityKey: KeyObject;
 }
 
-/** A new key, and a certificate for it. */
+/** Generates a new key and a certificate for it. */
 export async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent): Promise<ServedLeaf> {
   const { buildCertificate } = await import("./x509-builder.ts");
   const { privateKey, publicKey } = newKeyPair();
@@ -56,7 +56,7 @@ export interface LeafState {
     /** Fingerprint of the authority's certificate; null when self-signed. */
     readonly authority: string | null;
   };
-  /** This node's own, as the mesh's authority has certified it last. */
+  /** The latest certificate that the mesh issued for this node's CA. */
   readonly authority?: Pick<CertificateFacts, "fingerprint" | "notAfterMs"> & {
     readonly permitted: CertificateNames;
   };
@@ -64,7 +64,7 @@ export interface LeafState {
 
 export interface LeafContent {
   readonly kind: "leaf" | "self-signed";
-  /** Besides the loopback. */
+  /** Excluding loopback. */
   readonly names: CertificateNames;
 }
 
@@ -72,15 +72,15 @@ interface NewLeaf extends LeafContent {
   readonly reason: "first" | "renewal" | "other names" | "other authority" | "clock";
 }
 
-/** When two thirds of a certificate's life are over. */
+/** Two thirds of the way through a certificate's lifetime. */
 export function renewalTimeMs(leaf: { readonly notBeforeMs: number; readonly notAfterMs: number }): number {
   return leaf.notBeforeMs + ((leaf.notAfterMs - leaf.notBeforeMs) * 2) / 3;
 }
 
 /**
- * Pure: whether a new leaf is due, and of which kind. A node goes on speaking for every DNS name that it was certified
- * for, since nobody else gets those: bookmarks with a former name go on without a warning. Self-signed is only what the
- * authority covers nothing of.
+ * Decides whether a new leaf is due, and of which kind. A node keeps every DNS name that it was certified for, since no
+ * other node can get them, so bookmarks with an old name work without a warning. The leaf is self-signed only if there
+ * is no valid CA that covers any name.
  */
 export function planLeaf(state: LeafState): NewLeaf | undefined {
   const target = targetOf(state);
@@ -107,7 +107,7 @@ function reasonFor({ nowMs, leaf }: LeafState, target: LeafTarget): NewLeaf["rea
   if (leaf === undefined) return "first";
   if (leaf.authority !== target.authority) return "other authority";
   if (!isSameNames(leaf.names, withLoopback(target.names))) return "other names";
-  // Made when the clock was ahead: clients would refuse it until then.
+  // Issued while the clock was ahead, so clients would reject it as not yet valid.
   if (nowMs < leaf.notBeforeMs) return "clock";
   return nowMs >= renewalTimeMs(leaf) ? "renewal" : undefined;
 }

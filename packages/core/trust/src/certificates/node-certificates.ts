@@ -36,9 +36,9 @@ import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
 
 /** This node's current names. */
 export interface NodeNames {
-  /** In the roster. */
+  /** The name in the roster. */
   nodeName(): string;
-  /** By `namesOfNode`. */
+  /** As returned by `namesOfNode`. */
   certificateNames(): CertificateNames;
   observe(listener: () => void): Unsubscribe;
 }
@@ -54,33 +54,33 @@ export interface NodeCertificatesComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly names: NodeNames;
-  /** Wall clock in ms, as far as it can be trusted. */
+  /** The best available wall clock time, in ms. */
   readonly now: () => number;
-  /** Left out while the node belongs to no mesh: it serves a self-signed certificate then. */
+  /** Omitted while the node has no mesh, in which case it serves a self-signed certificate. */
   readonly membership?: CertificateMembership;
-  /** @param expiresAt of the new certificate */
+  /** @param expiresAt expiry of the new certificate */
   readonly onRenewed?: (expiresAt: string) => void;
 }
 
 export interface NodeCertificatesOptions extends CertificateFiles {
-  /** How often it is looked whether something is due: the wall clock may be set at any time. */
+  /** How often to check for due work. Polling is needed because the wall clock can be set at any time. */
   readonly checkIntervalMs?: number;
 }
 
 export interface ServedCertificates {
   readonly leaf: CertificateFacts;
-  /** This node's own authority, when that issued the leaf. */
+  /** This node's CA, if it issued the leaf. */
   readonly authority: CertificateFacts | undefined;
   readonly renewsAtMs: number;
 }
 
 const CHECK_INTERVAL_MS = 60_000;
 /**
- * For how long the node's names must be the same before it asks for a certificate for other ones. Every request is kept by
- * all nodes, so addresses that come and go are waited for.
+ * How long changed names must be stable before a new certificate is requested. Every node stores every request, so
+ * transient addresses should not trigger one.
  */
 const SETTLE_MS = 60_000;
-/** A leaf for new names is made after this time: several addresses change together. */
+/** Delay before issuing a leaf for new names, because addresses often change together. */
 const NAMES_DELAY_MS = 2_000;
 const LOG_PERIOD_MS = 3_600_000;
 
@@ -96,7 +96,7 @@ export class NodeCertificates implements Service {
   readonly #limitedLogger: Logger;
   #served: ServedLeaf | undefined;
   #authorityKey: KeyObject | undefined;
-  /** Verifying is not for every look. */
+  /** Caches the verification result between checks. */
   #judged:
     | { readonly statement: StatementOf<"certificate">; readonly authority: CertificateFacts | string }
     | undefined;
@@ -153,7 +153,7 @@ export class NodeCertificates implements Service {
     };
   }
 
-  /** Calls back when another certificate is served. */
+  /** Calls back when the served certificate changes. */
   observe(listener: () => void): Unsubscribe {
     return this.#changes.on(listener);
   }
@@ -165,7 +165,7 @@ export class NodeCertificates implements Service {
     return { leaf: served.leaf, authority: served.authority, renewsAtMs: renewalTimeMs(served.leaf) };
   }
 
-  /** Makes a new leaf now. @throws MeshError FAILED_PRECONDITION when it cannot be written */
+  /** Issues a new leaf now. @throws MeshError FAILED_PRECONDITION if it cannot be written */
   renew(): Promise<void> {
     return this.#queue.run(async () => {
       const situation = this.#situation();
@@ -173,7 +173,7 @@ export class NodeCertificates implements Service {
     });
   }
 
-  /** Resolves when all that is under way has ended. */
+  /** Resolves when all pending work has finished. */
   settled(): Promise<void> {
     return this.#queue.drained();
   }
@@ -224,7 +224,11 @@ export class NodeCertificates implements Service {
       );
   }
 
-  /** Makes a new leaf if one is due. @throws MeshError FAILED_PRECONDITION when it cannot be kept; it is served even so */
+  /**
+   * Issues a new leaf if one is due.
+   *
+   * @throws MeshError FAILED_PRECONDITION if it cannot be saved; it is still served
+   */
   async #updateLeaf(): Promise<void> {
     const situation = this.#situation();
     const plan = planLeaf(stateOf(situation, this.#served));
@@ -246,7 +250,7 @@ export class NodeCertificates implements Service {
     const { membership, clock } = this.#components;
     if (membership === undefined) return;
     const { node, key, trust } = membership;
-    // Nobody certifies a node that is gone; its requests are not even in the view, so that each would look like the first.
+    // A former member is never certified. Its requests are not in the view either, so each would look like the first.
     if (!trust.view.members.has(node)) return;
     const { value: names, sinceMs } = this.#currentNames();
     const request = trust.view.certificateRequests.get(node);
@@ -261,8 +265,8 @@ export class NodeCertificates implements Service {
   }
 
   /**
-   * Whether an earlier release has answered the last request: with a certificate that is not valid yet, as its clock was
-   * ahead, or without the name that all nodes answer for.
+   * Whether an earlier release answered the last request with a bad certificate: one that is not yet valid because the
+   * issuer's clock was ahead, or one that lacks the mesh's shared host name.
    */
   #isAnsweredWrongly({ node, trust }: CertificateMembership): boolean {
     const answered = trust.view.certificates.get(node)?.requestVersion;
@@ -315,11 +319,11 @@ export class NodeCertificates implements Service {
 const notStarted = () => new MeshError("FAILED_PRECONDITION", "The certificates are not loaded yet");
 
 /**
- * Judges the certificate that the mesh has issued to this node's own authority.
+ * Validates the certificate that the mesh issued for this node's CA.
  *
- * @param rootCertificate of the mesh, PEM
- * @param authorityKey that the node has: a certificate for another one is of no use
- * @returns the certificate, or why it cannot be used, for the log
+ * @param rootCertificate the mesh's root, in PEM
+ * @param authorityKey the node's CA key, which the certificate must match
+ * @returns the certificate, or a reason to log if it is unusable
  */
 function ownAuthority(
   statement: StatementOf<"certificate">,
@@ -345,6 +349,6 @@ function requestedNames(
   if (request === undefined) return undefined;
   const body = request.request.replaceAll(/-----[^-]+-----|\s/g, "");
   const publicKey = createPublicKey(authorityKey).export({ type: "spki", format: "der" });
-  // It is this node's own and signed by it: that the key is somewhere in it is enough to know that it was made with it.
+  // This node signed the request itself, so finding the key's bytes in it is sufficient.
   return Buffer.from(body, "base64").includes(publicKey) ? normalNames(request) : undefined;
 }

@@ -3,19 +3,16 @@ import { type CertificateNames, withLoopback } from "./certificate-names.ts";
 import type { CertificateTemplate } from "./x509-builder.ts";
 
 const DAY_MS = 24 * 3_600_000;
-/** Clocks of those who verify may be behind the one that signs. */
+/** A verifier's clock may be behind the signer's. */
 const BACKDATE_MS = DAY_MS;
-/**
- * Authorities begin before any peer was: what the clock showed when one was signed cannot put off everything that stands
- * on it.
- */
+/** CA certificates start before any peer existed, so that a wrong clock at signing cannot delay the whole chain. */
 const AUTHORITIES_BEGIN_MS = Date.UTC(2026, 0, 1);
 const ROOT_LIFE_DAYS = 3_652;
 const LEAF_LIFE_MS = 30 * DAY_MS;
 
 export const rootCommonName = (meshName: string) => `${meshName.slice(0, 45)} Pi-Controller root`;
 
-/** Root of a mesh: signs the authorities of its nodes, which sign nothing but leaves, and clients' certificates. */
+/** The mesh's root CA. It signs client certificates and the nodes' CAs, which sign only leaves. */
 export function rootTemplate(meshName: string, key: KeyObject, nowMs: number): CertificateTemplate {
   return {
     commonName: rootCommonName(meshName),
@@ -27,11 +24,11 @@ export function rootTemplate(meshName: string, key: KeyObject, nowMs: number): C
 }
 
 /**
- * Authority of one node, limited to servers of that node's names and addresses. Its names are also its own
- * alternative names, where every reader of certificates finds them.
+ * A node's CA, constrained to server certificates for that node's names and addresses. The names are repeated as
+ * subject alternative names, which every certificate parser can read.
  *
- * @param names besides the loopback
- * @param root whose life it shares
+ * @param names excluding loopback
+ * @param root the CA expires together with it
  */
 export function nodeAuthorityTemplate(
   node: { readonly name: string; readonly key: KeyObject; readonly names: CertificateNames },

@@ -6,7 +6,7 @@ import type { RequestParts } from "./x509-builder.ts";
 
 /** The fields of a certificate. They are read by OpenSSL, so no X.509 library has to be loaded. */
 export interface CertificateFacts {
-  /** PEM, as it was given. */
+  /** The original PEM text. */
   readonly pem: string;
   readonly commonName: string;
   readonly names: CertificateNames;
@@ -47,7 +47,9 @@ export function formatFingerprint(fingerprint: string): string {
   return fingerprint.toUpperCase().match(/../g)?.join(":") ?? "";
 }
 
-/** Node's text form: `DNS:a, IP Address:1.2.3.4`; it quotes what could be mistaken for another entry. */
+/**
+ * Parses Node's text form, `DNS:a, IP Address:1.2.3.4`. Node quotes values that could be mistaken for another entry.
+ */
 function namesOf(text: string): CertificateNames {
   const entries = text.split(", ");
   const after = (prefix: string) =>
@@ -59,7 +61,7 @@ const PEM =
   /^-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----\s+([A-Za-z0-9+/=\s]+)-----END (?:NEW )?CERTIFICATE REQUEST-----\s*$/;
 const MIN_RSA_BITS = 2_048;
 
-/** Signatures that a request may carry, with what they hash; Ed25519 hashes by itself. RFC 5758, 8410, 8017. */
+/** Accepted signature algorithms and their hashes; Ed25519 has its hash built in. RFC 5758, 8410, 8017. */
 const hashes: ReadonlyMap<string, "sha256" | "sha384" | "sha512" | null> = new Map([
   ["1.2.840.10045.4.3.2", "sha256"],
   ["1.2.840.10045.4.3.3", "sha384"],

@@ -1,10 +1,10 @@
 import { homeLabelOf, MESH_HOST_NAME, type NodeId } from "@pi-controller/schema";
 import { type CertificateNames, isDnsName, MAX_DNS_NAMES, normalNames } from "./certificate-names.ts";
 
-/** One who asks for names, or has them. */
+/** The names that a node requests and holds. */
 export interface Claim {
   readonly node: NodeId;
-  /** In the roster. */
+  /** The node's name in the roster. */
   readonly name: string | undefined;
   /** The names in the node's newest request. */
   readonly requested: CertificateNames;
@@ -13,11 +13,11 @@ export interface Claim {
 }
 
 export interface ReviewPolicy {
-  /** Domains that nodes may have names in besides their own, as `example.com`. */
+  /** Additional domains in which nodes may have names, such as `example.com`. */
   readonly domains: readonly string[];
-  /** Whether a node may have such an address, whichever node it is. */
+  /** Whether an address is allowed at all, for any node. */
   readonly allowsAddress: (address: string) => boolean;
-  /** Addresses at which all nodes answer in turn, as somebody has chosen who may. */
+  /** Virtual addresses that any node may serve, as configured by an authorized user. */
   readonly shared?: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export interface Review {
   readonly refused: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** Networks of addresses that are nobody's in the Internet: RFC 1918, 6598, 3927; 4193, 4291. */
+/** Address ranges that are not publicly routable: RFC 1918, 6598, 3927; 4193, 4291. */
 export const privateNetworks: readonly string[] = [
   "10.0.0.0/8",
   "172.16.0.0/12",
@@ -38,14 +38,13 @@ export const privateNetworks: readonly string[] = [
 ];
 
 /**
- * Pure: which of the names that a node asks for it gets. Its own name in the roster unless that may be a top-level
- * domain, that name in `local`, and what is below them; the name that all nodes answer for; names of machines in home domains, as the network calls a
- * machine by its host name, whatever people call the node; private addresses; what the policy allows besides. What two
- * ask for anew gets neither.
+ * Decides which requested names a node gets. It may have its roster name (unless that could be a top-level domain),
+ * that name in `local`, and their subdomains; the mesh's shared host name; any host name in a home domain, since the
+ * network uses the machine's host name rather than the node's; private addresses; and whatever else the policy allows.
+ * A new name that two nodes request goes to neither.
  *
- * A DNS name that was certified to a member stays with it, asked for or not, until it is a member no more: any member
- * can give it another name in the roster, and would have the old one for itself. Addresses do move on: one is free as
- * soon as its holder's newest request does not ask for it.
+ * A certified DNS name stays with its member, requested or not, until the membership ends. Otherwise any member could
+ * rename it in the roster and take the old name. An address is freed as soon as its holder's newest request omits it.
  */
 export function reviewRequest(claim: Claim, others: readonly Claim[], policy: ReviewPolicy): Review {
   const asked = normalNames(claim.requested);
@@ -63,7 +62,7 @@ export function reviewRequest(claim: Claim, others: readonly Claim[], policy: Re
     ),
   };
   const kept = claim.certified.dnsNames.filter((name) => !granted.dnsNames.includes(name));
-  // Of too many, those that are asked for.
+  // If there are too many, the requested names take priority.
   const dnsNames = [...granted.dnsNames, ...kept].slice(0, MAX_DNS_NAMES);
   return { granted: { ...granted, dnsNames }, refused };
 }
@@ -101,9 +100,9 @@ function reasonOfOthers(
   claim: Claim,
   { others, policy }: { readonly others: readonly Claim[]; readonly policy: ReviewPolicy },
 ): string | undefined {
-  // All answer for it in turn.
+  // All nodes serve these.
   if (name === MESH_HOST_NAME || policy.shared?.includes(name)) return undefined;
-  // Whatever others call themselves since: who has it keeps it.
+  // The holder keeps a name, even if another node has since been renamed to it.
   if (includes(claim.certified, name)) return undefined;
   const rivals = others.filter(({ node }) => node !== claim.node);
   const keeper = rivals.find(({ certified }) => certified.dnsNames.includes(name));

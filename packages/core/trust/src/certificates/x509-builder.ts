@@ -38,7 +38,7 @@ import {
 } from "@peculiar/asn1-x509";
 import type { CertificateNames } from "./certificate-names.ts";
 
-// Loads the ASN.1 structures: import this file when a certificate is to be made, and not before.
+// This file loads the ASN.1 structures, so import it lazily, only when it is needed.
 
 /** RFC 5758 section 3.2. */
 const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
@@ -50,7 +50,7 @@ const SERIAL_BYTES = 16;
 
 export interface CertificateTemplate {
   readonly commonName: string;
-  /** Kubernetes takes them for the groups of a client. */
+  /** Kubernetes treats these as a client's groups. */
   readonly organizations?: readonly string[];
   readonly subjectKey: KeyObject;
   readonly notBeforeMs: number;
@@ -69,7 +69,7 @@ export interface Issuer {
 }
 
 /**
- * Makes a certificate of version 3 (RFC 5280), signed with ECDSA and SHA-256, with a random serial number of 128 bits.
+ * Builds an X.509 v3 certificate (RFC 5280), signed with ECDSA and SHA-256, with a random 16-byte serial number.
  *
  * @returns PEM
  */
@@ -97,11 +97,7 @@ export function buildCertificate(template: CertificateTemplate, issuer: Issuer):
   return toPem("CERTIFICATE", AsnConvert.serialize(certificate));
 }
 
-/**
- * Makes a certificate request (PKCS #10, RFC 2986): proves that the sender has the key. P-256.
- *
- * @returns PEM
- */
+/** Builds a P-256 certificate request (PKCS #10, RFC 2986), which proves possession of the key. @returns PEM */
 export function buildRequest(commonName: string, keys: Omit<Issuer, "commonName">): string {
   const certificationRequestInfo = new CertificationRequestInfo({
     version: 0,
@@ -128,7 +124,7 @@ export interface RequestParts {
   readonly publicKey: Uint8Array;
 }
 
-/** Takes a certificate request apart without judging it. @throws Error when it is none */
+/** Parses a certificate request without verifying it. @throws Error if it is malformed */
 export function parseRequest(der: Uint8Array): RequestParts {
   const request = AsnConvert.parse(der, CertificationRequest);
   const info = request.certificationRequestInfo;
@@ -166,7 +162,7 @@ function extension(extnID: string, value: object, critical: boolean): Extension 
   return new Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
-/** These names and what is below them, and exactly these addresses. */
+/** Permits these names and their subdomains, and exactly these addresses. */
 function nameConstraints({ dnsNames, ipAddresses }: CertificateNames): NameConstraints {
   const networks = ipAddresses.map((address) => `${address}/${address.includes(":") ? 128 : 32}`);
   const bases = generalNames({ dnsNames, ipAddresses: networks });
@@ -192,7 +188,7 @@ function nameOf(commonName: string, organizations: readonly string[] = []): Name
   ]);
 }
 
-/** Method 1 of RFC 7093 section 2: SHA-256 over the key's bits, cut to 160. */
+/** Method 1 of RFC 7093 section 2: SHA-256 of the key's bits, truncated to 160 bits. */
 function keyIdentifier(key: KeyObject): ArrayBuffer {
   const bits = new Uint8Array(publicKeyInfo(key).subjectPublicKey);
   return toBuffer(createHash("sha256").update(bits).digest().subarray(0, 20));
@@ -202,7 +198,7 @@ function publicKeyInfo(key: KeyObject): SubjectPublicKeyInfo {
   return AsnConvert.parse(key.export({ type: "spki", format: "der" }), SubjectPublicKeyInfo);
 }
 
-/** Positive and of full length, in the shortest form that DER asks for (RFC 5280 section 4.1.2.2). */
+/** Positive and full-length, so that it is already in DER's minimal form (RFC 5280 section 4.1.2.2). */
 function serialNumber(): Uint8Array {
   const serial = randomBytes(SERIAL_BYTES);
   serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;

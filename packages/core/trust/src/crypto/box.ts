@@ -11,7 +11,7 @@ const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 /** The purpose of a box. A box only opens for the purpose that it was sealed for. */
 export interface BoxContext {
   readonly purpose: "authority" | "mesh-secret" | "enrolment";
-  /** Which of its purpose it is, as the key of its statement and whatever else tells it from others. */
+  /** Distinguishes boxes with the same purpose, for example by the statement's key. */
   readonly subject: string;
 }
 
@@ -36,10 +36,10 @@ export function boxKey(privateKey: Uint8Array): BoxKey {
 }
 
 /**
- * Seals to a public key: HPKE, base mode, DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, AES-256-GCM (RFC 9180).
+ * Encrypts to a public key with HPKE base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, AES-256-GCM (RFC 9180).
  *
  * @param publicKey 32 bytes
- * @throws MeshError INVALID_ARGUMENT when that is no public key that can be sealed to
+ * @throws MeshError INVALID_ARGUMENT if the public key is invalid
  */
 export async function sealTo(
   publicKey: Uint8Array,
@@ -79,7 +79,7 @@ function doesNotOpen(cause?: unknown): MeshError {
   return new MeshError("DATA_LOSS", "A sealed box cannot be opened with this key", { cause });
 }
 
-/** Loaded when first needed: 20 ms and some 9 MB. */
+/** Loaded lazily, because it costs 20 ms and about 9 MB. */
 let loading: ReturnType<typeof importSuite> | undefined;
 const loadSuite = () => (loading ??= importSuite());
 

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { typedValue } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 
-/** Douglas Crockford's base 32: no I, L, O, U, so that nothing is read as something else. */
+/** Douglas Crockford's base32, which omits I, L, O and U to avoid misreading. */
 const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CROCKFORD = /^[0-9A-HJKMNP-TV-Z]+$/;
 const BITS_PER_DIGIT = 5;
@@ -47,7 +47,7 @@ export function newUserId(): string {
   return `user-${randomCrockford(ID_DIGITS).toLowerCase()}`;
 }
 
-/** An id for a token: 80 random bits. It is no secret. */
+/** An id for a token: 80 random bits. It is not secret. */
 export function newTokenId(): string {
   return randomCrockford(ID_DIGITS).toLowerCase();
 }
@@ -58,21 +58,21 @@ export function fingerprintOf(node: NodeId): string {
   return grouped(toCrockford(hash, FINGERPRINT_DIGITS), FINGERPRINT_GROUP);
 }
 
-/** 100 bits: out of reach of guessing, even with a recording of an enrolment. */
+/** 100 bits, which cannot be brute-forced even with a recorded enrolment. */
 const CODE_DIGITS = 20;
 const GROUP = 5;
-/** A code in a link that was scanned or pasted, as `https://192.168.1.20:8080/#setup=CODE`. */
+/** Matches the code in a scanned or pasted link, such as `https://192.168.1.20:8080/#setup=CODE`. */
 const IN_LINK = /#(?:.*&)?setup=([^&]*)/;
 
-/** A new set-up code, as `XXXXX-XXXXX-XXXXX-XXXXX`. */
+/** Generates a set-up code in the form `XXXXX-XXXXX-XXXXX-XXXXX`. */
 export function newSetupCode(): string {
   return grouped(randomCrockford(CODE_DIGITS), GROUP);
 }
 
 /**
- * A set-up code as people write, scan or paste it.
+ * Parses a typed, scanned or pasted set-up code.
  *
- * @returns it as `newSetupCode` writes it; undefined when it can be no code
+ * @returns the code in `newSetupCode`'s format; undefined if it is malformed
  */
 export function parseSetupCode(text: string): string | undefined {
   const code = normaliseCrockford(IN_LINK.exec(text)?.[1] ?? typedValue(text));

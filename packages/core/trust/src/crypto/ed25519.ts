@@ -24,7 +24,7 @@ export function rawPublicKey(key: KeyObject): Uint8Array {
   return new Uint8Array(key.export({ format: "der", type: "spki" }).subarray(-32));
 }
 
-/** @param raw 32 bytes; which of them are on the curve shows when something is verified */
+/** @param raw 32 bytes; whether they are a valid curve point is only checked during verification */
 export function publicKeyFromRaw(raw: Uint8Array): KeyObject {
   if (raw.byteLength !== SEED_BYTES) throw new RangeError("An Ed25519 public key has 32 bytes");
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: "der", type: "spki" });

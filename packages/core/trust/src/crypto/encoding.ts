@@ -15,7 +15,6 @@ export function fromBase64Url(text: string, length?: number): Uint8Array | undef
   return bytes.toString("base64url") === text ? new Uint8Array(bytes) : undefined;
 }
 
-/** UTF-8. */
 export function utf8(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }

@@ -12,14 +12,14 @@ export interface PasswordCost {
   readonly parallelism: number;
 }
 
-/** RFC 9106 section 4, second recommended option, with one lane: others of a Pi's cores have work to do. */
+/** RFC 9106 section 4, second recommended option, but with one lane to leave a Pi's other cores free. */
 export const defaultPasswordCost: PasswordCost = { memoryKib: 65_536, passes: 3, parallelism: 1 };
 
-/** The two things that a password gives, which say nothing of each other. */
+/** Two independent values derived from a password. */
 export interface PasswordKeys {
-  /** SHA-256 of the first half: shows whether the password is right. */
+  /** SHA-256 of the first half, used to check the password. */
   readonly verifier: Uint8Array;
-  /** The second half: opens what the password guards. */
+  /** The second half, which decrypts what the password protects. */
   readonly wrapKey: Uint8Array;
 }
 
@@ -29,10 +29,10 @@ export class PasswordHasher {
   readonly cost: PasswordCost;
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #queue: SerialQueue;
-  /** How long the last one took; a guess before the first. */
+  /** Duration of the last hash; initially an estimate. */
   #lastMs = 500;
 
-  /** @param options.maxWaiting how many may wait for their turn */
+  /** @param options.maxWaiting maximum queue length */
   constructor(
     { clock }: { readonly clock: Pick<Clock, "monotonic"> },
     { maxWaiting = 8, cost = defaultPasswordCost } = {},
@@ -47,8 +47,8 @@ export class PasswordHasher {
   }
 
   /**
-   * @param password in any Unicode form: composed and decomposed letters are the same (RFC 8265 section 4.2)
-   * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` when too many wait already
+   * @param password in any Unicode form, because it is normalized to NFC (RFC 8265 section 4.2)
+   * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` if the queue is full
    */
   derive(password: string, salt: Uint8Array, cost: PasswordCost): Promise<PasswordKeys> {
     return this.#queue.run(() => this.#run(password, salt, cost));

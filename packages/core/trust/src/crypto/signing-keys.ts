@@ -31,7 +31,7 @@ export interface NodeKey extends SigningKey {
   readonly node: NodeId;
   /** Opens the boxes that are sealed to this node. */
   readonly box: BoxKey;
-  /** Seals what this node keeps on its own disk: 32 bytes. */
+  /** 32-byte key that encrypts this node's data on its own disk. */
   readonly storageKey: Uint8Array;
 }
 
@@ -46,10 +46,10 @@ export function nodeKeyOf(node: NodeId, privateKey: { readonly raw: Uint8Array }
   };
 }
 
-/** The keys of a user, both made from one seed of 32 bytes. */
+/** A user's signing and box keys, both derived from one 32-byte seed. */
 export interface UserKeys {
   readonly signing: SigningKey;
-  /** Raw; of `signing`. */
+  /** The raw public key of `signing`. */
   readonly publicKey: Uint8Array;
   readonly box: BoxKey;
 }
@@ -63,7 +63,7 @@ export function userKeysOf(user: UserId, seed: Uint8Array): UserKeys {
   };
 }
 
-/** A key that is used again need not be parsed again; more nodes than these have theirs parsed each time. */
+/** Size of the cache of parsed public keys. */
 const MAX_KEPT_KEYS = 2_048;
 const keptKeys = new RecentMap<NodeId, KeyObject>(MAX_KEPT_KEYS);
 
@@ -81,7 +81,7 @@ export function publicKeyOfNode(node: NodeId): KeyObject | undefined {
 function parse(node: NodeId): KeyObject | undefined {
   try {
     const peer = peerIdFromString(node);
-    // One key has one id: other spellings of it would be other members.
+    // Accept only the canonical id, because other encodings of the same key would count as different members.
     if (peer.type !== "Ed25519" || peer.toString() !== node) return undefined;
     return publicKeyFromRaw(peer.publicKey.raw);
   } catch {

@@ -13,7 +13,7 @@ export function deriveKey(secret: Uint8Array, purpose: string, length = 32): Uin
   return new Uint8Array(hkdfSync("sha256", secret, EMPTY, `pi-controller ${purpose} v1`, length));
 }
 
-/** NIST SP 800-38D's length of a nonce; at random, which is good for 2^32 messages a key. */
+/** The nonce length of NIST SP 800-38D. Random nonces are safe for 2^32 messages per key. */
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 

@@ -6,14 +6,14 @@ import { fromBase64Url, toBase64Url } from "./encoding.ts";
 export const TOKEN_ID = /^[a-z0-9]{16}$/;
 export const MESH_ID = /^[0-9a-f]{32}$/;
 
-/** A secret of which the mesh knows the public half alone: an Ed25519 seed. */
+/** An Ed25519 seed. The mesh stores only its public key. */
 export interface TokenSecret {
   readonly id: string;
   readonly seed: Uint8Array;
 }
 
 export interface JoinTokenSecret extends TokenSecret {
-  /** The only mesh that may admit the node that carries it. */
+  /** The only mesh that may admit a node with this token. */
   readonly meshId: string;
 }
 
@@ -27,7 +27,7 @@ export function formatApiToken({ id, seed }: TokenSecret): string {
   return `pic_${id}_${toBase64Url(seed)}`;
 }
 
-/** @returns undefined for anything else */
+/** @returns undefined if the text is not an API token */
 export function parseApiToken(text: string): TokenSecret | undefined {
   const [, id, seed] = /^pic_([^_]{16})_([A-Za-z0-9_-]{43})$/.exec(text) ?? [];
   return tokenOf(id, seed);

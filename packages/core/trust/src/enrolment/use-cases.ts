@@ -15,7 +15,7 @@ export interface ActingUser {
 
 /** The use cases of an unclaimed node. */
 export interface SetupUseCases {
-  /** @param origin who asks: it is by address that attempts are locked out */
+  /** @param origin the caller, because lockouts apply per address */
   status(origin?: Pick<RequestOrigin, "address">): SessionStatus;
   /**
    * @throws MeshError INVALID_ARGUMENT naming `code` when it is wrong, RESOURCE_EXHAUSTED while attempts are locked
@@ -23,11 +23,12 @@ export interface SetupUseCases {
    */
   setUp(request: SetupRequest, origin: RequestOrigin): Promise<SetupResult>;
   /**
-   * Makes a mesh of what a backup has.
+   * Founds a mesh from a backup.
    *
-   * @throws MeshError as `setUp`, and INVALID_ARGUMENT naming `backup`, `key`, `userName` or `password`: nothing has changed then
+   * @throws MeshError as `setUp`, and INVALID_ARGUMENT naming `backup`, `key`, `userName` or `password`, in which case
+   *   nothing has changed
    */
   restore(request: RestoreRequest, origin: RequestOrigin): Promise<SetupResult>;
-  /** Whether somebody may set this node up, before they send much. @throws MeshError as `setUp` */
+  /** Checks the set-up code before the caller uploads a large body. @throws MeshError as `setUp` */
   checkCode(code: string, origin: Pick<RequestOrigin, "address">): void;
 }

@@ -17,7 +17,7 @@ export interface KeyProtectionOptions {
   readonly directory: string;
   /** Names of the files with private keys. */
   readonly files: readonly string[];
-  /** Whether people want the keys in the TPM. */
+  /** Whether TPM protection is enabled. */
   readonly isWanted: boolean;
   readonly env: Environment;
 }
@@ -43,13 +43,13 @@ export async function protectKeys(options: KeyProtectionOptions, logger: Logger)
     logger.info({}, "The keys of this node are on its disk again, and open on every machine");
     return plainKeys;
   } catch (error) {
-    // A disk that cannot be written: what is there can be read in either form.
+    // The disk may be unwritable, but the files remain readable in either form.
     logger.warn({ error }, "Some keys of this node are still stored as they were");
     return cipher;
   }
 }
 
-/** @returns undefined where there is no TPM that works: pins need their node, so that it starts nevertheless */
+/** @returns undefined if there is no working TPM; the node still starts, because its pins depend on it */
 async function newCipher(path: string, env: Environment, logger: Logger): Promise<KeyCipher | undefined> {
   try {
     if (!hasTpm(env)) throw new MeshError("FAILED_PRECONDITION", "This machine has no TPM 2.0");
@@ -103,7 +103,7 @@ async function rewrite(
     const text = cipher.open(stored);
     const next = isWanted ? cipher.seal(text) : text;
     if (cipher.open(next) !== text) throw new MeshError("DATA_LOSS", `The sealed ${name} does not open`);
-    // Overwritten once the new one is in its place, as well as flash memory forgets.
+    // Overwrite the old file once the new one is in place. This is best effort on flash memory.
     await using before = await open(path, "r+");
     await writePrivateFile(path, next);
     await before.write(randomBytes(Buffer.byteLength(stored)), 0, undefined, 0);

@@ -7,10 +7,10 @@ import { MeshError } from "@pi-controller/schema";
 const MAX_BYTES = 64 * 1024;
 
 /**
- * Reads a file that nobody else may read.
+ * Reads a file that must be private to its owner.
  *
- * @returns undefined when there is none
- * @throws MeshError FAILED_PRECONDITION when others can read it, when it is no file, or cannot be read
+ * @returns undefined if it is missing
+ * @throws MeshError FAILED_PRECONDITION if it is readable by others, not a regular file, or unreadable
  */
 export async function readPrivateFile(path: string): Promise<string | undefined> {
   try {
@@ -42,14 +42,14 @@ function unusable(path: string, why: string, cause?: unknown): MeshError {
   return new MeshError("FAILED_PRECONDITION", `The file ${path} ${why}${because}`, { cause });
 }
 
-/** A code or a token has 120 characters at most; a thousand lock-outs have less than this. */
+/** A code or token has at most 120 characters, and a thousand lockouts also fit. */
 const MAX_SMALL_BYTES = 128 * 1024;
 
 /**
- * A small file, even one that others may read: a boot partition (FAT) knows no owners.
+ * Reads a small file without checking permissions, because a FAT boot partition has no owners.
  *
- * @returns undefined when there is none; of one that is too large, its beginning, which then makes no sense
- * @throws the error of the file system
+ * @returns undefined if it is missing; an oversized file is truncated, and then fails to parse
+ * @throws file system errors
  */
 export async function readSmallFile(path: string): Promise<string | undefined> {
   await using file = await ifThere(open(path, "r"));
@@ -58,7 +58,7 @@ export async function readSmallFile(path: string): Promise<string | undefined> {
   return decodeTyped(buffer.subarray(0, bytesRead));
 }
 
-/** Keys and databases are small; of what is larger the beginning is enough to make it useless. */
+/** Keys and databases are small, and overwriting the start of a larger file is enough to make it useless. */
 const OVERWRITTEN_BYTES = 16 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
@@ -88,7 +88,7 @@ async function wipe(path: string): Promise<void> {
   } else if (status.isFile()) {
     await overwrite(path, Math.min(status.size, OVERWRITTEN_BYTES));
   }
-  // A link is removed, not what it leads to.
+  // Removes a symbolic link itself, not its target.
   await rm(path, { recursive: true, force: true });
 }
 

@@ -6,43 +6,46 @@ import { join } from "node:path";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** With the kernel's resource manager; Debian's package tpm-udev opens it to the group `tss`. */
+/** The kernel's TPM resource manager. Debian's tpm-udev package gives the group `tss` access. */
 const DEVICE = "/dev/tpmrm0";
-/** A slow chip takes a second to make a key. */
+/** A slow chip takes a second to generate a key. */
 const WITHIN_MS = 30_000;
 
 /**
- * The storage key, which the chip makes anew of its own seed each time (TCG TPM 2.0 Provisioning Guidance, section 7.5.1): all of it is
- * said, since another template would make another key.
+ * Template of the storage key, which the chip derives from its seed each time (TCG TPM 2.0 Provisioning Guidance,
+ * section 7.5.1). Every option is explicit, because a different template would give a different key.
  */
 const PRIMARY = ["--hierarchy=o", "--hash-algorithm=sha256", "--key-algorithm=ecc256:aes128cfb"];
-/** Leaves neither this chip nor its parent, and wrong attempts lock nothing. */
+/** Binds the object to this chip and parent, and exempts it from dictionary attack lockout. */
 const ATTRIBUTES = "fixedtpm|fixedparent|noda|userwithauth";
 
-/** A secret that one chip alone opens, as that chip gave it out; base64. */
+/** A secret that only one chip can unseal, as that chip returned it, in base64. */
 export const tpmSealedSchema = z.object({ public: z.string(), private: z.string() });
 export type TpmSealed = z.infer<typeof tpmSealedSchema>;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Whether this machine has a TPM 2.0. `TPM2TOOLS_TCTI` names another way to one, as tpm2-tools have it. */
+/** Whether this machine has a TPM 2.0. `TPM2TOOLS_TCTI` selects another transport, as in tpm2-tools. */
 export function hasTpm({ TPM2TOOLS_TCTI: way }: Environment): boolean {
   return way !== undefined || existsSync(DEVICE);
 }
 
-/** @param secret 128 bytes at most. @throws MeshError UNAVAILABLE with what the chip says, FAILED_PRECONDITION without its programs */
+/**
+ * @param secret at most 128 bytes
+ * @throws MeshError UNAVAILABLE with the chip's error, FAILED_PRECONDITION if tpm2-tools is missing
+ */
 export function sealInTpm(secret: Uint8Array, env: Environment): Promise<TpmSealed> {
   return withPrimary(env, async (directory, tpm) => {
     const [publicPart, privatePart] = [join(directory, "public"), join(directory, "private")];
     const parts = [`--public=${publicPart}`, `--private=${privatePart}`];
-    // By standard input: everybody sees arguments.
+    // Pass the secret on standard input, because arguments are visible to all users.
     const object = ["--hash-algorithm=sha256", `--attributes=${ATTRIBUTES}`, "--sealing-input=-"];
     await tpm("tpm2_create", [...object, ...parts], secret);
     return { public: await readFile(publicPart, "base64"), private: await readFile(privatePart, "base64") };
   });
 }
 
-/** @throws MeshError as `sealInTpm`: also when another chip has sealed it, or this one was cleared since */
+/** @throws MeshError as `sealInTpm`, including if another chip sealed it or this one has been cleared */
 export function openInTpm(sealed: TpmSealed, env: Environment): Promise<Uint8Array> {
   return withPrimary(env, async (directory, tpm) => {
     const [publicPart, privatePart] = [join(directory, "public"), join(directory, "private")];
@@ -60,7 +63,7 @@ export function openInTpm(sealed: TpmSealed, env: Environment): Promise<Uint8Arr
 
 type Tool = (program: string, args: readonly string[], input?: Uint8Array) => Promise<Uint8Array>;
 
-/** @param use gets a directory that is removed afterwards, and what runs a program below the storage key */
+/** @param use receives a temporary directory, and a function that runs a tool under the storage key */
 async function withPrimary<Result>(
   env: Environment,
   use: (directory: string, tpm: Tool) => Promise<Result>,
@@ -92,14 +95,14 @@ function run(
     const child = execFile(program, args, options, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);
       const isMissing = error.code === "ENOENT";
-      // The last line but one says what the chip answered; the last one that the program failed.
+      // The second-to-last line has the chip's error; the last only says that the program failed.
       const said = String(stderr).trim().split("\n").slice(-2, -1).join("") || error.message;
       const message = isMissing
         ? "The programs for the TPM are missing: sudo apt install tpm2-tools"
         : `${program}: ${said.replace(/^ERROR: /, "")}`;
       reject(new MeshError(isMissing ? "FAILED_PRECONDITION" : "UNAVAILABLE", message, { cause: error }));
     });
-    // One that ends early reads no more: its exit code says why.
+    // Ignore write errors from a program that exits early; its exit code gives the reason.
     child.stdin?.on("error", () => {}).end(input);
   });
 }

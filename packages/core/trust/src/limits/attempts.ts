@@ -9,35 +9,35 @@ import { requireNoWait } from "@pi-controller/schema";
 
 /** How the wait grows with repeated failures. */
 export interface AttemptPolicy {
-  /** This many failures cost nothing: people mistype. */
+  /** The failure count at which waits begin, which leaves room for typos. */
   readonly free: number;
-  /** Wait after the first failure that costs; doubles with each one after it. */
+  /** The first wait, which doubles with each further failure. */
   readonly initialMs: number;
   readonly maximumMs: number;
-  /** Failures are forgotten when there was none for this long. */
+  /** Failures are forgotten after this long without one. */
   readonly forgetAfterMs: number;
 }
 
 /** The failed attempts of one address or user name. */
 export interface Attempts {
   readonly failures: number;
-  /** When the last of them was; monotonic. */
+  /** Monotonic time of the last failure. */
   readonly lastAtMs: number;
 }
 
-/** @returns the failures that still count. Pure, as all here */
+/** @returns the number of failures that have not been forgotten */
 export function failuresAt(attempts: Attempts | undefined, policy: AttemptPolicy, nowMs: number): number {
   if (attempts === undefined || nowMs - attempts.lastAtMs >= policy.forgetAfterMs) return 0;
   return attempts.failures;
 }
 
-/** @returns how long to wait after so many failures in a row, from the last one, in ms */
+/** @returns the wait in ms after the last of this many consecutive failures */
 export function penaltyMs(failures: number, policy: AttemptPolicy): number {
   if (failures < policy.free) return 0;
   return Math.min(policy.initialMs * 2 ** Math.min(failures - policy.free, 30), policy.maximumMs);
 }
 
-/** @returns after how many ms the next attempt may be made; 0 for at once */
+/** @returns the ms until the next attempt is allowed; 0 if it is allowed now */
 export function retryAfterMs(attempts: Attempts | undefined, policy: AttemptPolicy, nowMs: number): number {
   if (attempts === undefined) return 0;
   const waitMs = penaltyMs(failuresAt(attempts, policy, nowMs), policy);
@@ -48,7 +48,7 @@ export function afterFailure(attempts: Attempts | undefined, policy: AttemptPoli
   return { failures: failuresAt(attempts, policy, nowMs) + 1, lastAtMs: nowMs };
 }
 
-/** For tokens, which a program has right or wrong: nobody mistypes 256 bits, but a fleet may share an address. */
+/** The policy for tokens. Programs do not mistype them, but a whole fleet may share one address. */
 const defaultPolicy: AttemptPolicy = {
   free: 20,
   initialMs: 1_000,
@@ -71,7 +71,7 @@ export class AddressLimit {
     this.#senders = new RecentMap(options.maxSenders ?? 4_096);
   }
 
-  /** @returns after how many ms this sender is listened to again; 0 for now */
+  /** @returns the ms until this sender may try again; 0 if it may now */
   retryAfterMs(address: string): number {
     return retryAfterMs(this.#senders.get(senderOf(address)), this.#policy, this.#clock.monotonic());
   }
@@ -82,7 +82,7 @@ export class AddressLimit {
     this.#senders.set(sender, attempts);
   }
 
-  /** Looks at nothing from a sender that has to wait. @throws MeshError RESOURCE_EXHAUSTED, and what `look` throws */
+  /** Runs `look` unless the sender must wait. @throws MeshError RESOURCE_EXHAUSTED, and whatever `look` throws */
   async guard<Found>(address: string, refusal: string, look: () => Promise<Found>): Promise<Found> {
     requireNoWait(this.retryAfterMs(address), refusal);
     try {
@@ -101,9 +101,10 @@ export class AddressLimit {
 type Rate = Pick<RateLimiterOptions, "perSecond" | "burst">;
 
 /**
- * Limits what strangers may ask: by sender, and over all senders.
+ * Rate-limits unauthenticated requests, per sender and overall.
  *
- * @returns counts one request; throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` when it is one too many
+ * @returns a function that counts one request, and throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` if it
+ *   exceeds a limit
  */
 export function requestLimit(
   ofSender: Rate,
@@ -112,7 +113,7 @@ export function requestLimit(
 ): (address: string, nowMs: number) => void {
   const senders = new RateLimiter({ ...ofSender, maxSenders: 1_000 });
   const all = new RateLimiter({ ...ofAll, maxSenders: 1 });
-  // A sender's own share first, so that one who is beyond it takes nothing from the others'.
+  // Check the sender's limit first, so that a sender over it does not use up the shared budget.
   return (address, nowMs) =>
     requireNoWait(senders.take(senderOf(address), nowMs) || all.take("all", nowMs), refusal);
 }

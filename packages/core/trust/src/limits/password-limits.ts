@@ -17,20 +17,20 @@ const senderPolicy: AttemptPolicy = {
   maximumMs: 15 * 60_000,
   forgetAfterMs: 60 * 60_000,
 };
-/** Whatever a user name's failures come to, nobody waits longer for them than `maximumMs`. */
+/** Failures for a user name never delay anyone by more than `maximumMs`. */
 const userNamePolicy: AttemptPolicy = { ...senderPolicy, free: 10, maximumMs: 30_000 };
 const keyringPolicy: AttemptPolicy = { ...senderPolicy, maximumMs: 5 * 60_000 };
 const MAX_SENDERS = 4_096;
 const MAX_USER_NAMES = 1_024;
 const MAX_USERS = 256;
 
-/** An attempt that was let through: it counts as failed until it is told otherwise, so that many at once count. */
+/** An allowed attempt. It counts as failed until reported otherwise, so that concurrent attempts all count. */
 export interface LoginAttempt {
-  /** True when this one, if it fails, makes its sender or others wait for the first time. */
+  /** Whether a failure of this attempt starts a lockout of the sender or the user name. */
   readonly locks: boolean;
   /** The password was right. */
   succeeded(): void;
-  /** The password was not looked at. */
+  /** The password was not checked. */
   abandoned(): void;
 }
 
@@ -93,7 +93,7 @@ export class LoginLimit {
   }
 }
 
-/** One failure less; what came meanwhile stays. */
+/** Undoes one failure, keeping any that were counted in the meantime. */
 function takeBack(counted: RecentMap<string, Attempts>, key: string): void {
   const attempts = counted.get(key);
   if (attempts === undefined) return;
@@ -125,7 +125,7 @@ export function limitedKeyring({ clock, keyring }: LimitedKeyringComponents): Ke
     const nowMs = clock.monotonic();
     const attempts = users.get(user);
     requireNoWait(retryAfterMs(attempts, keyringPolicy, nowMs), "Too many wrong passwords: wait a moment");
-    // Counts as wrong until it was found right, so that many at once count.
+    // Count the attempt as failed until it succeeds, so that concurrent attempts all count.
     users.set(user, afterFailure(attempts, keyringPolicy, nowMs));
     try {
       const key = await unlock();

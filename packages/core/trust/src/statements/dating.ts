@@ -7,7 +7,9 @@ export type Token = StatementOf<"join-token"> | StatementOf<"api-token">;
 /** Returns the current statement for a key. */
 export type Lookup = (key: string) => SignedStatement | undefined;
 
-/** Why a dating counts for nothing: only the node that dated a token may date it anew, and for no longer a life. */
+/**
+ * Why a date correction is invalid. Only the node that dated a token may correct it, and the lifetime must not change.
+ */
 export function whyDatesNothing(dating: StatementOf<"dating">, find: Lookup): string | undefined {
   const token = ["join-token", "api-token"]
     .map((kind) => find(`${kind}/${dating.token}`)?.statement)
@@ -17,7 +19,7 @@ export function whyDatesNothing(dating: StatementOf<"dating">, find: Lookup): st
   return lifeOf(dating) === lifeOf(token) ? undefined : "it changes how long the token lasts";
 }
 
-/** A token with the times that count: those that its node found out later, where its clock was wrong. */
+/** Applies the date correction that a token's node issued after finding that its clock was wrong, if there is one. */
 export function dated<T extends Token>(token: T, find: Lookup): T {
   if (token.datedBy === undefined) return token;
   const dating = find(`dating/${token.datedBy.node}/${token.id}`)?.statement;
@@ -35,9 +37,9 @@ export function lifeOf({ createdAt, expiresAt }: Pick<Token, "createdAt" | "expi
 }
 
 /**
- * Names whose clock dates a token, unless the mesh agrees on the time.
+ * Records whose clock dated a token, unless the mesh agrees on the time.
  *
- * @returns to be a part of the token's statement
+ * @returns fields to include in the token's statement
  */
 export function datedBy(clock: NodeClock, node: NodeId): { readonly datedBy?: DatedBy } {
   const { basis } = clock.status();

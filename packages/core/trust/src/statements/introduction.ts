@@ -4,11 +4,11 @@ import * as z from "zod";
 import { type Envelope, meshIdSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 
-/** Most keys in one request; longer lists take several. */
+/** Maximum keys per request; longer lists are paged. */
 const MAX_KEYS = 2_000;
-/** Most statements that a peer is believed to have. */
+/** Maximum number of statements accepted in a peer's index. */
 const MAX_ENTRIES = 25_000;
-/** An answer ends with the statement that takes it beyond this; requests carry 16 MiB. */
+/** A page ends with the statement that exceeds this size. Requests can carry 16 MiB. */
 const PAGE_CHARACTERS = 4 * 1024 * 1024;
 /** The size limit of one introduction. */
 const MAX_CHARACTERS = 32 * 1024 * 1024;
@@ -25,13 +25,13 @@ type Request = z.infer<typeof requestSchema>;
 
 const answerSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("same") }),
-  /** Key and digest of all that the answerer holds. */
+  /** The key and digest of every statement that the responder has. */
   z.object({ kind: z.literal("index"), entries: z.array(z.tuple([keySchema, hashSchema])).max(MAX_ENTRIES) }),
   z.object({
     kind: z.literal("envelopes"),
-    /** How many of the keys asked for were looked at: ask again for the rest. */
+    /** How many of the requested keys were processed; request the rest again. */
     answered: z.int().min(1),
-    /** Read one by one: a bad one does not spoil the others. */
+    /** Validated individually, so that a bad one does not spoil the others. */
     envelopes: z.array(z.unknown()).max(MAX_KEYS),
   }),
 ]);
@@ -44,7 +44,7 @@ export interface TrustIntroductionComponents {
 /** Synchronizes the statements of two members before any other traffic. Each side requests the ones that it lacks. */
 export function trustIntroduction({ trust }: TrustIntroductionComponents): Introduction {
   return {
-    /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; DATA_LOSS when it answers nonsense */
+    /** @throws MeshError PERMISSION_DENIED if the peer is in another mesh; DATA_LOSS for an invalid response */
     async introduce(_peer, ask) {
       const { meshId, hash } = trust;
       const index = await exchange(ask, { kind: "hello", meshId, hash });
@@ -58,16 +58,16 @@ export function trustIntroduction({ trust }: TrustIntroductionComponents): Intro
         const keys = wanted.slice(0, MAX_KEYS);
         const page = await exchange(ask, { kind: "fetch", keys });
         if (page.kind !== "envelopes" || page.answered > keys.length) throw nonsense();
-        // One for each key at most: what comes in all is bounded by the index.
+        // At most one per key, so that the index bounds the total.
         if (page.envelopes.length > page.answered) throw nonsense();
         wanted = wanted.slice(page.answered);
         envelopes.push(...page.envelopes);
         characters += lengthOf(page.envelopes);
       }
-      // All at once: some can be verified only with others.
+      // Merge them together, because some depend on others for verification.
       if (envelopes.length > 0) await trust.merge(envelopes as Envelope[]);
     },
-    /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; INVALID_ARGUMENT for nonsense */
+    /** @throws MeshError PERMISSION_DENIED if the peer is in another mesh; INVALID_ARGUMENT for an invalid request */
     async answer(_peer, payload) {
       const request = parseInput(requestSchema, readJson(payload, "INVALID_ARGUMENT"), "introduction");
       return encodeJson(request.kind === "hello" ? greet(request) : pageOf(request.keys));

@@ -47,7 +47,7 @@ export function passwordKeyring({ hasher, trust }: KeyringComponents): Keyring {
     const user = "id" in name ? view.users.get(name.id) : userByName(view, name.userName);
     const credential = user === undefined ? undefined : view.credentials.get(user.id);
     const salt = credential === undefined ? undefined : fromBase64Url(credential.salt, SALT_BYTES);
-    // For nobody, too: the time that it takes tells nothing.
+    // Hash even for an unknown user, so that timing reveals nothing.
     const keys = await hasher.derive(password, salt ?? newSalt(), credential?.argon2 ?? usualCost(view));
     const verifier = credential === undefined ? undefined : fromBase64Url(credential.verifier);
     const right = equalBytes(keys.verifier, verifier ?? new Uint8Array(keys.verifier.byteLength));

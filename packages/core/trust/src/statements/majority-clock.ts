@@ -2,11 +2,11 @@ import type { Clock, NodeClock, NodeClockStatus, TimeBasis } from "@pi-controlle
 import { isByAuthority } from "./precedence.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 
-/** Five years. Evidence that lies further beyond the making of this program says nothing. */
+/** Timestamps more than five years after the build date are ignored. */
 const MAX_AHEAD_MS = 5 * 365 * 86_400_000;
 /**
- * Time goes on also while nobody knows it: else a token for minutes would be good for years. Slower, so that the
- * clock catches up when it is set.
+ * Time keeps advancing while it is unknown, or a short-lived token would stay valid for years. It advances at half
+ * speed, so that the real clock catches up once it is set.
  */
 const RATE_WHILE_UNKNOWN = 0.5;
 /** How long the comparison with other clocks is cached. */
@@ -14,30 +14,27 @@ const LOOK_AGAIN_MS = 5_000;
 
 export interface MajorityClockComponents {
   readonly clock: Clock;
-  /** The last time that was written down before this start, in ms since 1970; 0 for none. */
+  /** The last Unix time saved before this start, or 0. */
   readonly lastSeenMs: number;
 }
 
 export interface MajorityClockOptions {
-  /** When this program was made, in ms since 1970: it is not earlier. */
+  /** The program's build time in Unix ms, a lower bound for the current time. */
   readonly buildDateMs: number;
   /** Whether a time server has set this machine's clock. */
   readonly isSynchronised?: () => boolean;
 }
 
-/**
- * Wall clocks of other members, by node, each as what it showed when this machine's monotonic clock was at 0, in ms since
- * 1970.
- */
+/** Other members' wall clocks by node, each as its Unix time in ms when this machine's monotonic clock read 0. */
 export type OtherClocks = () => ReadonlyMap<string, number>;
 
 const nobody: OtherClocks = () => new Map();
 
 interface Comparison {
   readonly others: ReadonlyMap<string, number>;
-  /** The time that most clocks agree on, in the same terms. Undefined without a majority. */
+  /** The majority's time, in the same form as `others`. Undefined without a majority. */
   readonly agreedMs: number | undefined;
-  /** On the monotonic clock. */
+  /** Monotonic time at which this comparison expires. */
   readonly untilMs: number;
 }
 
@@ -48,9 +45,9 @@ interface Judgement {
 }
 
 /**
- * Judges what time it is. What most members' clocks agree on counts, whatever this machine's own shows. Where there is no
- * majority, its own does, unless it is behind what this node has seen, as that of a Pi without a battery after a start:
- * then nobody knows the time, and the earliest that it can be counts.
+ * Determines the current time. If most members' clocks agree, their time wins over this machine's. Without a majority,
+ * the local clock is used, unless it is behind a time that this node has already seen, as on a Pi without a battery
+ * after boot. The time is then unknown, and the earliest possible time is used.
  */
 export class MajorityClock implements NodeClock {
   readonly #clock: Clock;
@@ -59,9 +56,9 @@ export class MajorityClock implements NodeClock {
   #others: OtherClocks = nobody;
   #lastSeenMs: number;
   #newestIssuedMs = 0;
-  /** It was not earlier than `atMs` at `sinceMs` of the monotonic clock. */
+  /** Lower bound: the time was at least `atMs` when the monotonic clock read `sinceMs`. */
   #floor = { atMs: 0, sinceMs: 0 };
-  /** Wall clock minus monotonic clock, at the last look. */
+  /** Wall clock minus monotonic clock at the last reading. */
   #offsetMs: number | undefined;
   #comparison: Comparison | undefined;
 
@@ -91,8 +88,8 @@ export class MajorityClock implements NodeClock {
   }
 
   /**
-   * By how much another node's own clock is behind the time of this one, in ms; negative when ahead. 0 for what is no
-   * cause for alarm, and for a node that was not heard of lately.
+   * How far another node's clock is behind this node's time, in ms; negative if it is ahead. 0 if the difference is
+   * within tolerance or the node has not been heard from recently.
    */
   behindByMsOf(node: string): number {
     const { nowMs } = this.#judge();
@@ -108,8 +105,8 @@ export class MajorityClock implements NodeClock {
   }
 
   /**
-   * Takes note of what the authority has signed. It counts only while nobody knows the time: one admin's login at a node
-   * whose clock is ahead would otherwise move the time of all.
+   * Records the timestamps of the authority's statements. They apply only while the time is unknown; otherwise one
+   * admin login on a node with a fast clock would move everyone's time.
    */
   noteIssued(statements: Iterable<SignedStatement>): void {
     for (const { envelope, issuedAtMs } of statements) {
@@ -118,10 +115,11 @@ export class MajorityClock implements NodeClock {
     }
   }
 
-  /** @returns the time to write down for the next start */
+  /** @returns the time to save for the next start */
   remember(): number {
     const { basis, nowMs } = this.#judge();
-    // Not what has passed while the time was unknown: what was once too late is caught up with some day.
+    // Exclude time that passed while unknown, so that the real clock eventually overtakes a saved time that was too
+    // late.
     this.#lastSeenMs = Math.floor(basis === "unknown" ? this.#earliestMs() : nowMs);
     return this.#lastSeenMs;
   }
@@ -141,7 +139,7 @@ export class MajorityClock implements NodeClock {
     return { nowMs: this.#floorMs(monotonicMs), machineMs, basis: "unknown" };
   }
 
-  /** A person or a time server that sets the clock while this runs knows better than what was written down. */
+  /** If a user or time server sets the clock while running, that overrides the saved time. */
   #noticeSetting(machineMs: number, monotonicMs: number): void {
     const offsetMs = machineMs - monotonicMs;
     const isSet = this.#offsetMs !== undefined && Math.abs(offsetMs - this.#offsetMs) > AGREEMENT_MS;
@@ -157,7 +155,7 @@ export class MajorityClock implements NodeClock {
         this.#lastSeenMs = machineMs;
       }
       const others = this.#others();
-      // Clocks that cannot be right have no say.
+      // Ignore clocks that cannot be right.
       const theirs = [...others.values()].filter((clockMs) => clockMs + monotonicMs >= this.#buildDateMs);
       const own = this.#isPossible(machineMs) ? [machineMs - monotonicMs] : [];
       const agreedMs = theirs.length === 0 ? undefined : agreedTime([...own, ...theirs]);
@@ -181,7 +179,7 @@ export class MajorityClock implements NodeClock {
     const { atMs, sinceMs } = this.#floor;
     const passedMs = (monotonicMs - sinceMs) * RATE_WHILE_UNKNOWN;
     const earliestMs = this.#earliestMs();
-    // Only what lies ahead of it counts: time does not go back when something new is learned.
+    // Only raise the floor, so that new information never moves time backwards.
     if (earliestMs > atMs + passedMs) this.#floor = { atMs: earliestMs, sinceMs: monotonicMs };
     return Math.max(earliestMs, Math.floor(atMs + passedMs));
   }
@@ -195,14 +193,14 @@ export class MajorityClock implements NodeClock {
   }
 }
 
-/** Clocks within this time of each other agree: more than unsynchronised ones drift apart in a week. */
+/** Clocks within this distance agree. It exceeds a week's drift between unsynchronised clocks. */
 export const AGREEMENT_MS = 60_000;
 
 /**
- * Pure: what more than half of some clocks agree on, so that a minority of wrong or lying ones changes nothing.
+ * Finds the time that a majority of clocks agree on, so that a wrong or lying minority has no effect.
  *
- * @param clocks what each shows at one moment, in ms
- * @returns the median of those that agree; undefined when no majority does
+ * @param clocks simultaneous readings in ms
+ * @returns the median of the agreeing clocks; undefined without a majority
  */
 export function agreedTime(clocks: readonly number[]): number | undefined {
   const sorted = clocks.toSorted((one, other) => one - other);

@@ -15,7 +15,7 @@ import type { StatementOf } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 import type { TrustStore } from "./trust-store.ts";
 
-/** Peers whose next way to be dialled is remembered; with more, all begin anew. */
+/** Limit on peers with a dial counter. When it is reached, all counters are reset. */
 const MAX_DIALLED = 4_096;
 
 /** X25519. */
@@ -45,13 +45,13 @@ export class MeshSecrets implements Service, NetworkKeys {
   #secrets: readonly NamedSecret[] = [];
   #acknowledged: ReadonlyMap<NodeId, SecretName> = new Map();
   /**
-   * The encapsulated keys of the boxes that were opened, by the tag of what was in them. Kept with the secrets, so that
-   * a start need not load what opens boxes: it takes as much memory as all of this package.
+   * The encapsulated key of each opened box, by the secret's tag. Stored with the secrets so that startup need not load
+   * HPKE, which uses as much memory as this whole package.
    */
   readonly #boxes = new Map<string, string>();
-  /** How often each was dialled; the next attempt goes another way. */
+  /** Dial attempts per peer, so that each attempt tries a different secret. */
   readonly #dialled = new Map<NodeId | undefined, number>();
-  /** Whether the disk did not take them as they are. */
+  /** Whether the last save failed. */
   #isUnsaved = false;
   #opening: Promise<void> = Promise.resolve();
   #unsubscribe: Unsubscribe | undefined;
@@ -65,8 +65,8 @@ export class MeshSecrets implements Service, NetworkKeys {
   }
 
   /**
-   * @throws MeshError DATA_LOSS when this node has no mesh secret that it can open: it could reach nobody, and must not
-   *   do without the cipher instead; as the store
+   * @throws MeshError DATA_LOSS if this node cannot open any mesh secret, since it could reach no peer and must not
+   *   fall back to running without the cipher; also the store's errors
    */
   async start(): Promise<void> {
     const { store, trust } = this.#components;
@@ -91,14 +91,14 @@ export class MeshSecrets implements Service, NetworkKeys {
   }
 
   /**
-   * Whether two sides of a partition have each begun the newest epoch: to be ended with a next one, whenever the
-   * authority is unsealed.
+   * Whether both sides of a partition started the newest epoch. A new epoch resolves this the next time the authority
+   * is unsealed.
    */
   get contested(): boolean {
     return isContested(this.#secrets, this.#acknowledged);
   }
 
-  /** Resolves when what the trust says now was taken in. */
+  /** Resolves when the current trust view has been processed. */
   settled(): Promise<void> {
     return this.#opening;
   }
@@ -128,7 +128,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     return this.#secrets.map(({ secret }) => this.#options.tagOf(secret));
   }
 
-  /** Says which secret each member is known to have. */
+  /** Records which secret each member is known to have. */
   setAcknowledged(acknowledged: ReadonlyMap<NodeId, SecretName>): void {
     this.#acknowledged = acknowledged;
     this.#keep(this.#secrets);
@@ -172,7 +172,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     this.#changed.emit();
   }
 
-  /** With a full disk they are good until a restart, which finds them in the statements that they came in. */
+  /** If the disk is full, the secrets stay in memory, and a restart recovers them from their statements. */
   #save(ring: readonly NamedSecret[]): void {
     const { logger, node, store } = this.#components;
     try {

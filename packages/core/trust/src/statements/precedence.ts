@@ -2,12 +2,12 @@ import type { SignedStatement } from "./signed-statement.ts";
 import type { Envelope, Statement } from "./statements.ts";
 
 /**
- * Which of two valid statements of one key stands: positive when it is `one`. A total order over texts, so that
- * peers agree whatever they learn first. The higher version stands, but
- * - what has ended has ended for good: a token revoked, a user deleted on one side of a partition does not come back
- *   because the other side changed it more often;
- * - a mesh secret of a later epoch stands before an earlier one, and the authority's before a sponsor's;
- * - a revocation that covers more stands before one that covers less.
+ * Orders two valid statements with the same key; positive if `one` wins. The order is total, so peers converge
+ * regardless of arrival order. The higher version wins, except that:
+ * - termination is permanent: a token revoked or a user deleted on one side of a partition does not come back because
+ *   the other side has a higher version;
+ * - a mesh secret of a later epoch wins, and then the authority's over a sponsor's;
+ * - a revocation that covers more member versions wins.
  */
 export function compareStatements(one: SignedStatement, other: SignedStatement): number {
   const [first, second] = [rank(one), rank(other)];
@@ -17,7 +17,7 @@ export function compareStatements(one: SignedStatement, other: SignedStatement):
   }
   const byText = compareTexts(one.envelope.statement, other.envelope.statement);
   if (byText !== 0) return byText;
-  // The holder of a key can sign one text in more than one way; peers agree on one of them, too.
+  // A key holder can produce several signatures for one text, so break that tie too.
   return compareTexts(JSON.stringify(one.envelope.signatures), JSON.stringify(other.envelope.signatures));
 }
 
@@ -43,7 +43,7 @@ export function hasEnded(statement: Statement): boolean {
   return statement.kind === "user" ? statement.deleted : "revoked" in statement && statement.revoked;
 }
 
-/** A role that is deleted can be made again, by a higher version. */
+/** A deleted role can be recreated by a higher version. */
 function isDeletedRole(statement: Statement): boolean {
   return statement.kind === "role" && statement.deleted;
 }

@@ -24,9 +24,9 @@ const WATCHED_MS = 86_400_000;
  * @returns a function to call periodically; it throws as `Trust.publish`
  */
 export function redater({ clock, logger, nodeKey, trust }: RedatingComponents): () => Promise<void> {
-  /** When the tokens were made that may have to be dated, on the monotonic clock. */
+  /** Monotonic creation times of the tokens that may need correcting. */
   const made = new Map<string, number>();
-  /** All whose turn has come, or that were made before this start by a clock that was not known to be wrong. */
+  /** Tokens already examined, including those created before this start by a clock not known to be wrong. */
   const known = new Set<string>();
   let notedView: TrustView | undefined;
 

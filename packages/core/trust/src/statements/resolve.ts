@@ -18,19 +18,19 @@ export interface Rejection {
 
 /** The valid, current statements of a set. */
 export interface Resolution extends VerifiedStatements {
-  /** By node: what the authority has revoked. */
+  /** The authority's revocations, by node. */
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;
   readonly rejected: readonly Rejection[];
 }
 
-/** Kinds that the authority alone signs and that the rules for others stand on. */
+/** Kinds that only the authority signs, and on which the rules for other kinds depend. */
 const FIRST: readonly StatementKind[] = ["authority", "join-token", "user", "role"];
 
 /**
- * Verifies a set of statements in the one order in which each stands on what was verified before it, and says which
- * one stands for each key. A function of the set: the order in which they come does not matter.
+ * Verifies a set of statements in dependency order and picks the winner for each key. The result does not depend on the
+ * input order.
  *
- * @throws MeshError FAILED_PRECONDITION when the genesis of the mesh is not among them
+ * @throws MeshError FAILED_PRECONDITION if the mesh's genesis is missing
  */
 export function resolve(statements: Iterable<SignedStatement>, meshId: string): Resolution {
   const all = [...statements];
@@ -107,8 +107,8 @@ function take(standing: Map<string, SignedStatement>, signed: SignedStatement): 
 }
 
 /**
- * Finds the member entries that are good: those of the authority, then those sponsored by who is good, and so on.
- * Fills `foundation.members` with the one that stands for each node.
+ * Finds the valid member entries: first the authority's, then transitively those sponsored by valid members. Fills
+ * `foundation.members` with the winning entry for each node.
  */
 function admit(
   entries: readonly Signed<"member">[],

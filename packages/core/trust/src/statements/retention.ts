@@ -5,23 +5,23 @@ import type { Statement } from "./statements.ts";
 const DAY_MS = 86_400_000;
 /** Expired statements are kept this long, so that users can see them and differing clocks do no harm. */
 const KEPT_DAYS = 30;
-/** Peers whose clocks differ by less than this do not quarrel about what is over. */
+/** Keeps peers whose clocks differ by less than this from repeatedly deleting and restoring a record. */
 const MARGIN_DAYS = 1;
 
-/** When a statement means nothing any more, in ms since 1970; undefined for what has no end. */
+/** A statement's expiry in Unix ms; undefined if it never expires. */
 function expiryMs(statement: Statement): number | undefined {
   return "expiresAt" in statement ? Date.parse(statement.expiresAt) : undefined;
 }
 
-/** Not told to others any more. @param find what else stands: a token may have been dated anew */
+/** Whether a statement is too old to propagate. @param find looks up a token's date correction */
 export function isOutdated(statement: Statement, nowMs: number, find: Lookup): boolean {
   const endMs = expiryMs(isToken(statement) ? dated(statement, find) : statement);
   return endMs !== undefined && nowMs > endMs + (KEPT_DAYS - MARGIN_DAYS) * DAY_MS;
 }
 
 /**
- * Keys of what is not kept any more, nor taken again. A join token is kept as long as the entry of a member names
- * it: the entry could not be verified without it.
+ * Keys of the statements to drop and no longer accept. A join token is kept while a member entry refers to it, because
+ * verifying the entry needs it.
  */
 export function forgettable(standing: ReadonlyMap<string, SignedStatement>, nowMs: number): Set<string> {
   const all = [...standing.values()];
@@ -37,7 +37,7 @@ export function forgettable(standing: ReadonlyMap<string, SignedStatement>, nowM
 }
 
 /**
- * Whether a record of the document can go: it expired long ago, or its user was deleted, for good.
+ * Whether a document record can be removed, because it expired long ago or its user was deleted.
  *
  * @param isDeleted whether a user is known and deleted
  */

@@ -2,14 +2,14 @@ import type { NodeId } from "@pi-controller/schema";
 import { deriveKey, toBase64Url } from "../crypto/index.ts";
 import type { MeshSecret } from "./building/mesh-secrets.ts";
 
-/** Each costs a trial on every inbound connection; who was away for longer is enrolled anew. */
+/** Each secret costs a trial decryption per inbound connection. A node that missed more epochs must enrol again. */
 export const MAX_RING = 8;
 const TAG_BYTES = 16;
 
-/** Names one mesh secret. Two sides of a partition may both have begun an epoch, each with a secret of its own. */
+/** Identifies a mesh secret. The epoch is not enough, because both sides of a partition may start the same one. */
 export interface SecretName {
   readonly epoch: number;
-  /** Says nothing of the secret that it follows from. */
+  /** Derived from the secret, without revealing it. */
   readonly tag: string;
 }
 
@@ -47,11 +47,11 @@ export function ringOf(
 }
 
 /**
- * With which secrets a peer may be dialled, the one that it surely has first: it may have a newer one that this node
- * has not heard of, and have dropped the older.
+ * The secrets to dial a peer with, starting with the one that it acknowledged. Newer ones follow, because it may have
+ * moved on and dropped the older one without this node knowing.
  *
  * @param ring newest first
- * @param acknowledged what it is known to have; undefined when nothing is known
+ * @param acknowledged the secret that it is known to have; undefined if unknown
  */
 export function diallingOrder(
   ring: readonly NamedSecret[],
@@ -61,7 +61,9 @@ export function diallingOrder(
   return ring.slice(0, place === undefined ? ring.length : place + 1).toReversed();
 }
 
-/** Whether members have different secrets of the newest epoch: only the authority can end that, with a next one. */
+/**
+ * Whether members have different secrets for the newest epoch. Only the authority can resolve that, with a new epoch.
+ */
 export function isContested(
   ring: readonly NamedSecret[],
   acknowledged: ReadonlyMap<NodeId, SecretName>,
@@ -71,10 +73,10 @@ export function isContested(
   return [...acknowledged.values()].some(({ epoch, tag }) => epoch === newest.epoch && tag !== newest.tag);
 }
 
-/** Where in the ring the secret is that a peer surely has; undefined when it may be any. */
+/** Ring index of the secret that a peer is known to have; undefined if it could be any. */
 function placeOf(ring: readonly NamedSecret[], acknowledged: SecretName | undefined): number | undefined {
   if (acknowledged === undefined) return undefined;
-  // It is ahead, and keeps what this node has until this node has what is newer.
+  // The peer is ahead, and keeps this node's secret until this node catches up.
   if (acknowledged.epoch > (ring[0]?.epoch ?? 0)) return 0;
   const place = ring.findIndex(({ epoch, tag }) => epoch === acknowledged.epoch && tag === acknowledged.tag);
   return place === -1 ? undefined : place;

@@ -20,17 +20,17 @@ import {
 
 /** The signature domain of statements. See `inDomain`. */
 const DOMAIN = "statement";
-/** 96 bits of the hash of a statement's text: tells statements of one key apart. */
+/** 96 bits of the text's hash, enough to distinguish statements with the same key. */
 const DIGEST_LENGTH = 16;
 const MESH_ID_LENGTH = 32;
 
-/** An envelope that was read, with what came of checking its signatures: each one is checked once. */
+/** A parsed envelope that caches its signature checks. */
 export class SignedStatement<S extends Statement = Statement> {
   readonly envelope: Envelope;
   readonly statement: S;
-  /** Under which it stands. */
+  /** The key that all versions of the statement share; see `keyOf`. */
   readonly key: string;
-  /** Tells it from other statements of its key, no matter who signed. */
+  /** Distinguishes statements with the same key, regardless of their signatures. */
   readonly digest: string;
   readonly #checked = new Map<string, boolean>();
   #bytes: number | undefined;
@@ -42,7 +42,7 @@ export class SignedStatement<S extends Statement = Statement> {
     this.digest = createHash("sha256").update(envelope.statement).digest("base64url").slice(0, DIGEST_LENGTH);
   }
 
-  /** How long it is as it is stored, in UTF-8. */
+  /** Stored size in UTF-8. */
   get bytes(): number {
     this.#bytes ??= Buffer.byteLength(JSON.stringify(this.envelope));
     return this.#bytes;
@@ -58,7 +58,7 @@ export class SignedStatement<S extends Statement = Statement> {
     return this.#check(nameOf(signer), publicKey, () => fromBase64Url(publicKey, 32));
   }
 
-  /** The key of a node is its id. */
+  /** A node's id contains its public key. */
   isSignedByNode(node: string): boolean {
     return this.#check(nameOf({ kind: "node", node }), "", () => publicKeyOfNode(node));
   }
@@ -78,13 +78,13 @@ export class SignedStatement<S extends Statement = Statement> {
 }
 
 /**
- * Reads an envelope that came from outside; its signatures are not looked at.
+ * Parses an untrusted envelope without checking its signatures.
  *
- * @throws MeshError INVALID_ARGUMENT when it is none
+ * @throws MeshError INVALID_ARGUMENT if it is malformed
  */
 export function readEnvelope(input: unknown): SignedStatement {
   const envelope = parseInput(envelopeSchema, input, "envelope");
-  // Half a surrogate pair has no bytes in UTF-8: two texts would be signed as one.
+  // A lone surrogate has no UTF-8 encoding, so two different texts could share a signature.
   if (!envelope.statement.isWellFormed()) {
     throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is no well-formed text");
   }
@@ -97,7 +97,7 @@ export function readEnvelope(input: unknown): SignedStatement {
   return new SignedStatement(envelope, mergeExtraRules(parseInput(statementSchema, json, "statement")));
 }
 
-/** Whether two envelopes are one, signatures included. */
+/** Whether two envelopes are identical, including their signatures. */
 export function sameEnvelope(one: Envelope, other: Envelope): boolean {
   if (one === other) return true;
   return (

@@ -1,12 +1,12 @@
 import type { SignedStatement } from "./signed-statement.ts";
 import type { Statement, StatementKind, StatementOf } from "./statements.ts";
 
-/** By how much the clocks of an admin and a sponsor may disagree on whether a join token was still good. */
+/** Allowed clock skew between an admin and a sponsor when checking whether a join token was still valid. */
 const TOKEN_TOLERANCE_MS = 10 * 60_000;
 
 /**
- * Highest version of what others than the authority state. The authority may go beyond it: whatever somebody states,
- * there is a next version with which the authority ends it or replaces it.
+ * Highest version for signers other than the authority. The authority may exceed it, so it can always supersede their
+ * statements.
  */
 export const MAX_VERSION_OF_OTHERS = 2 ** 32;
 
@@ -24,17 +24,17 @@ export interface Foundation {
   readonly authority: string;
   readonly joinTokens: ReadonlyMap<string, Signed<"join-token">>;
   readonly users: ReadonlyMap<string, Signed<"user">>;
-  /** By node; of the authority alone. */
+  /** The authority's revocations by node, excluding departures. */
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;
-  /** By node: every member entry that is good in itself, voided or not. */
+  /** Every validly signed member entry by node, including revoked ones. */
   readonly members: ReadonlyMap<string, Signed<"member">>;
-  /** The latest epoch of the mesh secret that the authority has given anybody. */
+  /** The highest mesh secret epoch that the authority has issued. */
   readonly epoch: number;
 }
 
-/** @returns why a statement is not signed as it must be; undefined when it is */
+/** @returns why the statement's signatures are invalid; undefined if they are valid */
 export function whyNotSigned(signed: SignedStatement, foundation: Foundation): string | undefined {
-  // None beside those that are needed, so that every one that is there was verified.
+  // Reject extra signatures, so that every signature present has been verified.
   if (signed.envelope.signatures.length !== signaturesNeeded(signed.statement)) {
     return "it has not as many signatures as it needs";
   }
@@ -63,15 +63,15 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
     case "credential":
       return whyNotOfUser(signed, statement.user, foundation);
     case "api-token":
-      // The authority only ever ends a token: it cannot make one in a user's name.
+      // The authority may revoke a token, but cannot create one in a user's name.
       if (byAuthority && statement.revoked) return undefined;
       return whyNotOfUser(signed, statement.user, foundation);
   }
 }
 
 /**
- * Checks each signature with the key that is known now: what it says is remembered, so that what has to be verified
- * in one go with all the rest takes no time.
+ * Checks each signature against the currently known key. The results are cached, which keeps the later synchronous
+ * verification of the whole set fast.
  */
 export function checkSignatures(signed: SignedStatement, { genesis, standing }: VerifiedStatements): void {
   for (const { by } of signed.envelope.signatures) {
@@ -86,7 +86,7 @@ export function checkSignatures(signed: SignedStatement, { genesis, standing }: 
   }
 }
 
-/** An entry made with a join token: of the token, of the node itself, and of its sponsor. */
+/** A join token entry needs three signatures: the token's, the node's and the sponsor's. */
 function signaturesNeeded(statement: Statement): number {
   return statement.kind === "member" && statement.admittedBy.kind === "join-token" ? 3 : 1;
 }
@@ -125,7 +125,7 @@ function whyNoRevocation(
   if (by === node) {
     const reason = whyNotOfNode(signed, node, foundation);
     if (reason !== undefined) return reason;
-    // The one of the later entry stands: of one to come it would take back what the node has said of the one before.
+    // The departure with the highest member version wins, so one for a future version would undo the current one.
     const known = foundation.members.get(node)?.statement.version ?? 0;
     return memberVersion <= known ? undefined : "the node was never that member";
   }
@@ -140,11 +140,11 @@ function whyNoSponsoredSecret(signed: Signed<"mesh-secret">, foundation: Foundat
   const { sponsor } = member.admittedBy;
   if (!signed.isSignedByNode(sponsor))
     return "neither the authority nor the sponsor of the node has signed it";
-  // A sponsor hands on what it was given: it cannot begin an epoch.
+  // A sponsor can forward a secret but cannot start an epoch.
   return epoch <= foundation.epoch ? undefined : "the authority has begun no such epoch";
 }
 
-/** A thief of a node's card must not make what was shown on it last for ever. */
+/** A thief with a node's card must not be able to extend the tokens created on it indefinitely. */
 function whyNoDating(signed: Signed<"dating">, foundation: Foundation): string | undefined {
   const { node } = signed.statement;
   const member = foundation.members.get(node)?.statement;
@@ -160,13 +160,13 @@ function whyNotOfNode(signed: SignedStatement, node: string, foundation: Foundat
 function whyNotOfUser(signed: SignedStatement, user: string, foundation: Foundation): string | undefined {
   const statement = foundation.users.get(user)?.statement;
   if (statement === undefined || statement.deleted) return "there is no such user";
-  // The key of a user who was reset is another one: what the old one signed is void.
+  // A reset gives the user a new key, which voids the old key's signatures.
   return signed.isSignedByKey({ kind: "user", user }, statement.signingKey)
     ? undefined
     : "the user has not signed it";
 }
 
-/** Whether the authority has voided an entry. That the node left by itself does not void what it had done before. */
+/** Whether the authority has revoked an entry. A voluntary departure does not void the node's earlier signatures. */
 export function isRevoked(
   member: StatementOf<"member">,
   foundation: Pick<Foundation, "revocations">,

@@ -7,7 +7,7 @@ import type { SignedStatement } from "./signed-statement.ts";
 /** The current statements among all that this node has received. Immutable. */
 export interface StatementSet {
   readonly resolution: Resolution;
-  /** Tells whether two peers hold the same. */
+  /** Equal on two peers if they have the same statements. */
   readonly hash: string;
 }
 
@@ -15,17 +15,17 @@ export interface Addition {
   readonly set: StatementSet;
   /** The statements that have just become current. */
   readonly changed: readonly SignedStatement[];
-  /** Keys of what stood before, under which nothing stands any more. */
+  /** Keys that no longer have a current statement. */
   readonly dropped: readonly string[];
   readonly refused: ReadonlyMap<SignedStatement, string>;
 }
 
-/** Verifies what is held. @throws MeshError FAILED_PRECONDITION when the genesis is not among it */
+/** Verifies stored statements. @throws MeshError FAILED_PRECONDITION if the genesis is missing */
 export function statementSet(statements: Iterable<SignedStatement>, meshId: string): StatementSet {
   return setOf(resolve(statements, meshId));
 }
 
-/** Takes statements into a set. Pure. */
+/** Adds statements to a set, without modifying the original. */
 export function addTo(
   before: StatementSet,
   incoming: readonly SignedStatement[],
@@ -34,7 +34,7 @@ export function addTo(
   const standing = before.resolution.standing;
   const resolveWith = (more: readonly SignedStatement[]) => resolve([...standing.values(), ...more], meshId);
   const verified = resolveWith(incoming);
-  // Only what is genuine takes room.
+  // Only verified statements count against the limits.
   const refused = beyondLimits(standing, verified.standing, limits);
   const full = new Set([...refused.keys()].map(({ key }) => key));
   const taken = full.size === 0 ? incoming : incoming.filter(({ key }) => !full.has(key));
@@ -76,7 +76,7 @@ function hashOf(statements: Iterable<SignedStatement>): string {
 
 export interface SetLimits {
   readonly maxStatements: number;
-  /** All of them taken together, as they are stored. */
+  /** Total stored size. */
   readonly maxBytes: number;
   /** Limits the statements that one user can sign without the authority. */
   readonly maxTokensOfUser: number;
@@ -106,10 +106,10 @@ interface Account {
 }
 
 /**
- * Pure: which statements there is no room for, and why.
+ * Returns the statements that exceed the limits, each with a reason.
  *
- * @param before what stood, by key: it stays, whatever it takes
- * @param after what would stand instead; all of it is genuine
+ * @param before the current statements by key, which stay regardless of the limits
+ * @param after the verified statements that would replace them
  */
 function beyondLimits(
   before: ReadonlyMap<string, SignedStatement>,
@@ -128,7 +128,7 @@ function beyondLimits(
   return beyond;
 }
 
-/** How much more may be taken in. */
+/** Tracks the remaining capacity. */
 class Room {
   readonly #limits: SetLimits;
   readonly #all: Account;
@@ -147,7 +147,7 @@ class Room {
     for (const signed of statements) this.#count(signed, 1);
   }
 
-  /** Counts it in the place of the one before it, when there is room for it. */
+  /** Counts a statement in place of its predecessor if it fits, or returns why it does not. */
   whyFull(signed: SignedStatement, before: SignedStatement | undefined): string | undefined {
     const accountsBefore = before === undefined ? [] : this.#accountsOf(before);
     for (const taken of this.#accountsOf(signed)) {

@@ -66,7 +66,7 @@ export const memberSchema = statement("member", {
     z.object({
       kind: z.literal("authority"),
       user: userIdSchema,
-      /** With which it had joined before the authority signed its entry anew; it still counts as a use of it. */
+      /** The token that the node joined with before the authority re-signed its entry. It still counts as a use. */
       token: tokenIdSchema.optional(),
     }),
     z.object({ kind: z.literal("join-token"), token: tokenIdSchema, sponsor: nodeIdSchema }),
@@ -75,7 +75,7 @@ export const memberSchema = statement("member", {
 
 export const revocationSchema = statement("revocation", {
   node: nodeIdSchema,
-  /** Entries of the node up to this version are void; of a node that left, the entry of this version alone. */
+  /** A revocation voids the node's entries up to this version; a departure voids only this version. */
   memberVersion: z.int().min(1),
   reason: z.string().max(200),
   /** The admin who revoked it; the node itself when it left. */
@@ -104,8 +104,8 @@ export const certificateSchema = statement("certificate", {
 });
 
 /**
- * Whose clock dated what is good for a time, when the members' clocks had not agreed on the time: that node can say
- * later when it really was, see `datingSchema`. `unknown`: it was behind what is known to have happened.
+ * The node whose clock dated a token while the members did not agree on the time. That node may correct the date later;
+ * see `datingSchema`. `unknown` means that its clock was behind a time known to have passed.
  */
 const datedBySchema = z.object({ node: nodeIdSchema, time: z.enum(["unconfirmed", "unknown"]) });
 export type DatedBy = z.infer<typeof datedBySchema>;
@@ -133,11 +133,11 @@ export const userSchema = statement("user", {
   createdAt: timestampSchema,
   disabled: z.boolean(),
   deleted: z.boolean(),
-  /** Who this is at the OpenID provider that nodes may be configured with. */
+  /** The user's subject at the OpenID provider, if nodes are configured with one. */
   oidcSubject: z.string().max(255).nullable(),
   /**
-   * Logins made under an earlier version of this statement are void, on every node: the version in which the user
-   * was last disabled or reset. The first one when it is left out.
+   * The version in which the user was last disabled or reset. Sessions from earlier versions are invalid on every node.
+   * Defaults to 1.
    */
   sessionsSince: z.int().min(1).optional(),
 });
@@ -145,13 +145,13 @@ export const userSchema = statement("user", {
 export const credentialSchema = statement("credential", {
   user: userIdSchema,
   salt: bytes(16),
-  /** Bounded from above, too: a login has any node of the mesh work it out. */
+  /** Has upper bounds too, because a login can make any node compute the hash. */
   argon2: z.object({
     memoryKib: z.int().min(8_192).max(131_072),
     passes: z.int().min(1).max(8),
     parallelism: z.int().min(1).max(4),
   }),
-  /** SHA-256 of the first half of what argon2id makes of the password. */
+  /** SHA-256 of the first half of the password's argon2id hash. */
   verifier: bytes(32),
   /** The seed of the user's keys: nonce, ciphertext and tag of AES-256-GCM under the second half. */
   sealedSeed: blob,
@@ -173,12 +173,12 @@ export const apiTokenSchema = statement("api-token", {
   user: userIdSchema,
   name: z.string().min(1).max(100),
   publicKey: bytes(32),
-  /** Narrows what the user may; null for all of it. */
+  /** Restricts the user's rights; null grants all of them. */
   scope: z.array(ruleSchema).max(64).nullable(),
   extraRules,
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
-  /** On which it was made and shown: when that node is revoked, so is the token. */
+  /** The node on which the token was created and shown. Revoking that node also revokes the token. */
   node: nodeIdSchema,
   revoked: z.boolean(),
   datedBy: datedBySchema.optional(),

@@ -20,24 +20,23 @@ import type { Trust } from "./trust.ts";
 /** Statements in the mesh document, by key. The records are untrusted: each peer verifies them. */
 export const trustCollection = defineCollection({ name: "trust", schema: envelopeSchema });
 
-/** Records that are taken in, and put back, in one step. */
+/** Maximum records merged or rewritten in one step. */
 const BATCH = 500;
-/**
- * Records without a place among what stands that are looked at in one pass: a hostile member may write many. All of
- * them have their turn, in as many passes as it takes.
- */
+/** Maximum unknown records examined per pass, because a hostile member may write many. Later passes handle the rest. */
 const MAX_LOOKED_AT = 500;
 const NEXT_PASS_MS = 250;
-/** The document may wait for other peers before it takes anything: the publisher need not wait as long. */
+/** The document may wait for other peers before accepting writes, but the publisher should not wait that long. */
 const PUBLISH_WITHIN_MS = 2_000;
 const TAKE_WITHIN_MS = 50;
 const HOUR_MS = 3_600_000;
 const LOG_PERIOD_MS = 60_000;
 const NONE: ReadonlyMap<string, Envelope> = new Map();
 
-/** Not at once, as all other peers want to put the same record back; ever slower against who keeps deleting it. */
+/**
+ * Delayed because every peer wants to restore the same record, and backed off against a member that keeps deleting it.
+ */
 const PUT_BACK = { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.8 };
-/** When nothing had to be put back for this long, the next time is as the first one. */
+/** The backoff resets after this long without a rewrite. */
 const QUIET_MS = 120_000;
 
 export interface TrustCarrierComponents {
@@ -69,7 +68,9 @@ export class TrustCarrier implements Service {
   readonly #readRecords = new WeakMap<Envelope, SignedStatement | null>();
   /** Ids of records that have changed since they were last read. */
   readonly #changed = new Set<string>();
-  /** How many records are still to be read again, and from which one on: not always the same ones come first. */
+  /**
+   * How many records remain to be reread, and a rotating start index so that the same ones do not always come first.
+   */
   #toReread = 0;
   #place = 0;
   readonly #takeTimer: SingleTimer;
@@ -166,13 +167,13 @@ export class TrustCarrier implements Service {
       if (!this.#isHeld(envelope)) unknown.push(envelope);
     };
     for (const id of this.#changed) {
-      // Room is left for the others: a member that changes many again and again keeps nothing from being read.
+      // Leave room for other records, so that a member that keeps changing many cannot starve them.
       if (unknown.length >= MAX_LOOKED_AT / 2) break;
       this.#changed.delete(id);
       add(records.get(id), trust.statement(id)?.envelope);
     }
     const all = this.#toReread > 0 ? records.all() : [];
-    // Nearly all of them stand: those need not be taken apart again to find that out.
+    // Nearly all records are current, and comparing their text avoids parsing them again.
     const standing = this.#toReread > 0 ? byText(trust.statements()) : NONE;
     for (; this.#toReread > 0 && unknown.length < MAX_LOOKED_AT; this.#toReread--) {
       const envelope = all[this.#place % all.length];
@@ -192,7 +193,7 @@ export class TrustCarrier implements Service {
     }
   }
 
-  /** A look at the key, without verifying anything. */
+  /** Compares by key only, without verifying anything. */
   #isHeld(envelope: Envelope): boolean {
     const key = this.#read(envelope)?.key;
     // A record that is not a statement is useless too.
@@ -291,7 +292,7 @@ export class TrustCarrier implements Service {
   }
 
   #report(error: unknown, message: string): void {
-    // The document stops, too.
+    // Errors are expected at shutdown, because the document stops too.
     if (this.#stopped) return;
     this.#limitedLogger.error({ error }, message);
   }

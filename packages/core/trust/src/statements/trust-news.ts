@@ -13,10 +13,10 @@ export interface TrustNewsComponents {
 
 const METHOD = "trust.news";
 const TIMEOUT_MS = 2_000;
-/** To how many peers news are told directly; they pass them on as all others do. */
+/** Number of peers notified directly. They propagate the statements as usual. */
 const MAX_LISTENERS = 8;
 const MAX_ENVELOPES = 64;
-/** Somebody waits for it who is about to be cut off. */
+/** Short, because the caller is waiting to cut this peer off. */
 const TELL_WITHIN_MS = 500;
 
 const newsSchema = z.object({ envelopes: z.array(envelopeSchema).max(MAX_ENVELOPES) });
@@ -35,15 +35,15 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
       network.handle(METHOD, async ({ from, payload }) => {
         const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
         const { accepted } = await trust.merge(envelopes);
-        // The document may be slow, or so full of junk that it takes nothing: a peer that the author does not reach hears
-        // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
-        // without the entries that no longer stand on the revoked node, others would be cut off.
+        // Flood revocations, so that they reach every peer even if the document is slow or full of junk. Each member
+        // forwards one once, when it is new, along with the accompanying statements: without the re-signed entries, the
+        // nodes that the revoked one sponsored would be cut off.
         if (accepted.some(isRevocation)) void passOn(envelopes, from);
         return new Uint8Array();
       }),
       trust.onPublish(async (keys) => {
         published = keys;
-        // Where links are new or broken the document may take seconds, which a thief would use.
+        // Over new or broken links, the document may take seconds, which a thief could exploit.
         if (keys.some(isRevocation)) await spread();
       }),
     );
@@ -52,7 +52,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
   return {
     ...service,
     spread,
-    /** Tells one peer of statements, if it is connected. Resolves soon, whether it has them or not. */
+    /** Sends statements to a peer if it is connected. Resolves quickly, whether or not they arrive. */
     async tell(peer: NodeId, envelopes: readonly Envelope[]): Promise<void> {
       if (!network.status().connections.some((connection) => connection.peer === peer)) return;
       await network
@@ -66,7 +66,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
   /** Never rejects. */
   async function passOn(envelopes: readonly Envelope[], from: NodeId): Promise<void> {
     const keys = envelopes.flatMap((envelope) => claimedKey(envelope) ?? []);
-    // First what matters most: of a long list the end is left to the document.
+    // Most important first, because a long list is truncated and the rest is left to the document.
     const inOrder = keys.sort((one, other) => rankOf(one) - rankOf(other));
     const payload = encodeNews(trust.envelopes(inOrder));
     const others = network.status().connections.filter(({ peer }) => peer !== from);
@@ -75,9 +75,9 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
   }
 
   /**
-   * Resolves when some other member has them, or when none could be told in time.
+   * Resolves when another member has the statements, or when all attempts have failed.
    *
-   * @param envelopes what was published last, when left out
+   * @param envelopes defaults to the last published statements
    */
   async function spread(envelopes: readonly Envelope[] = trust.envelopes(published)): Promise<void> {
     const payload = encodeNews(envelopes);
@@ -86,7 +86,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
       .connections.slice(0, MAX_LISTENERS)
       .map(({ peer }) => network.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS }));
     await Promise.any(told).catch((error: unknown) => {
-      // Nobody is there, or nobody answers: they hear of it later from other peers.
+      // No peer is connected or responding. They will get the statements later from other peers.
       if (!(error instanceof AggregateError)) throw error;
     });
   }

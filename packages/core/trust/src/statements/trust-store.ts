@@ -37,7 +37,7 @@ const envelopeRowSchema = z.object({ key: z.string(), envelope: z.string() });
 const secretRowSchema = z.object({ epoch: z.int(), sealed: z.string() });
 const clockRowSchema = z.object({ last_seen_ms: z.int() });
 
-/** A mesh secret as it is kept: sealed with the node's own key. */
+/** A mesh secret as stored, sealed with the node's own key. */
 export interface StoredSecret {
   readonly epoch: number;
   readonly sealed: string;
@@ -45,7 +45,7 @@ export interface StoredSecret {
 
 export interface StoredStatements {
   readonly statements: readonly SignedStatement[];
-  /** Keys of what is there and cannot be read any more. */
+  /** Keys of rows that can no longer be parsed. */
   readonly damaged: readonly string[];
 }
 
@@ -71,10 +71,10 @@ export class TrustStore {
   }
 
   /**
-   * @param refusal why nothing lasts that is written: statements are refused with it
-   * @returns undefined when the node belongs to no mesh
-   * @throws MeshError FAILED_PRECONDITION when another process has it open or a newer version wrote it, DATA_LOSS
-   *   when it is damaged, UNAVAILABLE when it cannot be opened otherwise
+   * @param refusal set if writes would not persist; statement changes then fail with it
+   * @returns undefined if the node belongs to no mesh
+   * @throws MeshError FAILED_PRECONDITION if another process has it open or a newer version wrote it, DATA_LOSS if it
+   *   is damaged, UNAVAILABLE for other failures
    */
   static open(dataDirectory: string, refusal?: MeshError): TrustStore | undefined {
     const file = join(dataDirectory, FILE_NAME);
@@ -82,17 +82,17 @@ export class TrustStore {
   }
 
   /**
-   * Makes this node belong to a mesh.
+   * Creates the store, which makes this node a member of a mesh.
    *
-   * @param envelopes verified by the caller: all that is known of the mesh, its genesis included
-   * @throws MeshError ALREADY_EXISTS when it belongs to one; as `open` otherwise
+   * @param envelopes all known statements, including the genesis, already verified by the caller
+   * @throws MeshError ALREADY_EXISTS if the node already belongs to a mesh; otherwise as `open`
    */
   static create(dataDirectory: string, meshId: string, envelopes: readonly Envelope[]): TrustStore {
     const file = join(dataDirectory, FILE_NAME);
     if (existsSync(file)) throw new MeshError("ALREADY_EXISTS", "This node belongs to a mesh already");
     const temporary = `${file}.new`;
     describingFailures(trustFile(file), () => {
-      // Left over by a start that was cut short.
+      // Left over from an interrupted attempt.
       removeFiles(temporary);
       openDatabase(trustFile(temporary), trustTables, (database) => {
         inTransaction(database, () => {
@@ -115,7 +115,7 @@ export class TrustStore {
     return describingFailures(file, () => openDatabase(file, trustTables, read));
   }
 
-  /** Everything that is held; what does not verify any more is for the caller to find. */
+  /** Returns all stored statements, which the caller must verify. */
   statements(): StoredStatements {
     const statements: SignedStatement[] = [];
     const damaged: string[] = [];
@@ -130,7 +130,7 @@ export class TrustStore {
     return { statements, damaged };
   }
 
-  /** Writes and forgets statements in one step; on the disk when it returns. */
+  /** Writes and deletes statements atomically. The change is durable on return. */
   change(changed: readonly SignedStatement[], dropped: readonly string[]): void {
     if (changed.length === 0 && dropped.length === 0) return;
     if (this.#refusal !== undefined) throw this.#refusal;
@@ -142,7 +142,7 @@ export class TrustStore {
     });
   }
 
-  /** The last time that was written; 0 when none was. */
+  /** The last saved time, or 0 if there is none. */
   lastSeenMs(): number {
     return this.#rows(clockRowSchema, "SELECT last_seen_ms FROM clock LIMIT 1")[0]?.last_seen_ms ?? 0;
   }
@@ -158,7 +158,7 @@ export class TrustStore {
     return this.#rows(secretRowSchema, "SELECT epoch, sealed FROM secrets ORDER BY epoch DESC");
   }
 
-  /** Replaces all that are kept. */
+  /** Replaces all stored secrets. */
   keepSecrets(secrets: readonly StoredSecret[]): void {
     this.#inTransaction(() => {
       this.#database.exec("DELETE FROM secrets");

@@ -24,16 +24,16 @@ import type { TrustStore } from "./trust-store.ts";
 import { type RejectedStatement, type TrustView, viewOf } from "./view.ts";
 
 const LOG_PERIOD_MS = 60_000;
-/** Statements that are verified in one go: some 30 ms of a Pi. */
+/** Statements verified before yielding to the event loop: about 30 ms on a Pi. */
 const READ_IN_ONE_TURN = 100;
-/** How many refused statements are kept, and how long each may be: some megabytes together. */
+/** Count and length limits for the cache of refused statements, a few megabytes in total. */
 const MAX_REFUSED = 1_000;
 const MAX_REFUSED_LENGTH = 4_096;
 
 export interface MergeResult {
   /** Keys of statements that were new. */
   readonly accepted: readonly string[];
-  /** Why each of the others was not taken, apart from those that were known. */
+  /** The refused statements with reasons, excluding those already known. */
   readonly rejected: readonly RejectedStatement[];
 }
 
@@ -61,12 +61,12 @@ export class Trust {
   readonly #limits: SetLimits;
   readonly #changed: Emitter<TrustView>;
   readonly #publishers = new Set<(keys: readonly string[]) => Promise<void>>();
-  /** Refused lately, by the JSON of their envelope: sending one again and again does not have it checked each time. */
+  /** Recently refused statements by envelope JSON, so that resending one does not repeat its signature checks. */
   readonly #refused = new RecentMap<string, SignedStatement>(MAX_REFUSED);
   readonly #limitedLogger: Logger;
   /** The clock for all timestamps and expiry checks. */
   readonly clock: MajorityClock;
-  /** Keys of what the disk has not taken: it counts nevertheless, and is written with the next change. */
+  /** Keys of changes that could not be saved. They still apply, and are written with the next change. */
   #unsaved: ReadonlySet<string> = new Set();
   #set: StatementSet;
   #view: TrustView;
@@ -84,9 +84,9 @@ export class Trust {
   }
 
   /**
-   * Verifies what the store holds. What is damaged or does not verify is left out, and comes back from other peers.
+   * Loads and verifies the stored statements. Damaged or invalid ones are skipped, and recovered from other peers.
    *
-   * @throws MeshError DATA_LOSS when not even the genesis of the mesh is there; as the store
+   * @throws MeshError DATA_LOSS if the mesh's genesis is missing; also the store's errors
    */
   static load(components: TrustComponents, options: TrustOptions): Trust {
     const { store, logger } = components;
@@ -112,7 +112,7 @@ export class Trust {
     return this.#view.meshId;
   }
 
-  /** Tells whether two peers hold the same. */
+  /** Equal on two peers if they have the same statements. */
   get hash(): string {
     return this.#set.hash;
   }
@@ -122,13 +122,13 @@ export class Trust {
     return this.#changed.on(listener);
   }
 
-  /** Calls back with the keys of what was made here; `publish` waits for it. */
+  /** Calls back with the keys of locally published statements. `publish` waits for the listener. */
   onPublish(listener: (keys: readonly string[]) => Promise<void>): Unsubscribe {
     this.#publishers.add(listener);
     return () => void this.#publishers.delete(listener);
   }
 
-  /** Makes an envelope: of the next version of its key, issued now, unless the draft says otherwise. */
+  /** Signs a draft. Its version defaults to the next one for its key, and its time to now. */
   sign(draft: StatementDraft, keys: readonly SigningKey[]): Envelope {
     const key = keyOf({ version: 1, issuedAt: "", ...draft });
     const isByAuthority = keys.some(({ signer }) => signer.kind === "authority");
@@ -153,14 +153,14 @@ export class Trust {
   }
 
   /**
-   * Takes statements in that somebody else made; on this peer's disk when it resolves.
+   * Merges statements from other peers. They are on disk when this resolves, unless the disk refuses them.
    *
-   * @throws MeshError only when they cannot be stored
+   * @throws only for unexpected storage errors
    */
   async merge(envelopes: readonly Envelope[]): Promise<MergeResult> {
     const incoming: SignedStatement[] = [];
     const rejected: RejectedStatement[] = [];
-    // A peer may send many thousands, genuine or not: the machine goes on with all else meanwhile.
+    // Yield to the event loop, because a peer may send thousands of statements, valid or not.
     for (const _turn of this.#read(envelopes, incoming, rejected)) await setImmediate();
     const addition = this.#add(incoming);
     this.#commit(addition, { mustLast: false });
@@ -176,9 +176,9 @@ export class Trust {
   }
 
   /**
-   * Takes in statements that were made here and tells the mesh of them, through the mesh document.
+   * Adds locally created statements and propagates them through the mesh document.
    *
-   * @throws MeshError FAILED_PRECONDITION when one of them does not verify: none is taken then
+   * @throws MeshError FAILED_PRECONDITION if any fails verification, in which case none is added
    */
   async publish(envelopes: readonly Envelope[]): Promise<void> {
     const incoming: SignedStatement[] = [];
@@ -216,12 +216,12 @@ export class Trust {
     return behindByMs === 0 ? null : { behindByMs };
   }
 
-  /** Writes down what time it is; for a start with a clock that was reset. */
+  /** Saves the current time, in case the clock is reset before the next start. */
   rememberTime(): void {
     this.#components.store.rememberTime(this.clock.remember());
   }
 
-  /** Forgets what expired long ago, and writes down what the disk did not take before. */
+  /** Drops long-expired statements and retries failed saves. */
   tidy(): void {
     this.#commit(this.#add([]), { mustLast: false });
   }
@@ -230,7 +230,7 @@ export class Trust {
     this.#components.store.close();
   }
 
-  /** Reads what is not held already, and checks its signatures; gives way now and then. */
+  /** Parses new envelopes and checks their signatures, yielding periodically. */
   *#read(
     envelopes: readonly Envelope[],
     incoming: SignedStatement[],
@@ -257,8 +257,8 @@ export class Trust {
   }
 
   /**
-   * @param mustLast for what is stated here. What others say counts on a full disk, too: a node that did not follow them would
-   *   let revoked ones in, and be cut off by the rest
+   * @param mustLast true for local statements, which must be saved. Others' statements apply even on a full disk,
+   *   because a node that ignored them would accept revoked peers and be cut off by the rest
    */
   #commit({ set, changed, dropped }: Addition, { mustLast }: { readonly mustLast: boolean }): void {
     if (set === this.#set && this.#unsaved.size === 0) return;
@@ -271,7 +271,7 @@ export class Trust {
     this.#changed.emit(this.#view);
   }
 
-  /** @returns whether the disk took it */
+  /** @returns whether the save succeeded */
   #save({ resolution: { standing } }: StatementSet, keys: ReadonlySet<string>, mustLast: boolean): boolean {
     const { store } = this.#components;
     const changed = [...keys].flatMap((key) => standing.get(key) ?? []);

@@ -40,7 +40,7 @@ export interface TrustView {
   readonly accessModel: AccessModel;
   /** Custom roles. */
   readonly roles: ReadonlyMap<string, StatementOf<"role">>;
-  /** All that are known, revoked and expired ones included: the reader judges them by time. */
+  /** Includes revoked and expired tokens; the caller must check their validity. */
   readonly joinTokens: ReadonlyMap<string, StatementOf<"join-token">>;
   readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
   readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
@@ -79,7 +79,7 @@ export function viewOf(
     }
   }
   for (const { statement } of resolution.revocations.values()) {
-    // Revoked before its entry was learned.
+    // The revocation arrived before the member entry.
     if (!members.has(statement.node) && !revocations.has(statement.node)) {
       revocations.set(statement.node, statement);
     }
@@ -118,7 +118,7 @@ export function viewOf(
   };
 }
 
-/** The statements that count, by one of their fields. */
+/** Indexes the statements that pass `counts` by one of their fields. */
 function indexed<S, Field extends keyof S>(
   statements: readonly S[],
   field: Field,
@@ -129,7 +129,7 @@ function indexed<S, Field extends keyof S>(
   return index;
 }
 
-/** A thief of the node may have kept what was shown on it; what was made there after it was enrolled anew is good. */
+/** A thief may have kept the tokens shown on the node. Tokens created after it enrolled again are valid. */
 function isOfRevokedNode(token: StatementOf<"api-token">, resolution: Resolution): boolean {
   const revocation = resolution.revocations.get(token.node);
   return revocation !== undefined && Date.parse(token.createdAt) <= revocation.issuedAtMs;
@@ -140,12 +140,12 @@ const ADMIN = "admin";
 type User = StatementOf<"user">;
 
 /**
- * Pure: who is an admin after all where nobody is one. On two nodes at once, two admins may have taken the role from
- * each other, or disabled each other: what is left of the two is a mesh that nobody could ever change again. Then
- * the users that the authority is sealed to count as admins, on every node alike: they can open it in any case.
+ * Fallback admins for a mesh that has none. Two admins on different nodes may demote or disable each other
+ * concurrently, which would leave the mesh unchangeable. Every node then treats the users that the authority is sealed
+ * to as admins, since they can open it anyway.
  *
- * @param users that are not deleted
- * @returns them as they count; none when there is an admin, as nearly always
+ * @param users the users that are not deleted
+ * @returns those users, enabled and with the admin role; empty in the usual case that an admin exists
  */
 export function lastKeepers(
   users: ReadonlyMap<UserId, User>,
@@ -167,11 +167,11 @@ export interface VerifiedMesh {
 }
 
 /**
- * Verifies what somebody says of a mesh, on a node that does not belong to it yet.
+ * Verifies a mesh's statements on a node that is not yet a member.
  *
- * @param envelopes as they came
- * @param meshId of the mesh that it has to be: the peer that admits this node may be an impostor
- * @throws MeshError FAILED_PRECONDITION when the genesis of that mesh is not among them
+ * @param envelopes untrusted input
+ * @param meshId the expected mesh, because the admitting peer may be an impostor
+ * @throws MeshError FAILED_PRECONDITION if that mesh's genesis is missing
  */
 export function verifyAll(envelopes: readonly unknown[], meshId: string): VerifiedMesh {
   const statements: SignedStatement[] = [];

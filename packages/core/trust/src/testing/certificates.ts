@@ -62,7 +62,7 @@ export class TestNames implements NodeNames {
   }
 }
 
-/** A mesh with a real root, in the trust of one of its nodes; all members use that one. */
+/** A mesh with a real root CA, whose members all share one node's `Trust`. */
 export interface CertificateMesh {
   readonly clock: VirtualClock;
   readonly trust: Trust;
@@ -72,13 +72,13 @@ export interface CertificateMesh {
   readonly rootPem: string;
   /** Names in the roster. */
   readonly roster: Map<NodeId, string>;
-  /** Enters a member. */
+  /** Adds a member. */
   admit(name: string): Promise<TestNode>;
   certificatesOf(node: TestNode, names: NodeNames, directory?: string): NodeCertificates;
   readonly renewals: string[];
 }
 
-/** @param startMs wall clock; Node's TLS goes by the real one */
+/** @param startMs initial wall clock time; Node's TLS uses the real clock */
 export async function certificateMesh(startMs = START_MS): Promise<CertificateMesh> {
   const clock = new VirtualClock(startMs);
   const hasher = new PasswordHasher({ clock: systemClock() }, { cost: testCost });
@@ -146,7 +146,7 @@ export interface Certified {
   readonly directory: string;
 }
 
-/** Starts it, has it certified, and stops it when the test ends. */
+/** Starts and certifies a node, and stops it when the test ends. */
 export async function startCertified(
   mesh: CertificateMesh,
   name: string,
@@ -164,7 +164,7 @@ export async function startCertified(
   return { node, names, certificates, directory };
 }
 
-/** A server over HTTPS of a node that is in no mesh, so that nobody can verify its certificate. */
+/** An HTTPS server of an unclaimed node, whose certificate cannot be verified. */
 export async function unverifiableServer(
   listener: RequestListener,
 ): Promise<{ readonly origin: string; readonly close: () => Promise<void> }> {

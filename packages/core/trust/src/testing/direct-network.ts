@@ -2,7 +2,7 @@ import type { IncomingRequest, Network, NetworkEvent, RequestHandler } from "@pi
 import { Emitter, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
-/** The network of one pending node with nothing in between, for tests that ask it a hundred thousand times. */
+/** A pending node's network that calls handlers directly, for tests that send a hundred thousand requests. */
 export class DirectNetwork implements Pick<Network, "self" | "handle" | "observe" | "status"> {
   readonly self: NodeId;
   readonly #handlers = new Map<string, RequestHandler>();
@@ -33,7 +33,7 @@ export class DirectNetwork implements Pick<Network, "self" | "handle" | "observe
     return { addresses: [], connections };
   }
 
-  /** Asks as a peer that is connected from an IP address. */
+  /** Sends a request as a peer connected from the given IP address. */
   ask(from: NodeId, address: string, method: string, payload: Uint8Array): Promise<Uint8Array> {
     const handler = this.#handlers.get(method);
     if (handler === undefined) return Promise.reject(new MeshError("UNIMPLEMENTED", method));
@@ -42,7 +42,7 @@ export class DirectNetwork implements Pick<Network, "self" | "handle" | "observe
     return handler(request);
   }
 
-  /** The other end of it, as a network that a member opens for one contact. */
+  /** The other end, as the network that a member opens for one contact. */
   contact(self: NodeId, address: string): Network {
     const ask = this.ask.bind(this);
     const pending = this.self;

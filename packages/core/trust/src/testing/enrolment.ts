@@ -74,7 +74,7 @@ export interface TestMember {
   readonly enrolment: Enrolment;
   readonly trust: Trust;
   readonly acting: ActingUser;
-  /** Types of the events that it told, with the node each is about. */
+  /** The types of the emitted events, each with the node that it concerns. */
   readonly events: string[];
   readonly gone: string[];
 }
@@ -168,7 +168,7 @@ export class EnrolmentFixture {
     this.discovery.found({ peer: node.node, addresses: [address], name: "pi-new", ...token });
   }
 
-  /** A member's side of enrolment, over a mesh as `testMesh` or `another` of it gives it. */
+  /** A member's side of enrolment, for a mesh from `testMesh` or its `another`. */
   async member(
     mesh: Pick<TestMesh, "trust" | "node" | "hasher">,
     overrides: MemberOverrides = {},
@@ -205,7 +205,7 @@ export class EnrolmentFixture {
     return network;
   }
 
-  /** Lets time pass until the promise has settled: keys are worked out in real time, messages in virtual time. */
+  /** Advances time until the promise settles. Key derivation uses real time, and messages use virtual time. */
   async until<Result>(promise: Promise<Result>): Promise<Result> {
     let settled = false;
     const mark = () => {
@@ -224,7 +224,7 @@ export class EnrolmentFixture {
     }
   }
 
-  /** @returns the code of the error that it ends with, or `done` */
+  /** @returns the error code if the promise rejects, or `done` */
   outcome(promise: Promise<unknown>): Promise<string> {
     return this.until(
       promise.then(

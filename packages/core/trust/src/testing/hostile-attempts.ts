@@ -23,14 +23,14 @@ export interface Loot {
   readonly pending: NodeId;
   /** The mesh that the node's owner has, with a genuine entry for the node in its statements. */
   readonly mesh: Bundle;
-  /** Another mesh, whose owner attacks: they may sign there whatever they like. */
+  /** The attacker's own mesh, in which they can sign anything. */
   readonly otherMesh: Bundle;
-  /** Its set-up code of another node. */
+  /** The set-up code of another node. */
   readonly otherCode: string;
-  /** Id of the token that the node carries, which it announces, and of one of the other mesh. */
+  /** Ids of the node's token, which it announces, and of a token from the other mesh. */
   readonly tokenId: string;
   readonly otherTokenId: string;
-  /** Messages of a member that knew the code, as somebody who broke Noise would have them. */
+  /** Recorded messages from a member that knew the code, as if the attacker had broken Noise. */
   readonly recorded: readonly { readonly method: string; readonly payload: Uint8Array }[];
 }
 
@@ -76,7 +76,7 @@ function wanted(id: string, sponsor: NodeId) {
   return { id, sponsor, memberVersion: 2, issuedAt: "2026-06-01T00:00:00.000Z" };
 }
 
-/** Goes on when a message was refused, as an attacker does. */
+/** Continues after a refused message, as an attacker would. */
 async function regardless(sent: Promise<Uint8Array>, errors: unknown[]): Promise<void> {
   await sent.catch((error: unknown) => void errors.push(error));
 }

@@ -25,7 +25,7 @@ const accessModel = accessModelOf([
   },
 ]);
 
-/** The least that a credential may cost: 10 ms. */
+/** The minimum credential cost, about 10 ms. */
 export const testCost = { memoryKib: 8_192, passes: 1, parallelism: 1 };
 export const TEST_PASSWORD = "correct horse battery";
 export const TEST_START_MS = Date.UTC(2026, 5, 1);
@@ -41,7 +41,7 @@ export interface TestMesh {
   readonly keyring: Keyring;
   /** Unsealed, by the first admin. */
   readonly authority: AuthorityKey;
-  /** The trust of another node that was given all that this one knows. */
+  /** Creates another node's `Trust` with all of this one's statements. */
   another(clock?: Clock): Trust;
   /** Closes and removes everything. */
   dispose(): void;

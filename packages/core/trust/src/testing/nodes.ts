@@ -7,12 +7,12 @@ import { type NodeKey, nodeKeyOf } from "../crypto/signing-keys.ts";
 
 export interface TestNode {
   readonly node: NodeId;
-  /** In the form that libp2p has it in. */
+  /** In libp2p's format. */
   readonly privateKey: { readonly raw: Uint8Array };
   readonly key: NodeKey;
 }
 
-/** Seed number `index` of those that tests use: the same every time. */
+/** A deterministic test seed for each index. */
 export function testSeed(index: number | string): Uint8Array {
   return new Uint8Array(createHash("sha256").update(`test ${index}`).digest());
 }

@@ -25,7 +25,7 @@ export interface FixturePeer {
   readonly carrier: TrustCarrier;
 }
 
-/** Members of one mesh over a simulated network, each with its trust, documents and what carries one to the other. */
+/** Members of one mesh on a simulated network, each with its `Trust`, documents and `TrustCarrier`. */
 export class TrustFixture {
   readonly mesh: TestMesh;
   readonly network: SimulatedNetwork;
@@ -38,7 +38,7 @@ export class TrustFixture {
     this.network = new SimulatedNetwork({ clock: mesh.clock, random: this.#random });
   }
 
-  /** @param size how many members; they know each other, and are connected to nobody */
+  /** @param size number of members; they know each other but are not connected */
   static async create(size: number, seed = 1): Promise<TrustFixture> {
     const mesh = await testMesh(0);
     const fixture = new TrustFixture(mesh, seed);
@@ -109,7 +109,7 @@ export class TrustFixture {
     }
   }
 
-  /** Lets virtual time pass, and real work of the machine's own with it. */
+  /** Advances virtual time, yielding so that real asynchronous work can run. */
   async run(durationMs: number): Promise<void> {
     for (let passedMs = 0; passedMs < durationMs; passedMs += 100) {
       await this.mesh.clock.advance(100);
@@ -117,7 +117,7 @@ export class TrustFixture {
     }
   }
 
-  /** Runs until something is done. */
+  /** Runs until `work` settles. */
   async finish<T>(work: Promise<T>): Promise<T> {
     let settled = false;
     const done = work.finally(() => {
@@ -128,7 +128,7 @@ export class TrustFixture {
     return done;
   }
 
-  /** Runs until something holds; work that real threads do, such as opening boxes, gets real time for it. */
+  /** Runs until the condition holds, allowing real time for threaded work such as opening boxes. */
   async until(holds: () => boolean, withinMs = 120_000): Promise<void> {
     for (let passedMs = 0; passedMs < withinMs && !holds(); passedMs += 100) await this.run(100);
     const deadlineMs = performance.now() + REAL_WORK_MS;

@@ -16,20 +16,20 @@ const read = new WeakMap<Envelope, SignedStatement>();
 export interface TrustContent {
   readonly meshId: string;
   readonly envelopes: ReadonlyMap<string, Envelope>;
-  /** Keys of what cannot be read any more. */
+  /** Keys of corrupted statements. */
   readonly damaged: ReadonlySet<string>;
   readonly secrets: readonly StoredSecret[];
   readonly lastSeenMs: number;
 }
 
 export interface SimulatedTrustDiskComponents {
-  /** Told of each change once it is on the disk. */
+  /** Called after each change is stored. */
   readonly onChange?: ((changed: readonly SignedStatement[], dropped: readonly string[]) => void) | undefined;
 }
 
 /**
- * Where a machine keeps what it knows of the trust of its mesh, in memory, for simulations. It outlives processes. As
- * SQLite does with synced commits, it loses nothing in a kill or a power cut.
+ * An in-memory trust store for simulations, which outlives processes. Like SQLite with synced commits, it loses nothing
+ * in a kill or power cut.
  */
 export class SimulatedTrustDisk {
   /** Set to refuse all changes, as a full disk does. */
@@ -87,14 +87,14 @@ export class SimulatedTrustDisk {
     return this.open() as Stored;
   }
 
-  /** The process that has it open is gone: its store changes nothing any more, whatever is still called. */
+  /** Simulates the death of the process that has the disk open. Later calls on its store change nothing. */
   kill(): void {
     this.#user?.die();
     this.#user = undefined;
   }
 
   /**
-   * Puts an earlier content back, or none, as a new disk in the place of the old one does.
+   * Restores earlier content, or none, as if the disk had been swapped.
    *
    * @throws MeshError FAILED_PRECONDITION while a process has it open
    */
@@ -105,7 +105,7 @@ export class SimulatedTrustDisk {
     this.#content = content;
   }
 
-  /** Lets what stands under a key become unreadable. */
+  /** Corrupts the statement stored under a key. */
   damage(key: string): void {
     if (this.#content?.envelopes.has(key) !== true) return;
     this.#content = { ...this.#content, damaged: new Set([...this.#content.damaged, key]) };
@@ -133,7 +133,7 @@ class SimulatedTrustStore implements Stored {
     this.#components = components;
   }
 
-  /** From here on it answers with what was, and changes nothing. */
+  /** From now on, reads return the last content and writes are ignored. */
   die(): void {
     this.#last = this.#components.read();
   }
@@ -186,7 +186,7 @@ class SimulatedTrustStore implements Stored {
     throw new MeshError("UNAVAILABLE", "The simulated trust disk is not open");
   }
 
-  /** @returns false for a process that is gone */
+  /** @returns false if the process was killed */
   #write(changes: Partial<TrustContent>): boolean {
     this.#read();
     if (this.#last !== undefined) return false;
@@ -195,11 +195,11 @@ class SimulatedTrustStore implements Stored {
   }
 }
 
-/** @throws MeshError INVALID_ARGUMENT when it is none */
+/** @throws MeshError INVALID_ARGUMENT if the envelope is malformed */
 function readOnce(envelope: Envelope): SignedStatement {
   const known = read.get(envelope) ?? readEnvelope(envelope);
   read.set(envelope, known);
-  // Reading makes a copy, and the copy is what is kept.
+  // Parsing copies the envelope, and the copy is what gets stored.
   read.set(known.envelope, known);
   return known;
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 const TOOLS = ["tpm2_createprimary", "tpm2_create", "tpm2_load", "tpm2_unseal"];
 
-/** Whether Debian's `swtpm` and `tpm2-tools` are here; in CI nothing is skipped, so there they have to be. */
+/** Whether Debian's `swtpm` and `tpm2-tools` are installed. Always true in CI, where tests must not be skipped. */
 export function hasSoftwareTpm(): boolean {
   if (process.env["CI"] === "true") return true;
   try {
@@ -16,11 +16,11 @@ export function hasSoftwareTpm(): boolean {
 }
 
 /**
- * A TPM 2.0 of its own, in software (libtpms). The kernel's resource manager, which takes what a program has loaded out of the chip when
- * that ends, is played by scripts in front of the programs.
+ * Starts a private software TPM 2.0 (libtpms). Wrapper scripts emulate the kernel's resource manager, which unloads a
+ * program's objects when it exits.
  *
- * @param directory empty, with a short path, as sockets have it
- * @returns the environment in which programs find it, and what ends it
+ * @param directory an empty directory whose path is short enough for a socket
+ * @returns the environment that points programs at it, and a function that stops it
  */
 export async function startSoftwareTpm(directory: string) {
   const socket = join(directory, "tpm");

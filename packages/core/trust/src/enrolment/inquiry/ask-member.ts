@@ -10,14 +10,14 @@ const TIMEOUT_MS = 4_000;
 const MAX_ANSWER_BYTES = 512 * 1024;
 
 /**
- * Asks at a member's API whether this node was revoked.
+ * Asks a member's API whether this node was revoked.
  *
- * The certificate is not verified: what is asked is no secret, and the answer proves itself. An impostor in the
- * member's place can say nothing that the authority has not signed.
+ * The certificate is not verified, because the question is not secret and the answer is signed. An impostor cannot
+ * forge the authority's statements.
  *
- * @param origin as `https://192.168.1.20:8080`
- * @returns what it answered, as JSON, unchecked
- * @throws MeshError UNAVAILABLE when no member answers there
+ * @param origin such as `https://192.168.1.20:8080`
+ * @returns the unvalidated JSON response
+ * @throws MeshError UNAVAILABLE if no member responds
  */
 export function askMember(
   origin: string,
@@ -50,14 +50,14 @@ export async function askUnverified(
 
 async function get(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
   const isSecure = url.protocol === "https:";
-  // TLS takes megabytes, and most of those who are out of reach are switched off.
+  // Probe the port first: loading TLS costs megabytes, and most unreachable members are switched off.
   if (isSecure) await listens(url, signal);
   const { request } = isSecure ? await import("node:https") : await import("node:http");
   const options = { agent: false, rejectUnauthorized: false, signal };
   return new Promise((resolve, reject) => request(url, options, resolve).on("error", reject).end());
 }
 
-/** @throws when nobody listens there */
+/** @throws if the connection fails */
 async function listens(url: URL, signal: AbortSignal): Promise<void> {
   const host = url.hostname.replace(/^\[|\]$/g, "");
   const socket = connect({ host, port: Number(url.port || HTTPS_PORT) });

@@ -18,21 +18,21 @@ import { askMember } from "./ask-member.ts";
 
 /** A member that may know about a revocation that this node has missed. */
 export interface Witness {
-  /** Tells it from others. */
+  /** Unique among witnesses. */
   readonly id: string;
-  /** Where its API may answer, best first. */
+  /** Candidate origins of its API, best first. */
   readonly origins: readonly string[];
 }
 
 export interface RevocationInquiryComponents {
   readonly trust: Pick<Trust, "view" | "merge">;
   readonly nodeKey: NodeKey;
-  /** Members that this node has lost touch with, or never had: none, most of the time. */
+  /** Members that this node cannot reach; usually none. */
   readonly witnesses: () => readonly Witness[];
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Over HTTPS, when left out. */
+  /** Defaults to HTTPS. */
   readonly ask?: typeof askMember;
 }
 
@@ -40,7 +40,7 @@ const LOOK_INTERVAL_MS = 1_000;
 /** The number of addresses to try per witness in one round. */
 const MAX_ORIGINS = 3;
 
-/** A node that has just joined is not known everywhere at once. */
+/** A new member takes a moment to become known everywhere. */
 const UNKNOWN_AFTER = 2;
 
 const answerSchema = z.object({
@@ -50,8 +50,8 @@ const answerSchema = z.object({
 
 export interface RevocationInquiry extends Service {
   /**
-   * Members that do not know this node, though it takes itself for one: it was admitted by a node that was revoked, or lost
-   * before it could tell of that. Nobody has signed this, so it is for people alone.
+   * Members that do not recognize this node, because its sponsor was revoked, or was lost before it could spread the
+   * admission. This is unsigned, so it is for display only.
    */
   unknownTo(): readonly string[];
 }
@@ -66,7 +66,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
   let schedule: InquirySchedule = new Map();
   let stopping = new AbortController();
   let running: Promise<void> = Promise.resolve();
-  /** Members that said that they know no such node, and how often in a row. */
+  /** How many times in a row each member has reported this node as unknown. */
   const timesUnknown = new Map<string, number>();
   let isReported = false;
 
@@ -99,13 +99,13 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     }
   }
 
-  /** Asks one witness at most. @throws MeshError when what it was told cannot be stored */
+  /** Asks at most one witness. @throws as `Trust.merge` */
   async function look(signal: AbortSignal): Promise<void> {
-    // It knows; what comes of that is not decided here.
+    // The node already knows that it is no longer a member; that is handled elsewhere.
     if (!trust.view.members.has(nodeKey.node)) return;
     const witnesses = components.witnesses();
     const ids = witnesses.map(({ id }) => id);
-    // A member that is in reach again knows this node.
+    // A member that is reachable again must know this node.
     for (const known of timesUnknown.keys()) if (!ids.includes(known)) timesUnknown.delete(known);
     schedule = follow(schedule, ids, clock.monotonic(), random);
     const id = nextToAsk(schedule, clock.monotonic());
@@ -120,7 +120,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     }
   }
 
-  /** @returns whether a member answered there */
+  /** @returns whether a member responded */
   async function askAt(origin: string, id: string, signal: AbortSignal): Promise<boolean> {
     let envelopes: readonly Envelope[];
     let isUnknown: boolean | undefined;
@@ -159,7 +159,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
   }
 }
 
-/** When somebody out of reach is to be asked. Monotonic ms. */
+/** When to ask an unreachable member next, in monotonic time. */
 export interface Inquiry {
   readonly asked: number;
   readonly dueMs: number;
@@ -168,15 +168,15 @@ export interface Inquiry {
 /** By the id of the witness. */
 export type InquirySchedule = ReadonlyMap<string, Inquiry>;
 
-/** Most connections that break come back before this. */
+/** Most broken connections recover within this time. */
 const FIRST_MS = 2_000;
 const JITTER_FRACTION = 0.2;
-/** A member that is switched off for good costs the others one attempt in ten minutes. */
+/** A permanently offline member costs the others one attempt every ten minutes. */
 const AGAIN = { initialMs: 5_000, maximumMs: 10 * 60_000, jitterFraction: JITTER_FRACTION };
 
 /**
- * Pure: the schedule as of now, for those who are out of reach now. A member that is back in reach is forgotten: it tells what it
- * knows over its connection.
+ * Updates the schedule to match the currently unreachable members. A member that is reachable again is dropped, because
+ * its statements arrive over the connection.
  */
 export function follow(
   schedule: InquirySchedule,
@@ -188,14 +188,14 @@ export function follow(
   return new Map(outOfReach.map((id) => [id, schedule.get(id) ?? fresh()]));
 }
 
-/** Pure: who is to be asked now. The one that was asked least often comes first: it was in reach last. */
+/** Picks the next due member. The least-asked one comes first, because it was reachable most recently. */
 export function nextToAsk(schedule: InquirySchedule, nowMs: number): string | undefined {
   const due = [...schedule].filter(([, { dueMs }]) => dueMs <= nowMs);
   due.sort(([, one], [, other]) => one.asked - other.asked || one.dueMs - other.dueMs);
   return due[0]?.[0];
 }
 
-/** Pure: the schedule after somebody was asked, to be asked again after a growing pause. */
+/** Reschedules a member after it was asked, with backoff. */
 export function afterAsking(
   schedule: InquirySchedule,
   id: string,

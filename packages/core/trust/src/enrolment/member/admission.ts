@@ -29,7 +29,7 @@ export interface AdmitterComponents extends EnrolmentComponents {
 export interface AdmissionInput {
   readonly node: NodeId;
   readonly application: Application;
-  /** Makes the entry, when there is none yet that serves; called when it is this one's turn. @throws MeshError */
+  /** Creates the member entry if there is no usable one. Called inside the queue. @throws MeshError */
   entry(): Envelope;
   /** Signs the mesh secret for the node: the authority, or this node as its sponsor. */
   readonly signer: SigningKey;
@@ -38,23 +38,23 @@ export interface AdmissionInput {
 export type Admission = ReturnType<typeof createAdmission>;
 
 /**
- * Enters nodes among the members: on this peer's disk and in the document of the mesh before the node itself hears
- * of it, so that a node that takes itself for a member is one. One at a time, so that an entry that is there
- * already is found, and an interrupted admission goes on where it was.
+ * Adds members. The entry is written to this peer's disk and the mesh document before the node is notified, so a node
+ * that believes it is a member really is one. Admissions are serialized, so that an existing entry is found and an
+ * interrupted admission resumes.
  */
 export function createAdmission({ logger, nodeKey, secrets, spread, trust }: EnrolmentComponents) {
   const turns = new SerialQueue();
 
   return {
     /**
-     * @returns whether the node was no member before
-     * @throws MeshError when the statements are not good; FAILED_PRECONDITION when this node is no member itself any more
+     * @returns whether a new entry was created
+     * @throws MeshError if the statements are invalid; FAILED_PRECONDITION if this node is no longer a member
      */
     enter(input: AdmissionInput): Promise<boolean> {
       return turns.run(async () => {
         const { node, application } = input;
         checkMember();
-        // An entry for other keys is of a life before, which the node has forgotten.
+        // An entry with different keys is from an earlier enrolment that the node no longer remembers.
         const known = trust.view.members.get(node);
         const entry = known?.boxKey === application.boxKey ? undefined : input.entry();
         const member = entry === undefined ? known : memberSchema.parse(JSON.parse(entry.statement));
@@ -62,7 +62,8 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
         if (member !== undefined) envelopes.push(...(await secretFor(member, input.signer, entry)));
         if (envelopes.length > 0) {
           await trust.publish(envelopes);
-          // The new member cannot spread this itself: only peers that know it let it in. This node may be gone in a moment.
+          // The new member cannot spread this itself, because only peers that know it accept it, and this node may go
+          // down at any moment.
           await spread(envelopes);
         }
         await enterRequest(node, application.certificateRequest);
@@ -70,19 +71,23 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
       });
     },
 
-    /** Tells a node that was entered that it is a member, if this one still is. @throws MeshError as `enter` and `admit` */
+    /**
+     * Notifies an admitted node, provided that this node is still a member.
+     *
+     * @throws MeshError as `enter` and `admit`
+     */
     complete(contact: Contact, conversation: Conversation): Promise<void> {
       checkMember();
       return admit(contact, conversation, bundleFor(contact.pending, trust.envelopes()));
     },
 
-    /** As `publishOverdue`, in its turn. */
+    /** Runs `publishOverdue` in the admission queue. */
     catchUp(authority: AuthorityKey): Promise<void> {
       return turns.run(() => publishOverdue(trust, secrets, authority));
     },
   };
 
-  /** @throws MeshError FAILED_PRECONDITION when this node was revoked or has left: nobody would hear of it from here */
+  /** @throws MeshError FAILED_PRECONDITION if this node was revoked or has left, and so cannot spread an admission */
   function checkMember(): void {
     if (trust.view.members.has(nodeKey.node)) return;
     throw new MeshError(
@@ -105,7 +110,7 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
     return [await meshSecretStatement(trust, member, secret, signer)];
   }
 
-  /** A request that is no good keeps nobody out: the node makes another one later. */
+  /** An invalid request does not block admission, because the node sends another later. */
   async function enterRequest(node: NodeId, request: Envelope | null): Promise<void> {
     if (request === null) return;
     try {
@@ -120,7 +125,7 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
   }
 }
 
-/** Characters of all texts taken together: what a request may hold, with room for signatures and quoting. */
+/** Limit on the total statement text, in characters, leaving room in the request for signatures and escaping. */
 const MAX_LENGTH = 8 * 1024 * 1024;
 
 /**

@@ -8,9 +8,9 @@ import type { Contact } from "./contacts.ts";
 import { greet, proveCode } from "./exchange.ts";
 
 /**
- * Admits a node whose set-up code somebody has entered, and has the mesh know of it before it enters itself in the roster.
+ * Admits a node whose set-up code a user has entered, and announces it to the mesh before it adds itself to the roster.
  *
- * @throws MeshError as `Enrolment.approve`; NOT_FOUND when no such node is pending
+ * @throws MeshError as `Enrolment.approve`; NOT_FOUND if the node is not pending
  */
 export async function approve(
   components: AdmitterComponents,
@@ -40,7 +40,7 @@ export async function approve(
     await admission.complete(contact, conversation);
   };
 
-  // The password first: nobody who has none tries codes through this node.
+  // Check the password first, so that only authenticated users can try codes through this node.
   return withAuthority(keyring, acting, password, async (authority) => {
     try {
       await contacts.reach({ node, addresses }, (contact) => meet(contact, authority));
@@ -55,7 +55,7 @@ export async function approve(
   });
 }
 
-/** A node that became a member without its approver hearing so is not pending any more. */
+/** Handles a node that is no longer pending because it became a member without its approver finding out. */
 function interrupted({ nameOf, trust }: AdmitterComponents, node: NodeId): PendingNode {
   const member = trust.view.members.get(node);
   if (member === undefined) {
@@ -66,7 +66,10 @@ function interrupted({ nameOf, trust }: AdmitterComponents, node: NodeId): Pendi
   return { ...shown, addresses: [], joinToken: null, foundAt: member.issuedAt, problem: null };
 }
 
-/** An approval that was interrupted after the node had become a member finds it gone, or hears so from it. */
+/**
+ * When an interrupted approval is retried, a node that already joined is either unreachable as a pending node or says
+ * so.
+ */
 function isDone({ aliveMembers, trust }: AdmitterComponents, node: NodeId, error: unknown): boolean {
   if (!(error instanceof MeshError) || !trust.view.members.has(node)) return false;
   return error.code === "ALREADY_EXISTS" || (error.code === "UNAVAILABLE" && aliveMembers().includes(node));

@@ -2,19 +2,19 @@ import type { Network } from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { EnrolmentComponents } from "./types.ts";
 
-/** Pending nodes that one of these speaks to at once, each through a network of its own. */
+/** Maximum concurrent contacts per instance. Each uses its own network. */
 const MAX_CONTACTS = 2;
-/** Who waits for one of them; more are turned away. */
+/** Callers beyond this queue length are rejected. */
 const MAX_WAITING = 32;
 const DIAL_TIMEOUT_MS = 10_000;
 
-/** A connection to a pending node, whose id the handshake has proven. */
+/** A connection to a pending node, authenticated by the handshake. */
 export interface Contact {
   readonly network: Pick<Network, "self" | "request">;
   readonly pending: NodeId;
 }
 
-/** Where a pending node should be; without `node`, whichever answers there is meant. */
+/** Where to find a pending node. Without `node`, any node at these addresses is accepted. */
 export interface ContactTarget {
   readonly node?: NodeId;
   readonly addresses: readonly string[];
@@ -22,15 +22,15 @@ export interface ContactTarget {
 
 export interface Contacts {
   /**
-   * Connects, and closes the connection when `use` has ended.
+   * Connects, runs `use`, and closes the connection.
    *
-   * @throws MeshError UNAVAILABLE when the node does not answer there, RESOURCE_EXHAUSTED when too many wait
-   *   already, and whatever `use` throws
+   * @throws MeshError UNAVAILABLE if the node does not respond, RESOURCE_EXHAUSTED if the queue is full, and whatever
+   *   `use` throws
    */
   reach<Result>(target: ContactTarget, use: (contact: Contact) => Promise<Result>): Promise<Result>;
 }
 
-/** Speaks to pending nodes, to a bounded number of them at once. */
+/** Connects to pending nodes with bounded concurrency. */
 export function createContacts(components: Pick<EnrolmentComponents, "openPendingNetwork">): Contacts {
   const waiting: (() => void)[] = [];
   let open = 0;
@@ -63,7 +63,7 @@ export function createContacts(components: Pick<EnrolmentComponents, "openPendin
     await new Promise<void>((resolve) => waiting.push(resolve));
   }
 
-  /** Hands the place on to the next one. */
+  /** Passes the slot to the next waiter. */
   function leave(): void {
     const next = waiting.shift();
     if (next === undefined) open--;

@@ -16,12 +16,12 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
   const pending = new PendingList(components);
   const admission = createAdmission(components);
   const admitter = { ...components, pending, admission, contacts: createContacts(components) };
-  // Contacts of its own: made-up nodes that claim to carry a token must keep no person waiting.
+  // A separate contact pool, so that fake nodes claiming to have a token cannot delay a user's approval.
   const tokenAdmission = new TokenAdmission({ ...admitter, contacts: createContacts(components) });
   const believe = joinRequestVerifier(components);
   const departure = createDeparture(components);
   const subscriptions = new Subscriptions();
-  /** How often each token had been used when it was last told that this is too often. */
+  /** Each token's use count when its overuse was last reported. */
   const overused = new Map<string, number>();
 
   return {
@@ -58,7 +58,7 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
     },
     knock(knock, origin) {
       const node = pending.add(believe(knock, origin.address));
-      // No other member has heard it.
+      // No delay, because no other member received this request.
       tokenAdmission.consider(node, 0);
     },
     revocationOf: revocationAnswers(components),
@@ -75,7 +75,7 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
     leaveFromConsole: () => departure.leave(),
   };
 
-  /** On two sides of a partition a token may admit more nodes than it was made for: they stay, and it is told. */
+  /** During a partition, a token may admit more nodes than its limit. They stay members, and an event reports it. */
   function tellOveruse(view: TrustView): void {
     for (const { id, uses } of view.joinTokens.values()) {
       const used = view.usesOf(id);

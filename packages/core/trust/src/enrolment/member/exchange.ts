@@ -39,22 +39,22 @@ import type { Contact } from "./contacts.ts";
 const STEP_TIMEOUT_MS = 10_000;
 /** Verifying and storing the statements of a large mesh takes a Pi a while. */
 const ADMIT_TIMEOUT_MS = 30_000;
-/** A pending node that is busy with others says for how long; longer than this, the caller hears of it. */
+/** The longest `retryAfterMs` from a busy node that is waited out. Longer ones are passed to the caller. */
 const LONGEST_PATIENCE_MS = 2_000;
 const MAX_TRIES = 4;
 
-/** A conversation that has begun, with what the pending node said of itself. */
+/** A started conversation, with the pending node's self-description. */
 export interface Greeted {
   readonly conversation: Conversation;
   readonly answer: HelloAnswer;
 }
 
 /**
- * Begins a conversation.
+ * Starts a conversation.
  *
- * @param joinToken the token that is to admit the node; without, its set-up code is
- * @throws MeshError ALREADY_EXISTS when it says that it belongs to this mesh already, FAILED_PRECONDITION when to
- *   another, RESOURCE_EXHAUSTED with `retryAfterMs`, UNAVAILABLE
+ * @param joinToken the token that admits the node; omitted for admission by set-up code
+ * @throws MeshError ALREADY_EXISTS if the node says that it is already in this mesh, FAILED_PRECONDITION if in another,
+ *   RESOURCE_EXHAUSTED with `retryAfterMs`, UNAVAILABLE
  */
 export async function greet(
   clock: Clock,
@@ -71,10 +71,10 @@ export async function greet(
 }
 
 /**
- * Shows that this side knows the set-up code, and sees that the other side does.
+ * Runs the mutual proof that both sides know the set-up code.
  *
- * @param code in its canonical form
- * @throws MeshError INVALID_ARGUMENT naming `code` when one of them does not, RESOURCE_EXHAUSTED, UNAVAILABLE
+ * @param code in canonical form
+ * @throws MeshError INVALID_ARGUMENT naming `code` if either proof fails, RESOURCE_EXHAUSTED, UNAVAILABLE
  */
 export async function proveCode(
   clock: Clock,
@@ -174,7 +174,7 @@ async function patiently<Result>(clock: Clock, attempt: () => Promise<Result>): 
   }
 }
 
-/** @param waitMs as the other side says; an hour is the longest that it locks anybody out */
+/** @param waitMs the untrusted wait from the other side; a real lockout lasts at most an hour */
 function boundedWaitMs(waitMs: number | undefined): number {
   return waitMs !== undefined && waitMs >= 0 && waitMs <= 3_600_000 ? waitMs : LONGEST_PATIENCE_MS;
 }

@@ -30,9 +30,9 @@ export function listJoinTokens({ trust }: EnrolmentComponents): JoinTokenView[] 
 }
 
 /**
- * Makes a key with which nodes are admitted without a click.
+ * Creates a token that admits nodes without manual approval.
  *
- * @returns it with the token itself, which nobody can show again
+ * @returns its details and the secret token, which cannot be shown again
  * @throws MeshError as `Keyring`
  */
 export function createJoinToken(
@@ -64,7 +64,7 @@ export function createJoinToken(
   });
 }
 
-/** @param text the token itself, which the mesh knows the public half of */
+/** @param text the secret token; the mesh stores only its public key */
 export function isGoodJoinToken({ trust }: EnrolmentComponents, text: string): boolean {
   const secret = parseJoinToken(text);
   const token = secret && trust.view.joinTokens.get(secret.id);
@@ -75,7 +75,7 @@ export function isGoodJoinToken({ trust }: EnrolmentComponents, text: string): b
   );
 }
 
-/** Those that it has admitted stay members. @throws MeshError NOT_FOUND, and as `Keyring` */
+/** Nodes that the token has already admitted stay members. @throws MeshError NOT_FOUND, and as `Keyring` */
 export async function revokeJoinToken(
   { keyring, trust }: EnrolmentComponents,
   id: string,
@@ -115,7 +115,7 @@ export function joinTokenState(
   return used >= token.uses ? "used-up" : "valid";
 }
 
-/** Why a node with a token in this state is not admitted, for people; null when nothing speaks against it. */
+/** User-facing reason why a token in each state is refused; null if it is valid. */
 export const joinTokenProblems = {
   unknown: "Its join token is unknown in this mesh",
   revoked: "Its join token was revoked",

@@ -15,7 +15,7 @@ import { greet } from "./exchange.ts";
 import { joinTokenState } from "./join-tokens.ts";
 import type { EnrolmentComponents } from "./types.ts";
 
-/** Nodes that were looked up by address; the one looked up longest ago goes when there are more. */
+/** Limit on nodes looked up by address; the oldest is evicted first. */
 const MAX_LOOKED_UP = 64;
 const LOOKED_UP_FOR_MS = 10 * 60_000;
 
@@ -27,7 +27,7 @@ interface Note {
   problem: string | null;
 }
 
-/** The nodes that wait to be admitted, found or looked up, with what came of attempts to do so; bounded. */
+/** A bounded list of discovered or looked-up nodes awaiting admission, with the result of the last attempt. */
 export class PendingList {
   readonly #components: EnrolmentComponents;
   readonly #lookedUp = new Map<NodeId, { readonly report: PendingNodeReport; readonly expiresMs: number }>();
@@ -37,7 +37,7 @@ export class PendingList {
     this.#components = components;
   }
 
-  /** Takes note of who comes and goes, until the result is called. */
+  /** Tracks discovery events until the returned function is called. */
   follow(): Unsubscribe {
     const stop = this.#components.discovery?.observe(({ kind, peer }) => {
       if (kind === "found") this.#noteOf(peer.peer);
@@ -62,7 +62,7 @@ export class PendingList {
     return this.all().find((node) => node.id === id);
   }
 
-  /** Takes in a node that answered where somebody said that it would. */
+  /** Adds a node that was found by address rather than by discovery. */
   add(report: PendingNodeReport): PendingNode {
     this.#dropExpired();
     this.#lookedUp.delete(report.id);
@@ -73,13 +73,13 @@ export class PendingList {
     return this.get(report.id) ?? this.#shown(report);
   }
 
-  /** @param problem why it was not admitted, for people; null for nothing */
+  /** @param problem user-facing reason why the node was not admitted, or null */
   note(id: NodeId, problem: string | null): void {
     const note = this.#notes.get(id);
     if (note !== undefined) note.problem = problem;
   }
 
-  /** It waits no longer. One that still announces itself is shown again. */
+  /** Removes a node. It reappears if it is still announcing itself. */
   forget(id: NodeId): void {
     this.#lookedUp.delete(id);
     this.#notes.delete(id);
@@ -106,10 +106,10 @@ export class PendingList {
 }
 
 /**
- * Looks for a pending node where somebody says that it is.
+ * Looks for a pending node at a given address.
  *
  * @param address multiaddr, host or host:port of its mesh port
- * @throws MeshError INVALID_ARGUMENT naming `address`, NOT_FOUND when no pending node answers there
+ * @throws MeshError INVALID_ARGUMENT naming `address`, NOT_FOUND if no pending node responds
  */
 export async function lookUpPending(
   components: EnrolmentComponents & { readonly contacts: Contacts; readonly pending: PendingList },
@@ -130,7 +130,7 @@ export async function lookUpPending(
   }
 }
 
-/** Asks DNS, mDNS included where the system does. */
+/** Uses the system resolver, which may include mDNS. */
 async function resolve(address: string): Promise<readonly string[]> {
   const target = parse(address.trim());
   try {
@@ -158,16 +158,16 @@ function withoutPeerId(address: string): string {
   return address.replace(/\/p2p\/[^/]+$/, "");
 }
 
-/** Nodes whose last knock is remembered; the one that knocked longest ago is forgotten when there are more. */
+/** Limit on nodes whose last join request is remembered; the oldest is evicted first. */
 const MAX_NODES = 256;
-/** A node whose clock was set back is heard again after this. */
+/** A node whose clock was set back is accepted again after this time. */
 const REMEMBERED_MS = 10 * 60_000;
 const TOO_MANY = "There are too many knocks";
 
 /**
- * @param address of the sender
- * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED when no token that is good now has
- *   signed it (which of the reasons is not told), or when it is not newer than what was heard of the node before
+ * @param address the sender's address
+ * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED, without revealing why, if no valid token
+ *   signed the request or it is not newer than the node's previous one
  */
 type JoinRequestVerifier = (knock: EnrolmentKnock, address: string) => PendingNodeReport;
 
@@ -194,7 +194,7 @@ export function joinRequestVerifier({
     if (token === undefined) return false;
     const key = fromBase64Url(token.publicKey, 32);
     const state = joinTokenState(token, trust.view.usesOf(token.id), trust.now());
-    // A node whose admission was cut short has used its token up itself.
+    // A node whose admission was interrupted may have used up the token itself.
     const isItsOwn = trust.view.members.get(knock.node)?.admittedBy.token === token.id;
     return (state === "valid" || isItsOwn) && verifyEncodedSignature(key, knockBytes(knock), knock.signature);
   }

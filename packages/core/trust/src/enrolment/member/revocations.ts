@@ -12,8 +12,8 @@ import { revocationQuestionBytes } from "../protocol/transcript.ts";
 import type { Enrolment, EnrolmentComponents } from "./types.ts";
 
 /**
- * Cuts nodes off, and changes what they knew. All of it is published in one step: that the node is out, and for everybody
- * else the mesh secret of a new epoch, which needs nobody's hand. Revoking again a node that is revoked changes nothing.
+ * Revokes nodes and rotates the mesh secret. The revocation and a new epoch's secret for all other members are
+ * published atomically, with no manual step. Revoking a revoked node does nothing.
  */
 export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
   const { events, keyring, nameOf, nodeKey, tellBeforeCut, trust } = components;
@@ -24,12 +24,12 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
     if (!members.has(node) && !revocations.has(node)) {
       throw new MeshError("NOT_FOUND", `${node} is not a member of this mesh`);
     }
-    // One at a time: each begins the epoch of the mesh secret after the one before.
+    // Serialized, because each revocation starts the next epoch of the mesh secret.
     const revoke = async (authority: AuthorityKey) => {
       const view = viewToRevoke(node);
       if (view === undefined) return;
       const statements = await revocationStatements(trust, view, node, reason, authority);
-      // As soon as it is published here the node is cut off, here and everywhere: an honest one should know why.
+      // Notify the node first: publishing cuts it off everywhere, and an honest node should learn why.
       await tell(node, statements);
       await trust.publish(statements);
       const data = { name: nameOf(node), by: acting.principal.userName, reason };
@@ -39,8 +39,9 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
   };
 
   /**
-   * A thief of the node learns a moment early what they would learn anyway. The node passes it on at once: with
-   * the entries that no longer stand on its word, or others would cut those off, and this node with them.
+   * A thief only learns a moment early what they would learn anyway. The node forwards the revocation at once, so
+   * include the re-signed entries of the nodes that it sponsored. Otherwise peers would cut those off, possibly
+   * including this node.
    */
   async function tell(node: NodeId, statements: readonly Envelope[]): Promise<void> {
     if (node === nodeKey.node) return;
@@ -55,8 +56,8 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
   }
 
   /**
-   * A view in which the node is a member; undefined when it has been revoked. One that said itself that it left
-   * counts as a member: a thief may have said so, and knows the mesh secret.
+   * Returns a view in which the node is a member, or undefined if it is already revoked. A node that left by itself
+   * still counts as a member, because a thief could have signed the departure and knows the mesh secret.
    */
   function viewToRevoke(node: NodeId): TrustView | undefined {
     const { view } = trust;
@@ -78,10 +79,10 @@ const NOTHING: RevocationAnswer = { envelopes: [] };
 const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
 
 /**
- * Tells a node that was revoked so, however late it asks: members speak with it in no other way any more. A member
- * that is out of reach gets the mesh secret that is sealed to it: one whose card was put back to an older copy knows
- * none that anybody takes. Remembers nobody who asked, and has nothing for a node that asks in another one's name, or
- * of another mesh.
+ * Tells a revoked node of its revocation, however late it asks, since members no longer talk to it otherwise. An
+ * unreachable member gets its sealed mesh secret instead, because a card restored from an old copy has no secret that
+ * is still accepted. Keeps no record of callers, and returns nothing to one that impersonates another node or belongs
+ * to another mesh.
  */
 export function revocationAnswers({ clock, trust }: Components): Enrolment["revocationOf"] {
   const limit = requestLimit({ perSecond: 0.2, burst: 10 }, { perSecond: 5, burst: 50 }, TOO_MANY);
@@ -91,7 +92,7 @@ export function revocationAnswers({ clock, trust }: Components): Enrolment["revo
     const { members, meshId, revocations } = trust.view;
     const question = revocationQuestionBytes(meshId, node);
     if (!verifyEncodedSignature(publicKeyOfNode(node), question, signature)) return NOTHING;
-    // It takes itself for a member of this mesh, or it could not have signed that.
+    // The signature covers the mesh id, so the node believes that it is a member.
     if (!revocations.has(node) && !members.has(node)) return UNKNOWN;
     const keys = revocations.has(node)
       ? [`revocation/${node}`, `departure/${node}`]
@@ -100,17 +101,17 @@ export function revocationAnswers({ clock, trust }: Components): Enrolment["revo
   };
 }
 
-/** The request to leave is answered within this time; then the node goes. */
+/** Time for the response to the leave request to be sent before the node stops. */
 const ANSWER_MS = 1_000;
 
 interface Departure {
   start(): void;
   stop(): void;
-  /** Says that it leaves, tells the others, and forgets everything. Resolves when all that is left is to stop. */
+  /** Signs and spreads the departure, then wipes the node's data. Resolves when only stopping remains. */
   leave(correlationId?: string): Promise<void>;
 }
 
-/** How this node leaves its mesh: by its own wish, or because it hears that it was revoked. */
+/** Handles this node leaving its mesh, either voluntarily or on learning that it was revoked. */
 export function createDeparture(components: EnrolmentComponents): Departure {
   const { clock, events, logger, nameOf, nodeKey, onGone, spread, trust, wipe } = components;
   let unsubscribe: Unsubscribe | undefined;
@@ -149,7 +150,7 @@ export function createDeparture(components: EnrolmentComponents): Departure {
     await spread([goodbye]);
   }
 
-  /** Hears that the authority has revoked it: also a month later, from the first peer that it meets. */
+  /** Reacts to this node's revocation, which may arrive a month late from the first peer that it meets. */
   function notice(): void {
     const revocation = trust.view.revocations.get(nodeKey.node);
     if (leaving || revocation === undefined || trust.view.members.has(nodeKey.node)) return;

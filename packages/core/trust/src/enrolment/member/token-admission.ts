@@ -202,11 +202,11 @@ function refused(problem: string): MeshError {
 const TURN_MS = 2_000;
 
 /**
- * Which member admits a node that carries a join token: an order that all members find by themselves, another one
- * for each node, so that not all of them dial it.
+ * Orders the sponsors of a node with a join token, so that they do not all dial it at once. Every member computes the
+ * same order, which differs per node.
  *
- * @param members those that are believed alive; whether this one is among them does not matter
- * @returns after how many ms it is the turn of `self`
+ * @param members the members believed alive, with or without `self`
+ * @returns the delay in ms until it is `self`'s turn
  */
 export function sponsorDelayMs(self: NodeId, members: Iterable<NodeId>, pending: NodeId): number {
   return rendezvousOrder(`${pending} `, new Set([self, ...members])).indexOf(self) * TURN_MS;

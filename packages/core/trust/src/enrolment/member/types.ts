@@ -28,7 +28,7 @@ export interface NodeWish {
   readonly labels?: Labels | undefined;
   /** The name that the node proposed. */
   readonly ownName: string;
-  /** Where it was just reached: as a member it listens there, too. */
+  /** The addresses at which it was just reached, which it keeps as a member. */
   readonly addresses: readonly string[];
 }
 
@@ -60,44 +60,46 @@ export interface EnrolmentComponents {
   readonly random: Random;
   readonly logger: Logger;
   readonly events: EnrolmentEvents;
-  /** Left out where there is no multicast. */
+  /** Omitted if multicast is unavailable. */
   readonly discovery?: PendingDiscovery | undefined;
   /**
-   * A started network under an identity of its own, which speaks the protocol of pending nodes and listens
-   * nowhere: what answers there never learns a key of the mesh, nor which member called. Stopped after use.
+   * Opens a started, dial-only network for the pending node protocol, with a throwaway identity, so the other side
+   * never learns a mesh key or which member called. The caller stops it.
    */
   readonly openPendingNetwork: () => Promise<Network>;
   /** Members that are believed alive. */
   readonly aliveMembers: () => readonly NodeId[];
   /** Returns a node's name. */
   readonly nameOf: (node: NodeId) => string;
-  /** Writes down what a new member is to be called and its labels; called again by an approval that is repeated. */
+  /** Records a new member's name and labels. Called again if an approval is repeated. */
   readonly enterNode: (node: NodeId, wish: NodeWish) => Promise<void>;
-  /** Signs the certificates that members wait for; left out where there are none. */
+  /** Signs outstanding certificate requests. Omitted if certificates are not used. */
   readonly signCertificates?: ((authority: AuthorityKey) => Promise<void>) | undefined;
-  /** Tells a connected node of statements. Resolves soon, whether it has them or not. */
+  /** Sends statements to a connected node. Resolves quickly, whether or not they arrive. */
   readonly tellBeforeCut: (node: NodeId, envelopes: readonly Envelope[]) => Promise<void>;
-  /** Resolves when some other member has these, or what was published last, or when none could be told in time. */
+  /** Resolves when another member has these statements (by default the last published), or on timeout. */
   readonly spread: (envelopes?: readonly Envelope[]) => Promise<void>;
-  /** Overwrites and removes all that this node knows of the mesh, and who it is itself; see `wipePaths`. */
+  /** Overwrites and deletes this node's mesh data and identity; see `wipePaths`. */
   readonly wipe: () => Promise<void>;
-  /** Called once when this node is no member any more, and has nothing left: the process stops, or starts anew. */
+  /** Called once after this node has left and wiped its data. The process then stops or restarts. */
   readonly onGone: (reason: "left" | "revoked") => void;
 }
 
 export interface Enrolment extends Service {
-  /** A node that is a member and alive may still be announced for a moment; one that is not alive was interrupted. */
+  /**
+   * Hides live members, which may still be announced briefly. A member that is not alive had its admission interrupted.
+   */
   pending(): readonly PendingNode[];
   /** @throws MeshError NOT_FOUND when no pending node answers there */
   lookUp(lookup: PendingNodeLookup): Promise<PendingNode>;
   /**
-   * Takes note of a node that carries a join token and says by itself where it waits. Anybody may say so: it is
-   * believed when the token has signed it.
+   * Registers a node that has a join token and reports its own address. Anyone can call this, so the token must have
+   * signed the request.
    *
-   * @throws MeshError PERMISSION_DENIED when no good token has signed it, RESOURCE_EXHAUSTED
+   * @throws MeshError PERMISSION_DENIED if no valid token signed it, RESOURCE_EXHAUSTED
    */
   knock(knock: EnrolmentKnock, origin: Pick<RequestOrigin, "address">): void;
-  /** The proof that a node was revoked or left, for that node itself: nothing for anybody else. @throws MeshError RESOURCE_EXHAUSTED */
+  /** Returns proof that a node was revoked or left, but only to that node. @throws MeshError RESOURCE_EXHAUSTED */
   revocationOf(question: RevocationQuestion, origin: Pick<RequestOrigin, "address">): RevocationAnswer;
   /**
    * @throws MeshError UNAUTHENTICATED (the acting user's password), INVALID_ARGUMENT naming `code` when it is wrong,
@@ -106,17 +108,17 @@ export interface Enrolment extends Service {
   approve(node: NodeId, approval: Approval, acting: ActingUser): Promise<PendingNode>;
   joinTokens(): readonly JoinTokenView[];
   createJoinToken(request: JoinTokenRequest, acting: ActingUser): Promise<NewJoinToken>;
-  /** Whether somebody shows a join token that is good now. Nobody learns why one is not. */
+  /** Whether a join token is currently valid, without revealing why not. */
   isGoodJoinToken(token: string): boolean;
   revokeJoinToken(id: string, confirmation: Confirmation, acting: ActingUser): Promise<void>;
   /**
-   * Cuts a node off and changes what it knew. Revoking this very node is answered first; then it goes.
+   * Revokes a node and rotates the mesh secret. If it is this node, the response is sent before it stops.
    *
-   * @throws MeshError NOT_FOUND when the node was never a member, and as `Keyring`
+   * @throws MeshError NOT_FOUND if the node was never a member, and as `Keyring`
    */
   revoke(node: NodeId, request: RevocationRequest, acting: ActingUser): Promise<void>;
-  /** This node leaves the mesh and wipes its keys; resolves when all that is left is to stop. */
+  /** Leaves the mesh and wipes this node's keys. Resolves when only stopping remains. */
   leave(confirmation: Confirmation, acting: ActingUser): Promise<void>;
-  /** As `leave`, for somebody at the machine's own console. */
+  /** Like `leave`, for a user at the machine's console. */
   leaveFromConsole(): Promise<void>;
 }

@@ -18,7 +18,7 @@ import {
   retryAfterMs,
 } from "../../limits/attempts.ts";
 
-/** Four wrong codes cost nothing; the fifth costs a minute, each one after it twice as much, up to an hour. */
+/** Four wrong codes are free. The fifth locks out for a minute, and each further one doubles that, up to an hour. */
 const codePolicy: AttemptPolicy = {
   free: 5,
   initialMs: 60_000,
@@ -26,7 +26,7 @@ const codePolicy: AttemptPolicy = {
   forgetAfterMs: 24 * 3_600_000,
 };
 
-/** Where lock-outs outlive a restart: how many wrong codes each source that is locked out has shown. */
+/** Persists lockouts across restarts, as the number of wrong codes per locked-out source. */
 export interface LockOutStore {
   load(): Promise<ReadonlyMap<string, number>>;
   save(failures: ReadonlyMap<string, number>): Promise<void>;
@@ -38,18 +38,17 @@ interface Components {
   readonly store: LockOutStore;
 }
 
-/** Sources of which anything is remembered; whose last attempt is longest ago is forgotten when there are more. */
+/** Limit on tracked sources; the least recent is evicted first. */
 const MAX_SOURCES = 1_000;
 const TOO_MANY = "Too many attempts to enrol this node";
 
 /**
- * How often the set-up code of this node may be tried, over the mesh port and the set-up page together.
+ * Limits attempts at this node's set-up code, across the mesh port and the set-up page.
  *
- * A code of 80 bits and more needs no lock-out against guessing: at one proof a second, a chance of one in a
- * million takes 10^10 years. What has to be kept in bounds is the work that strangers cause. So nothing that one
- * source does locks out another: wrong codes lock out their own source, by its address, since peer ids cost
- * nothing to make. Over all sources only the rate is limited. An attacker with very many addresses at once can slow
- * others down for as long as the attack goes on, and no longer.
+ * A code of 80 bits or more needs no lockout against guessing: at one proof per second, a one-in-a-million chance takes
+ * 10^10 years. The limits only bound the work that strangers can cause, so one source never locks out another. Wrong
+ * codes lock out their source address, since peer ids are free to create, and the only global limit is a rate. An
+ * attacker with many addresses can slow others down only while the attack lasts.
  */
 export class AttemptLimits {
   readonly #components: Components;
@@ -62,7 +61,7 @@ export class AttemptLimits {
     this.#components = components;
   }
 
-  /** Lock-outs that were there when the node stopped begin anew: it does not know how long that is ago. */
+  /** Stored lockouts restart in full, because the node does not know how long it was down. */
   async load(): Promise<void> {
     const { clock, store } = this.#components;
     const saved = await store.load();
@@ -71,24 +70,24 @@ export class AttemptLimits {
     }
   }
 
-  /** Resolves when what is to outlive a restart is stored, as far as it can be. */
+  /** Resolves when pending saves have finished or failed. */
   saved(): Promise<void> {
     return this.#saving.drained();
   }
 
-  /** Counts somebody who begins an attempt. @throws MeshError RESOURCE_EXHAUSTED when there are too many */
+  /** Counts the start of an attempt. @throws MeshError RESOURCE_EXHAUSTED if there are too many */
   greet(address: string): void {
     this.#greetings(address, this.#components.clock.monotonic());
   }
 
-  /** To be called before a code is looked at. @throws MeshError RESOURCE_EXHAUSTED: not even a right one counts */
+  /** Call before checking a code. @throws MeshError RESOURCE_EXHAUSTED, in which case even a correct code is refused */
   tryCode(address: string): void {
     requireNoWait(this.lockedMs(address), "Too many wrong set-up codes from this address");
     const waitMs = this.#allProofs.take("all", this.#components.clock.monotonic());
     requireNoWait(waitMs, "Too many wrong set-up codes on this node");
   }
 
-  /** Takes note of a wrong code. */
+  /** Records a wrong code. */
   failed(address: string): void {
     const source = senderOf(address);
     const known = this.#failures.get(source);
@@ -107,7 +106,7 @@ export class AttemptLimits {
     return retryAfterMs(attempts, codePolicy, this.#components.clock.monotonic());
   }
 
-  /** One after the other; only lock-outs, of which one source can cause a few an hour. */
+  /** Saves are serialized and hold only lockouts, of which one source can cause only a few per hour. */
   #save(): void {
     const { logger, store } = this.#components;
     const counts = [...this.#failures].map(([source, { failures }]) => [source, failures] as const);
@@ -122,7 +121,7 @@ export class AttemptLimits {
 
 const lockOutsSchema = z.record(z.string().max(64), z.int().min(1).max(1_000_000));
 
-/** Keeps lock-outs in a file, so that a power cycle ends none. One that cannot be read holds none. */
+/** Stores lockouts in a file, so that they survive a power cycle. An unreadable file counts as empty. */
 export function lockOutFile(components: { readonly logger: Logger }, path: string): LockOutStore {
   return {
     async load() {

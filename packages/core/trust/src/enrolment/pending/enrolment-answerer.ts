@@ -58,13 +58,13 @@ export interface AnswererComponents {
   /** Creates this node's application to a mesh. */
   readonly application: (meshId: string) => Promise<Application>;
   /**
-   * Verifies the whole chain from the id of the mesh down to this node's entry and mesh secret, and stores it.
+   * Verifies the whole chain from the mesh id to this node's entry and mesh secret, and stores it.
    *
-   * @param by how it was admitted
-   * @throws MeshError when it does not verify or cannot be stored: nothing has changed then
+   * @param by how the node was admitted
+   * @throws MeshError if verification or storing fails, in which case nothing has changed
    */
   readonly accept: (meshId: string, envelopes: readonly Envelope[], by: Admitted["by"]) => Promise<void>;
-  /** Called when this node has become a member; the member that admitted it is about to be answered. */
+  /** Called once this node is a member, just before the response to the admitting member. */
   readonly onAdmitted: (joined: Admitted) => void;
 }
 
@@ -214,7 +214,7 @@ export class EnrolmentAnswerer {
     const { source, state } = attempt;
     if (state.awaits === "proof") throw attemptOver();
     if (state.awaits === "nothing") return state.answer;
-    // A token's id is no secret, so anyone can get this far. Count it against the limit on attempts.
+    // A token's id is not secret, so anyone can get this far. Count it against the attempt limit.
     if (state.awaits === "token-admission") limits.tryCode(source);
     const answer = this.#join(attempt, message.envelopes);
     this.#attempts.advance(attempt, { awaits: "nothing", answer }, clock.monotonic());

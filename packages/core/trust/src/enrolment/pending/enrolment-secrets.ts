@@ -10,11 +10,11 @@ export const LOCK_OUT_FILE = "setup-lock-outs.json";
 
 export interface EnrolmentSecretsOptions {
   readonly dataDirectory: string;
-  /** Where a set-up code may be, as on the boot partition; the data directory when left out. */
+  /** Path of a provided set-up code, for example on the boot partition. Defaults to the data directory. */
   readonly setupCodeFile?: string | undefined;
-  /** Likewise of a join token. */
+  /** Like `setupCodeFile`, for a join token. */
   readonly joinTokenFile?: string | undefined;
-  /** A join token itself, from wherever the options of the program come. */
+  /** A join token passed directly in the program's options. */
   readonly joinToken?: string | undefined;
 }
 
@@ -60,7 +60,7 @@ export async function wipeEnrolmentSecrets(
   }
 }
 
-/** Windows hides endings: a file that is shown as `setup-code` or `setup-code.txt` may have one more. */
+/** Windows hides extensions, so a file shown as `setup-code` or `setup-code.txt` may have an extra `.txt`. */
 const placesOf = (path: string) => ["", ".txt", ".txt.txt"].map((ending) => path + ending);
 
 async function loadSetupCode(

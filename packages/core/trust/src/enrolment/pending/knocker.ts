@@ -20,19 +20,19 @@ interface Options {
   readonly token: JoinTokenSecret;
   /** Origins of members' APIs. */
   readonly origins: readonly string[];
-  /** When this program was made, in ms since 1970: it is not earlier. */
+  /** The program's build time in Unix ms, a lower bound for the current time. */
   readonly buildDateMs: number;
 }
 
 /**
- * Until it is admitted: the member that took a knock may have been busy, or gone a moment later. Soon at first, as members may start
- * at the same time.
+ * Repeat until admitted, because the member that accepted a request may be busy or go down. The first retries are
+ * quick, because members may be starting at the same time.
  */
 const AGAIN = { initialMs: 2_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
-/** As many as a knock may hold. */
+/** The limit in a join request. */
 const MAX_ADDRESSES = 16;
 
-/** Tells members that multicast does not reach that a node with a join token waits here, until it is aborted. Never rejects. */
+/** Sends join requests to members that multicast cannot reach, until aborted. Never rejects. */
 export async function keepKnocking(
   components: Components,
   options: Options,
@@ -72,15 +72,14 @@ const PATH = "/api/v1/enrolment/knock";
 const TIMEOUT_MS = 5_000;
 
 /**
- * Knocks at a member's API. A name may stand for several machines, of which some are no members: the first that takes the
- * knock is enough.
+ * Sends a join request to a member's API. The name may resolve to several machines, not all of them members; the first
+ * that accepts is enough.
  *
- * The certificate is not verified: a node that belongs to no mesh has no root to verify it with, and what it sends is
- * no secret. An impostor in the member's place learns where a node waits, and can do nothing with it: the node
- * lets itself be admitted by the mesh of its token alone.
+ * The certificate is not verified: an unclaimed node has no root to verify it with, and the request is not secret. An
+ * impostor learns only the node's address, because the node accepts admission only from its token's mesh.
  *
- * @param origin as `https://192.168.1.20:8080`
- * @throws MeshError UNAVAILABLE when nobody takes it there
+ * @param origin such as `https://192.168.1.20:8080`
+ * @throws MeshError UNAVAILABLE if no machine accepts it
  */
 export async function httpsKnock(
   origin: string,
@@ -103,7 +102,7 @@ export async function httpsKnock(
   throw new MeshError("UNAVAILABLE", `No member takes the knock at ${origin}: ${reasons.join("; ")}`);
 }
 
-/** @returns why it was not taken; undefined when it was */
+/** @returns why the request was refused; undefined if it was accepted */
 function knockAt(url: URL, body: string, signal: AbortSignal): Promise<string | undefined> {
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
   const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);

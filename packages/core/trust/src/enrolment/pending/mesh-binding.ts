@@ -5,7 +5,7 @@ import { type MeshSecret, meshSecretContext } from "../../statements/building/me
 import type { Envelope } from "../../statements/statements.ts";
 import { type TrustView, verifyAll } from "../../statements/view.ts";
 
-/** The one change of an unclaimed node: it becomes a member of one mesh, once, however many ask at the same time. */
+/** Ensures that an unclaimed node joins exactly one mesh, once, even under concurrent requests. */
 export class MeshBinding {
   #meshId: string | undefined;
   readonly #turns = new SerialQueue();
@@ -15,9 +15,9 @@ export class MeshBinding {
   }
 
   /**
-   * To be called before anybody's wish to take the node in is looked at.
+   * Call before processing an admission request.
    *
-   * @throws MeshError ALREADY_EXISTS when the node belongs to this mesh, FAILED_PRECONDITION when to another
+   * @throws MeshError ALREADY_EXISTS if the node belongs to this mesh, FAILED_PRECONDITION if to another
    */
   check(meshId: string): void {
     if (this.#meshId === undefined) return;
@@ -26,12 +26,11 @@ export class MeshBinding {
   }
 
   /**
-   * Makes the node a member. Those who come meanwhile wait; when it is a member of the same mesh then, that is
-   * what they wanted.
+   * Makes the node a member. Concurrent calls wait, and succeed if the node has joined the same mesh.
    *
-   * @param store puts it on the disk, all or nothing; what it throws is thrown here, and nothing has changed
-   * @returns whether it was this call that did it
-   * @throws MeshError FAILED_PRECONDITION when the node belongs to another mesh
+   * @param store persists the membership atomically; its errors propagate and leave nothing changed
+   * @returns whether this call performed the join
+   * @throws MeshError FAILED_PRECONDITION if the node belongs to another mesh
    */
   join(meshId: string, store: () => Promise<void>): Promise<boolean> {
     return this.#turns.run(async () => {
@@ -44,10 +43,10 @@ export class MeshBinding {
   }
 
   /**
-   * Makes a mesh with this node in it.
+   * Creates a mesh with this node as a member.
    *
-   * @param create makes and stores it, and resolves to the id of the mesh
-   * @throws MeshError FAILED_PRECONDITION when the node belongs to a mesh
+   * @param create creates and stores the mesh, and resolves to its id
+   * @throws MeshError FAILED_PRECONDITION if the node already belongs to a mesh
    */
   create(create: () => Promise<string>): Promise<string> {
     return this.#turns.run(async () => {
@@ -63,13 +62,13 @@ export function alreadyMember(): MeshError {
 }
 
 /**
- * Verifies what a member wants this node to be admitted with, from the id of the mesh down to the node's own entry
- * and the mesh secret, which it must be able to open.
+ * Verifies the statements of an admission, from the mesh id to this node's entry and the mesh secret, which it must be
+ * able to open.
  *
- * @param meshId what was proven: by the set-up code, or by the text of the join token
- * @param token the join token, when that is what admits it: the authority must have signed its key
- * @returns what is to be stored
- * @throws MeshError FAILED_PRECONDITION when anything of it does not verify, DATA_LOSS when the secret does not open
+ * @param meshId the id authenticated by the set-up code or the join token
+ * @param token the join token, if it is what admits the node; the authority must have signed its key
+ * @returns the statements to store
+ * @throws MeshError FAILED_PRECONDITION if verification fails, DATA_LOSS if the secret cannot be opened
  */
 export async function verifyAdmission(
   meshId: string,

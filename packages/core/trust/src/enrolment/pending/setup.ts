@@ -22,15 +22,15 @@ export interface SetupComponents {
   readonly limits: AttemptLimits;
   readonly binding: MeshBinding;
   readonly hasher: Hasher;
-  /** Makes the X.509 root of a mesh. */
+  /** Creates a mesh's X.509 root. */
   readonly createRoot: (
     meshName: string,
   ) => Promise<{ readonly certificatePem: string; readonly privateKeyPkcs8: Uint8Array }>;
   /** Signs more statements for the first member while the authority is unsealed, such as its certificate. */
   readonly signFirst?: ((mesh: FoundedMesh) => Promise<readonly Envelope[]>) | undefined;
-  /** Puts a mesh on this node's disk, all or nothing. */
+  /** Stores a mesh on this node's disk atomically. */
   readonly store: (meshId: string, envelopes: readonly Envelope[]) => Promise<void>;
-  /** Called when a mesh was made. */
+  /** Called after a mesh has been created. */
   readonly onCreated: (created: { readonly meshId: string; readonly nodeName: string | undefined }) => void;
 }
 
@@ -39,11 +39,11 @@ export interface SetupOptions {
   readonly setupCode: string;
   /** This node's default name, in the form of a host name. */
   readonly name: string;
-  /** When this program was made, in ms since 1970: it is not earlier. */
+  /** The program's build time in Unix ms, a lower bound for the current time. */
   readonly buildDateMs: number;
 }
 
-/** Somebody's wish to make a mesh of this node. */
+/** A request to found a mesh on this node. */
 export interface Founding {
   readonly code: string;
   /** The name that the user chose for the node. */
@@ -57,15 +57,15 @@ const WRONG_CODE = "Wrong set-up code";
 
 export interface Setup extends Omit<SetupUseCases, "restore"> {
   /**
-   * Has somebody who knows the set-up code make a mesh of this node.
+   * Founds a mesh on this node for a caller who knows the set-up code.
    *
-   * @param founding.create puts it on the disk, all or nothing, and resolves to its id
-   * @throws MeshError as `setUp`, and what `create` throws
+   * @param founding.create stores the mesh atomically and resolves to its id
+   * @throws MeshError as `setUp`, and whatever `create` throws
    */
   found(founding: Founding, origin: RequestOrigin): Promise<SetupResult>;
 }
 
-/** The set-up page of a node that belongs to no mesh: makes one with the node in it. */
+/** Backs the set-up page of an unclaimed node, which creates a mesh with that node as its first member. */
 export function createSetup(components: SetupComponents, options: SetupOptions): Setup {
   const { binding, clock, createRoot, hasher, limits, logger, nodeKey, onCreated, signFirst, store } =
     components;

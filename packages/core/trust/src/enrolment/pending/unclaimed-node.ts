@@ -28,26 +28,28 @@ export interface UnclaimedNodeComponents
   /** The network of unclaimed nodes, with this node's identity. It starts before this service and stops after it. */
   readonly network: Pick<Network, "self" | "handle" | "observe" | "status">;
   readonly clock: Clock;
-  /** Draws when to knock again; the system's when left out. */
+  /** Jitters the join request retries. Defaults to the system's source. */
   readonly random?: Random | undefined;
   /** From `loadEnrolmentSecrets`. */
   readonly secrets: EnrolmentSecrets;
-  /** Left out where there is no multicast. */
+  /** Omitted if multicast is unavailable. */
   readonly announcer?: Pick<PendingAnnouncer, "announce"> | undefined;
-  /** Knocks at a member's API: see `httpsKnock`, which it is when left out. */
+  /** Sends a join request to a member's API. Defaults to `httpsKnock`. */
   readonly sendKnock?: typeof httpsKnock;
-  /** Where lock-outs outlive a restart; a file in the data directory when left out. */
+  /** Persists lockouts across restarts. Defaults to a file in the data directory. */
   readonly lockOuts?: LockOutStore | undefined;
-  /** Removes what was good for enrolment alone; `wipeEnrolmentSecrets` when left out. Never rejects. */
+  /** Deletes the enrolment secrets. Defaults to `wipeEnrolmentSecrets`. Never rejects. */
   readonly forgetSecrets?: (() => Promise<void>) | undefined;
-  /** This node's request for a certificate authority of its own, signed by it; left out where there are none. */
+  /** Creates this node's signed request for a CA certificate. Omitted if certificates are not used. */
   readonly certificateRequest?: (() => Promise<Envelope>) | undefined;
 }
 
 export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions, Omit<SetupOptions, "setupCode"> {
   /** Model of the board; empty when it is not known. */
   readonly board: string;
-  /** Origins of members' APIs, as `https://192.168.1.20:8080`, to tell of this node when it carries a join token. */
+  /**
+   * Members' API origins, such as `https://192.168.1.20:8080`, to send join requests to if this node has a join token.
+   */
   readonly knockAt?: readonly string[];
 }
 
@@ -59,7 +61,7 @@ export interface Enrolled {
   readonly nodeName: string | undefined;
 }
 
-/** The request that made this node a member is answered within this time; then it turns into a full peer. */
+/** Time for the response to the enrolling request to be sent before the node becomes a full peer. */
 const ANSWER_MS = 500;
 
 /**
@@ -160,7 +162,7 @@ export class UnclaimedNode implements Service {
     await this.#limits.saved();
   }
 
-  /** Says where it waits, where multicast does not reach. */
+  /** Sends join requests to members that multicast cannot reach. */
   #knock(): Promise<void> | undefined {
     const { network, random = systemRandom(), secrets } = this.#components;
     const { buildDateMs, knockAt: origins = [], name } = this.#options;

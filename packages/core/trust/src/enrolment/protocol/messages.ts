@@ -17,15 +17,15 @@ export const HELLO_METHOD = "enrolment.hello";
 export const PROVE_METHOD = "enrolment.prove";
 export const ADMIT_METHOD = "enrolment.admit";
 
-/** Nothing but a bundle of statements is larger. */
+/** Size limit for every message except a bundle of statements. */
 const MAX_SMALL_BYTES = 128 * 1024;
 /** The statements of 1,000 members, with their certificates, are 5 MB. */
 export const MAX_ADMIT_BYTES = 12 * 1024 * 1024;
 const MAX_ENVELOPES = 20_000;
-/** A version is counted up by one at each enrolment of the same node. */
+/** The version increases by one each time the same node enrols. */
 const MAX_MEMBER_VERSION = 2 ** 32;
 
-/** One text a value: nothing that is proven can be spelt in two ways. */
+/** Requires the canonical encoding, so that a proven value has only one spelling. */
 const bytes = (length: number) =>
   z
     .string()
@@ -33,9 +33,9 @@ const bytes = (length: number) =>
     .refine((text) => fromBase64Url(text, length) !== undefined, `must be ${length} bytes in base64url`);
 const nonceSchema = bytes(NONCE_BYTES);
 const proofSchema = bytes(PROOF_BYTES);
-/** Names of unknown fields are the other side's to choose. */
+/** The reason may quote unknown field names, which the other side controls. */
 const MAX_REASON_LENGTH = 200;
-/** Control characters have no business in what is shown to people and logged. */
+/** Rejects control characters, because the text is displayed and logged. */
 const plainText = (length: number) =>
   z
     .string()
@@ -47,11 +47,11 @@ export const helloSchema = z.strictObject({
   version: z.literal(ENROLMENT_VERSION, `must be enrolment protocol version ${ENROLMENT_VERSION}`),
   meshId: meshIdSchema,
   nonce: nonceSchema,
-  /** Present when it is the join token that is to admit the node, and not its set-up code. */
+  /** Present if the node is admitted by join token rather than by set-up code. */
   joinToken: z
     .strictObject({
       id: tokenIdSchema,
-      /** The member that will co-sign, by its own id: the one that dialled is made for this contact. */
+      /** The real id of the member that will co-sign. The dialling id is a throwaway. */
       sponsor: nodeIdSchema,
       /** The version for the pending node's member statement, which it signs with its token. */
       memberVersion: z.int().min(1).max(MAX_MEMBER_VERSION),
@@ -73,7 +73,7 @@ const self = {
 const application = {
   /** X25519, to seal to this node. */
   boxKey: bytes(32),
-  /** For a certificate authority of its own, signed by the node; null when it wants none. */
+  /** The node's signed request for a CA certificate; null if it wants none. */
   certificateRequest: envelopeSchema.nullable(),
 };
 export type Application = z.infer<z.ZodObject<typeof application>>;
@@ -121,11 +121,11 @@ export function encodeMessage(message: object): Uint8Array {
 }
 
 /**
- * Reads what the other side sent.
+ * Decodes and validates an incoming message.
  *
  * @param what names the message in the error
- * @throws MeshError INVALID_ARGUMENT when it is too large, no JSON, or not what was expected; the message tells
- *   which field, and nothing of its value
+ * @throws MeshError INVALID_ARGUMENT if it is too large, not JSON, or invalid; the error names the field but never its
+ *   value
  */
 export function decodeMessage<Schema extends z.ZodType>(
   schema: Schema,

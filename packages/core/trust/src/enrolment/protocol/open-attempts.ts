@@ -3,25 +3,25 @@ import type { NodeId } from "@pi-controller/schema";
 import { toBase64Url } from "../../crypto/index.ts";
 import type { Conversation } from "./transcript.ts";
 
-/** Each step of an attempt comes within this time of the one before; people have no part in it. */
+/** Maximum time between two steps of an attempt. No step waits for a human. */
 export const STEP_TIMEOUT_MS = 30_000;
-/** A member has one at a time with a pending node; a second one while the first has lost its answer. */
+/** A member normally has one attempt per pending node, and a second if a response was lost. */
 const MAX_ATTEMPTS_PER_SOURCE = 4;
 const MAX_ATTEMPTS = 64;
 
 /** An attempt that a hello message started. Only its sender can continue it, with the nonce from the response. */
 export interface OpenAttempt<State> {
   readonly conversation: Conversation;
-  /** Where it comes from, of which only so many are open. */
+  /** The source address, which has a limit on open attempts. */
   readonly source: string;
   readonly state: State;
   /** Monotonic. */
   readonly expiresMs: number;
 }
 
-/** The attempts that are open, in bounded memory: a source that opens too many loses its own oldest one first. */
+/** A bounded set of open attempts. A source that opens too many loses its own oldest one first. */
 export class OpenAttempts<State> {
-  /** By nonce; in the order of their last step, longest ago first. */
+  /** By nonce, least recently advanced first. */
   readonly #open = new RecentMap<string, OpenAttempt<State>>(MAX_ATTEMPTS);
 
   get size(): number {
@@ -36,14 +36,14 @@ export class OpenAttempts<State> {
     this.#put(conversation, source, state, nowMs);
   }
 
-  /** The attempt of this peer under this nonce, unless its time is over. */
+  /** Finds a peer's unexpired attempt by nonce. */
   find(from: NodeId, nonce: Uint8Array, nowMs: number): OpenAttempt<State> | undefined {
     const attempt = this.#open.get(toBase64Url(nonce));
     if (attempt === undefined || attempt.conversation.member !== from) return undefined;
     return nowMs < attempt.expiresMs ? attempt : undefined;
   }
 
-  /** Whether one of this peer's attempts has come so far. */
+  /** Whether any of the peer's unexpired attempts meets the condition. */
   some(from: NodeId, condition: (state: State) => boolean, nowMs: number): boolean {
     return [...this.#open.values()].some(
       ({ conversation, expiresMs, state }) =>
@@ -51,7 +51,7 @@ export class OpenAttempts<State> {
     );
   }
 
-  /** Takes an attempt one step on. */
+  /** Moves an attempt to its next state and renews its timeout. */
   advance({ conversation, source }: OpenAttempt<State>, state: State, nowMs: number): void {
     this.#put(conversation, source, state, nowMs);
   }

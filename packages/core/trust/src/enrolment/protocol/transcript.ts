@@ -9,25 +9,25 @@ export const PROOF_BYTES = 32;
 
 const CONTEXT = `pi-controller enrolment ${ENROLMENT_VERSION}`;
 
-/** One conversation between a member and a pending node: a proof made for it is worth nothing in any other. */
+/** One conversation between a member and a pending node. A proof is valid only in its own conversation. */
 export interface Conversation {
   /** The mesh that the pending node is to become a member of. */
   readonly meshId: string;
-  /** Who dialled, as the handshake has proven to the pending node: the member's identity for this one contact. */
+  /** The dialler, as authenticated by the handshake. It is the member's throwaway identity for this contact. */
   readonly member: NodeId;
-  /** Who was dialled, as the handshake has proven to the member. */
+  /** The dialled node, as authenticated by the handshake. */
   readonly pending: NodeId;
   readonly memberNonce: Uint8Array;
   readonly pendingNonce: Uint8Array;
 }
 
-/** Which side proves, so that neither can send the other's proof back. */
+/** The proving side, which prevents reflection of the other side's proof. */
 export type Side = "member" | "pending";
 
 /**
- * The bytes that are proven over. Each field comes with its length, so that no two conversations give the same.
+ * The bytes that a proof covers. Fields are length-prefixed, so different conversations never collide.
  *
- * @param said what the side says together with the proof, which the proof then covers
+ * @param said additional data that is sent with the proof and covered by it
  */
 export function transcriptOf(
   conversation: Conversation,
@@ -48,7 +48,7 @@ export function codeKey(code: string): Uint8Array {
   return deriveKey(utf8(code), "enrolment set-up code", PROOF_BYTES);
 }
 
-/** Shows that this side knows the key, for this conversation alone (HMAC-SHA256, RFC 2104). */
+/** Proves knowledge of the key for one conversation (HMAC-SHA256, RFC 2104). */
 export function proofOf(key: Uint8Array, transcript: Uint8Array): Uint8Array {
   return createHmac("sha256", key).update(transcript).digest();
 }

@@ -55,7 +55,7 @@ export async function authorityStatement(
   }
 }
 
-/** Whether some keeper cannot open the authority, as after a partition in which two admins made others admins. */
+/** Whether any keeper lacks a box for the authority, for example after both sides of a partition added admins. */
 function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolean {
   return keepersOf(view).some(({ id }) => view.authorityBoxes?.boxes[id] === undefined);
 }
@@ -63,7 +63,7 @@ function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolea
 /** The mesh secrets that this node has. `MeshSecrets` implements this. */
 export interface KnownSecrets {
   readonly newest: MeshSecret | undefined;
-  /** Whether others have another one of the same epoch. */
+  /** Whether other nodes have a different secret for the same epoch. */
   readonly contested: boolean;
 }
 

@@ -18,17 +18,17 @@ export function meshSecretContext(node: NodeId, epoch: number): BoxContext {
   return { purpose: "mesh-secret", subject: `mesh-secret/${node} ${epoch}` };
 }
 
-/** @param epoch of the first one: 1 */
+/** @param epoch starts at 1 */
 export function newMeshSecret(epoch: number): MeshSecret {
   return { epoch, secret: new Uint8Array(randomBytes(MESH_SECRET_BYTES)) };
 }
 
-/** The secret after all that the view knows of: for when somebody who knew those must not know it. */
+/** Generates the next epoch's secret, to lock out a node that knew the earlier ones. */
 export function nextMeshSecret(view: Pick<TrustView, "meshSecrets">): MeshSecret {
   return newMeshSecret(newestEpoch(view) + 1);
 }
 
-/** The latest epoch that anybody was given; 0 when nobody was given any. */
+/** The highest epoch issued to any member, or 0 if there is none. */
 export function newestEpoch(view: Pick<TrustView, "meshSecrets">): number {
   let newest = 0;
   for (const { epoch } of view.meshSecrets.values()) newest = Math.max(newest, epoch);
@@ -58,7 +58,7 @@ export async function meshSecretStatements(
   return envelopes;
 }
 
-/** Gives a secret to one member. @throws MeshError INVALID_ARGUMENT when nothing can be sealed to its key */
+/** Seals a secret to one member. @throws MeshError INVALID_ARGUMENT if its box key is invalid */
 export async function meshSecretStatement(
   signer: StatementSigner,
   { node, boxKey }: StatementOf<"member">,

@@ -22,7 +22,7 @@ export interface NewFoundation {
   readonly rootKey: Uint8Array;
   /** The first member. */
   readonly node: NodeKey;
-  /** In ms since 1970. */
+  /** Unix time. */
   readonly nowMs: number;
 }
 
@@ -33,22 +33,19 @@ export interface NewMesh extends NewFoundation {
 
 export interface FoundedMesh {
   readonly meshId: string;
-  /** All that the first member has to hold. */
+  /** The statements that the first member must store. */
   readonly envelopes: readonly Envelope[];
   readonly meshSecret: MeshSecret;
-  /** Unsealed, to sign what else the first member needs; to be wiped. */
+  /** Unsealed, to sign the first member's remaining statements. The caller must wipe it. */
   readonly authority: AuthorityKey;
 }
 
 /** A mesh whose authority can sign already, and that has no member yet. */
 export interface Foundation {
-  /** Signs what nobody has stated before. */
+  /** Signs the first version of a statement. */
   readonly signer: StatementSigner;
   readonly authority: SigningKey;
-  /**
-   * @param users statements of all that there are, signed by `authority`
-   * @param admin one of the keepers, who founds it
-   */
+  /** @param users the statements of all users, signed by `authority` @param admin the keeper who founds the mesh */
   readonly complete: (
     admin: UserKey,
     keepers: readonly StatementOf<"user">[],
@@ -71,7 +68,7 @@ export async function newMesh(
   return complete(key, [key.user], envelopes);
 }
 
-/** Begins a mesh. @throws MeshError INVALID_ARGUMENT for a name that is none */
+/** Starts founding a mesh. @throws MeshError INVALID_ARGUMENT for an invalid name */
 export function newFoundation(mesh: NewFoundation): Foundation {
   const { meshName, meshDisplayName: displayName, rootCertificate, rootKey, node } = mesh;
   const issuedAt = new Date(mesh.nowMs).toISOString();

@@ -22,7 +22,7 @@ const SAVED: readonly Statement["kind"][] = [
   "revocation",
 ];
 
-/** Who restores a mesh: an admin with their password, or with a new one where it is forgotten. */
+/** The admin who restores a mesh, with their password, or a new one if they have forgotten it. */
 export interface Restorer {
   readonly userName: string;
   readonly password: string;

@@ -6,11 +6,11 @@ import type { TrustView } from "../view.ts";
 import { meshSecretStatements, nextMeshSecret } from "./mesh-secrets.ts";
 
 /**
- * All that the authority has to sign when it revokes a member: the revocation, the entries anew that stood on the
- * word of that member, and a mesh secret for all others that it does not know. To be published together.
+ * Builds the statements that revoke a member, which must be published together: the revocation, re-signed entries for
+ * the nodes that it sponsored, and a new mesh secret for all other members.
  *
- * @param node a member, or one that says that it has left: it still knows what it knew
- * @throws MeshError NOT_FOUND when the node is neither
+ * @param node a member, or a node that has left and still knows the secret
+ * @throws MeshError NOT_FOUND if the node is neither
  */
 export async function revocationStatements(
   signer: StatementSigner,
@@ -50,8 +50,8 @@ export function departureStatement(
 }
 
 /**
- * Has the authority sign anew the entries of all who were admitted with a join token by one sponsor: to be published
- * together with the revocation of that sponsor, which voids the entries that stand on it alone.
+ * Re-signs, as the authority, the entries of all nodes that one sponsor admitted by join token. Publish them together
+ * with the sponsor's revocation, which voids the original entries.
  */
 function adoptSponsored(
   signer: StatementSigner,

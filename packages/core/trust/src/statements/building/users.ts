@@ -13,14 +13,14 @@ export interface NewUser {
   readonly roles: readonly string[];
   readonly oidcSubject: string | null;
   readonly password: string;
-  /** In ms since 1970. */
+  /** Unix time. */
   readonly createdMs: number;
 }
 
 export interface BuiltUser {
   /** The user, then their credential. */
   readonly envelopes: readonly [Envelope, Envelope];
-  /** With the statement as it was signed. */
+  /** Includes the user statement as signed. */
   readonly key: UserKey;
 }
 

@@ -12,7 +12,7 @@ export interface SshServer {
 }
 
 interface ConnectOptions extends SshServer, Credentials {
-  /** Decides by its fingerprint whether to go on. Nothing secret is sent before. */
+  /** Decides from the host key's fingerprint whether to continue. No secret is sent before this. */
   readonly acceptsHostKey: (fingerprint: string) => boolean;
   readonly timeoutMs?: number;
 }
@@ -61,7 +61,7 @@ export async function fetchHostKey(server: SshServer, timeoutMs = CONNECT_TIMEOU
 /** @throws MeshError UNAVAILABLE, or PERMISSION_DENIED when the server refuses the login */
 export async function logIn(options: ConnectOptions): Promise<Session> {
   const { acceptsHostKey, address, port, timeoutMs = CONNECT_TIMEOUT_MS, userName } = options;
-  // 18 MB of memory that most peers never need.
+  // Loaded lazily, because it uses 18 MB of memory and most peers never need it.
   const { default: ssh } = await import("ssh2");
   const client = new ssh.Client();
   const { promise, resolve, reject } = Promise.withResolvers<void>();

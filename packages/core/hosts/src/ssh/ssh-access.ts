@@ -14,8 +14,8 @@ const ENVIRONMENT = [
 ];
 
 /**
- * Puts its input in the place of a file. It is one command since sudo hashes the password with each, which takes longer
- * than all that is done here. Without the hash of the content, a connection that breaks would leave a shorter file.
+ * Replaces a file with standard input. It is a single command because sudo hashes the password on every call, which
+ * takes longer than the work itself. The hash check keeps a broken connection from leaving a truncated file.
  */
 const REPLACE = `set -e
 path=$1 partial=$2 mode=$3 sha256=$4
@@ -28,14 +28,14 @@ dd of="$partial" bs=1M conv=notrunc,fsync status=none
 [ "$(sha256sum <"$partial")" = "$sha256  -" ] || exit 99
 mv -T "$partial" "$path"`;
 const OTHER_CONTENT = 99;
-/** What a program writes is taken for text. `$2`: the first byte, counted from 1. */
+/** Uses base64 because program output is decoded as text. `$2` is the 1-based offset of the first byte. */
 const READ_PART = 'tail --bytes="+$2" "$1" | head --bytes="$3" | base64 --wrap=0';
 
 /**
- * Another machine's root, over SSH: as root itself, or by sudo, with or without a password.
+ * Root access to another machine over SSH, either as root or through sudo, with or without a password.
  *
- * @param password of the user, for sudo
- * @throws MeshError PERMISSION_DENIED or FAILED_PRECONDITION when the user cannot become root
+ * @param password the user's password, for sudo
+ * @throws MeshError PERMISSION_DENIED or FAILED_PRECONDITION if the user cannot become root
  */
 export async function sshAccess(connection: SshConnection, password = ""): Promise<RootAccess> {
   const runAsRoot = await becomeRoot(connection, password);

@@ -33,7 +33,7 @@ const DEFAULT_TIMEOUT_MS = 60_000;
 
 /** A login on another machine. */
 export class SshConnection {
-  /** As `pi@nas.local`, for messages. */
+  /** Such as `pi@nas.local`, for messages. */
   readonly account: string;
   readonly #session: Session;
   readonly #password: string;
@@ -108,7 +108,7 @@ export class SshConnection {
       if (own === undefined) throw this.#notRun(result);
       return own;
     } finally {
-      // A program that nobody waits for any more gets no further input, even if it only starts now.
+      // Close the channel of an abandoned program, even if it starts only later.
       started.then(
         (channel) => channel.close(),
         () => undefined,
@@ -120,7 +120,7 @@ export class SshConnection {
   async startSftp(): Promise<SFTPWrapper> {
     const started = new Promise<SFTPWrapper>((resolve, reject) => {
       this.#session.client.sftp((error, sftp) => {
-        // A protocol error also fails the requests that are under way, which report it.
+        // A protocol error also fails the pending requests, which report it.
         if (error === undefined) resolve(sftp.on("error", () => undefined));
         else reject(error);
       });
@@ -152,7 +152,7 @@ export class SshConnection {
     return quoteRemote(text, [this.#password]);
   }
 
-  /** Fails whatever is under way. May be called more than once. */
+  /** Fails all pending operations. Idempotent. */
   close(): void {
     this.#end("was closed");
   }
@@ -204,18 +204,18 @@ export class SshConnection {
 
 async function feed(channel: ClientChannel, input: Input): Promise<void> {
   for await (const chunk of input) {
-    // The program has ended, and wants no more.
+    // The program has exited.
     if (!channel.writable) return;
     if (!channel.write(chunk)) await drained(channel);
   }
   channel.end();
 }
 
-/** Until the program takes more input, or has ended. */
+/** Resolves when the program accepts more input or exits. */
 async function drained(channel: ClientChannel): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   channel.once("drain", resolve).once("close", resolve);
   await promise;
-  // Large files have thousands of chunks.
+  // Remove both listeners, because large files have thousands of chunks.
   channel.off("drain", resolve).off("close", resolve);
 }

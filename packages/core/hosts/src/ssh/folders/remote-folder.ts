@@ -13,7 +13,7 @@ export interface RemoteFolder {
   sizeOf(name: string): Promise<number | undefined>;
   /** Succeeds if the file does not exist. */
   remove(name: string): Promise<void>;
-  /** Ends the connection, and fails any transfer that is under way. */
+  /** Closes the connection and fails any transfer in progress. */
   close(): void;
 }
 

@@ -160,7 +160,7 @@ export class SftpFolder implements RemoteFolder {
     }
   }
 
-  /** False also if the server cannot tell. */
+  /** Also false if the server cannot report free space. */
   async #isFull(): Promise<boolean> {
     const space = await this.#request<{ readonly f_bavail: number; readonly f_frsize: number }>((done) =>
       this.#sftp.ext_openssh_statvfs(this.#folder, done),

@@ -29,7 +29,7 @@ const HAS_TOOLS = `for tool in base64 cat ls mkdir mv rm wc; do command -v $tool
 command -v sha256sum || command -v shasum || command -v openssl`;
 
 const TIMEOUT_MS = 120_000;
-/** The slowest transfer that is waited for. */
+/** The slowest transfer rate that the timeout allows for. */
 const MIN_BYTES_PER_MS = 100;
 
 /**

@@ -82,7 +82,7 @@ describe("ApiTokens", () => {
     const { token } = await here.apiTokens.create({ ...request, scope }, bob);
     const there = await testLogins(mesh.another(), mesh.clock, testNode(1).key);
     const principal = await there.authenticator.authenticate({ bearer: token }, origin());
-    // Of an operator and of its scope: pins, and no users.
+    // The intersection of the operator role and the token's scope: pins, but not users.
     expect(principal?.rules).toEqual([{ verbs: ["*"], resources: ["gpio"] }]);
     await there.dispose();
   });

@@ -16,7 +16,7 @@ import { HttpServer, type HttpServerOptions } from "./http-server.ts";
 import { createRequestFilter } from "./request-filter.ts";
 import type { SecureContextSource } from "./tls.ts";
 
-/** Of this machine on some network, where it has one. */
+/** This machine's non-loopback IPv4 address, if it has one. */
 const ownAddress = Object.values(networkInterfaces())
   .flatMap((addresses) => addresses ?? [])
   .find(({ family, internal }) => family === "IPv4" && !internal)?.address;

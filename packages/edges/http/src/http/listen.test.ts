@@ -24,7 +24,7 @@ async function ask(socketPath: string, headers: Readonly<Record<string, string>>
 describe("the socket for users of this machine", () => {
   it("tells who asks as the kernel has it, and not the client of a proxy", async () => {
     const userSocket = socketFor(() => "mona");
-    // Of a peer that was killed.
+    // A stale socket file left by a killed peer.
     writeFileSync(userSocket.path, "");
     const { fetch, security, url } = await startApi({ userSocket });
     const presented = async (headers?: Readonly<Record<string, string>>) => {

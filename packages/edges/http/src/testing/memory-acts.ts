@@ -25,7 +25,7 @@ export function memoryActs(): Acts {
   return { users: memoryUsers(), apiTokens, terminalLogins, enrolment, certificates };
 }
 
-/** Of a node whose set-up code is `SETUP_CODE`; it says of a wrong one that it locks the sender out. */
+/** Fake setup that accepts `SETUP_CODE`. A wrong code locks the sender out. */
 export function memorySetup(): SetupUseCases {
   const lockedOut = new Set<string>();
   const checkCode: SetupUseCases["checkCode"] = (code, { address }) => {

@@ -109,7 +109,6 @@ export function clientCertificateView(user: Pick<UserView, "id" | "name">): Clie
   };
 }
 
-/** Of a node that belongs to no mesh. */
 export function unclaimedStatus(): SessionStatus {
   return {
     state: "unclaimed",

@@ -119,7 +119,7 @@ export async function buildPeer(): Promise<void> {
     minifySyntax: true,
     minifyWhitespace: true,
     platform: "node",
-    // Of ssh2, which does without: it would only choose among ciphers.
+    // An optional dependency of ssh2, used only to choose a cipher.
     external: ["cpu-features"],
     format: "esm",
     target: "node24",

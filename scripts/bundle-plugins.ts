@@ -112,7 +112,7 @@ export const sha256OfNode: Plugin = {
   },
 };
 
-/** Of systeminformation, the bundle takes only the part that names a machine. */
+/** Bundles only the part of systeminformation that identifies the machine. */
 export const systemOfSystemInformation: Plugin = {
   name: "system-of-systeminformation",
   setup(build) {

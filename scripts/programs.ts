@@ -14,7 +14,7 @@ export interface ProgramOptions {
   readonly input?: string | Buffer;
   /** File descriptor that gets the output instead. */
   readonly output?: number;
-  /** Of Debian, which has the program. */
+  /** The Debian package that provides the program. */
   readonly debianPackage: string;
 }
 

@@ -171,7 +171,7 @@ function switchOf({ dataDirectory }: Peer): string {
 /** Kills a peer when `off` is written into the file `power` of its data directory, and starts it again for `on`. */
 function watchSwitch(peer: Peer, launch: () => ChildProcess): void {
   const file = switchOf(peer);
-  // Of an earlier start.
+  // Remove the file left by an earlier run.
   rmSync(file, { force: true });
   watchFile(file, { interval: SWITCH_CHECK_MS, persistent: false }, ({ size }) => {
     if (size === 0 || state.stopping) return;

@@ -10,7 +10,7 @@ import { packLayer, writeArchive } from "./oci-archive.ts";
 
 /** The oldest release that the package is for. */
 const RELEASE = "bookworm";
-/** Of which the program is linked to libraries; busybox has the shell that starts it. */
+/** The shared libraries that the program links to, plus busybox for the shell that starts it. */
 const basePackages = ["busybox-static", "libc6", "libgcc-s1", "libstdc++6"];
 const shellPrograms = ["cat", "dirname", "env", "id", "ls", "ps", "readlink", "sh"];
 /** What Debian's systemd would read of our package. */
@@ -21,7 +21,7 @@ const RUNTIME = "/run/pi-controller";
 export interface ContainerImageOptions {
   /** Our Debian package. */
   readonly packageFile: string;
-  /** Of the package, and so of the image. */
+  /** Architecture of both the package and the image. */
   readonly architecture: Architecture;
   readonly version: string;
   /** Where the image goes: a tar archive that Docker, Podman and containerd load. */

@@ -6,7 +6,7 @@ import { readCardSettings } from "../../peer/src/card/card-settings.ts";
 const DEFAULT_NAME = "raspberrypi";
 
 export interface CardFile {
-  /** Of `pi-controller.yaml`. */
+  /** Contents of `pi-controller.yaml`. */
   readonly text: string;
   /** Undefined when the Pi joins by a token. */
   readonly setupCode: string | undefined;

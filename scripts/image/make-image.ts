@@ -29,7 +29,7 @@ export interface ImageOptions {
   readonly to: string;
   /** The Debian package of the peer. */
   readonly packageFile: string;
-  /** Of the package, and so of the image. */
+  /** Architecture of both the package and the image. */
   readonly architecture: Architecture;
   /** Text files for the partition that every computer can read, by their names. */
   readonly bootFiles: Readonly<Record<string, string>>;

@@ -68,7 +68,7 @@ export async function installFor(architecture: Architecture): Promise<string> {
 }
 
 async function succeed(command: readonly string[], directory: string): Promise<void> {
-  // Of what npm sets for its scripts, only where node-gyp is: the rest are settings of this repository's.
+  // Drop npm's script variables, which hold this repository's settings. Keep only the path to node-gyp.
   const env = Object.fromEntries(
     Object.entries(process.env).filter(
       ([name]) => !name.startsWith("npm_") || name === "npm_config_node_gyp",

@@ -70,7 +70,7 @@ function pssMb(child: ChildProcess): number {
   return Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1]) / 1024;
 }
 
-/** Of user and system, of all threads, since the process began (proc(5)). */
+/** User plus system CPU time of all threads since the process started (proc(5)). */
 function cpuMs(child: ChildProcess): number {
   const stat = readFileSync(`/proc/${child.pid}/stat`, "utf8");
   // The name of the program comes second, in parentheses; utime and stime are fields 14 and 15.
@@ -105,7 +105,7 @@ function wait(durationMs: number): Promise<void> {
 
 interface StartTimes {
   readonly servingMs: number;
-  /** Of user and system, until it served. */
+  /** User plus system CPU time until the peer was serving. */
   readonly cpuMs: number;
 }
 

@@ -55,7 +55,7 @@ if (ours.length > 0 && stock.length > 0) {
 }
 const everywhereMs = (turns: readonly TurnResult[]) => turns.flatMap((result) => result.everywhereMs);
 const lost = ours.reduce((sum, result) => sum + result.lost, 0);
-// Of events, each when the last peer has it: stricter than the same of deliveries.
+// Quantiles of the time until the last peer has each event, which is stricter than per-delivery quantiles.
 console.log(
   `gossip p99_ms=${ms(quantile(everywhereMs(ours), 0.99))} max_ms=${ms(quantile(everywhereMs(ours), 1))} ` +
     `stock_p99_ms=${ms(quantile(everywhereMs(stock), 0.99))} lost=${lost}`,

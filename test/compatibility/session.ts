@@ -191,7 +191,7 @@ function fieldOf(value: unknown, key: string): unknown {
 
 function readBody(text: string, mediaType: string): unknown {
   if (/json/.test(mediaType)) return JSON.parse(text);
-  // Of Prometheus' text the names of metrics and labels: there are more lines where there are more nodes.
+  // For Prometheus text, keep only metric and label names, because the line count depends on the node count.
   if (text.startsWith("# HELP")) {
     const lines = text.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
     return Object.fromEntries(

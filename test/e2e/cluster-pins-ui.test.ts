@@ -36,7 +36,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ku
       [server, agent] = mesh.peers as [PeerProcess, PeerProcess];
       await new PinObjects(mesh, server).installed();
       const browser = await launchBrowser(cleanup);
-      // Of the node that is no server: it asks the other one.
+      // Open the UI of the agent node, which has to query the server node.
       ({ page, complaints } = await openLoggedIn(
         cleanup,
         browser,

@@ -85,7 +85,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("the simulated network", (
   });
 });
 
-/** Of the median of as many rounds as there were real ones, as a share of it, when single rounds vary as these. */
+/** Relative standard error of the median of `ROUNDS` rounds, given the variance of these samples. */
 function standardError(rounds: readonly number[]): number {
   const mean = rounds.reduce((sum, ms) => sum + ms, 0) / rounds.length;
   const variance = rounds.reduce((sum, ms) => sum + (ms - mean) ** 2, 0) / rounds.length;

@@ -99,7 +99,7 @@ function startOrRecover(directory: string, ...flags: readonly string[]): Promise
 describe("a peer whose files are damaged", () => {
   let keeper: Running;
   let access: MeshAccess;
-  /** Of a peer that was killed: nothing was written back in good order. */
+  /** Data directory of a peer that was killed, so nothing was flushed by a clean shutdown. */
   let sound: string;
 
   beforeAll(async () => {

@@ -44,7 +44,7 @@ function rssOf({ pid }: PeerProcess): number {
 
 interface Tally {
   attempts: number;
-  /** Of answers that should not have been. */
+  /** Requests that succeeded but should have been rejected. */
   readonly admitted: string[];
 }
 

@@ -11,7 +11,7 @@ import { clientOf, codeOf, drive, reserveOutput, tokenOf } from "../support/pins
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 
 const CALL = "gpio.call";
-/** Of 2,000 requests, of which not 40 kB each may stay: what is garbage already is let go of later. */
+/** Allows about 40 kB for each of 2,000 requests, because garbage is not collected immediately. */
 const MAX_GROWTH_BYTES = 80 * 1024 * 1024;
 const cleanup = new Cleanup();
 let first: PeerProcess;

@@ -52,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
       received = received.subarray(MESSAGE_BYTES);
       return result;
     };
-    /** Of the notifications so far: when each was, in microseconds, and the pin's level. */
+    /** The notifications received so far, each with its time in microseconds and the pin's level. */
     const reports = (gpio: number) =>
       Array.from({ length: Math.floor(received.length / REPORT_BYTES) }, (_, index) => ({
         tickUs: received.readUInt32LE(index * REPORT_BYTES + 4),

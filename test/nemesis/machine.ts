@@ -77,7 +77,7 @@ export class Machine {
     return this.#peer;
   }
 
-  /** Of a program that uses its API. */
+  /** An API client for this machine's peer. */
   get client(): Client {
     if (this.#client === undefined) throw new Error(`${this.name} is no member yet`);
     return this.#client;

@@ -21,9 +21,9 @@ export interface Fault {
   readonly machine: number;
   /** Index of the machine at the other end, of cuts between two. */
   readonly other: number;
-  /** Of a clock: how far it jumps, in seconds. */
+  /** For clock faults: the size of the jump. */
   readonly offsetSeconds: number;
-  /** Of a log: how many bytes at its end are not as they were written. */
+  /** For log faults: the number of corrupted bytes at the end. */
   readonly bytes: number;
 }
 
@@ -50,7 +50,7 @@ const LASTS: Readonly<Record<FaultKind, readonly [number, number]>> = {
 const KINDS = Object.keys(LASTS) as FaultKind[];
 /** With these the machine does nothing for the others. */
 const SILENCING: readonly FaultKind[] = ["kill", "stop", "tear", "stalled-disk", "cut"];
-/** Of five: the others go on being a mesh. */
+/** At most two of five machines, so that the rest still form a mesh. */
 const MOST_SILENT = 2;
 const PAUSE_MS: readonly [number, number] = [300, 2_200];
 

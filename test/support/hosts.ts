@@ -14,7 +14,7 @@ export interface HostPeerOptions {
   readonly flags?: readonly string[];
   /** Text of a join token, which it finds as if the flasher had put it there. */
   readonly joinToken?: string;
-  /** Of the mesh that it will belong to. */
+  /** Credentials for the mesh that the peer will join. */
   readonly access?: MeshAccess;
 }
 

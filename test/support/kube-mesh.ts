@@ -19,7 +19,7 @@ export interface KubeMesh {
   readonly peers: readonly PeerProcess[];
   /** What a peer of it is started with again. */
   readonly flags: readonly string[];
-  /** Of an admin, by the API of the first peer. */
+  /** An admin kubeconfig that points at the first peer's API. */
   kubeconfig(): string;
   /** Runs kubectl as an admin of the cluster. @param via whose API is asked; the first one's when left out @throws with `stderr` */
   kubectl(args: readonly string[], via?: PeerProcess): Promise<string>;

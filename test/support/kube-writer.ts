@@ -12,7 +12,7 @@ export class KubeWriter {
   readonly #servers: readonly Server[];
   readonly #written = new Set<string>();
   #count = 0;
-  /** Of those that had answered before, how many were silent at the same time. */
+  /** Peak number of servers that were unresponsive at once, counting only those that had responded before. */
   mostServersDown = 0;
 
   constructor(servers: readonly Server[]) {

@@ -4,7 +4,7 @@ import type { PeerProcess } from "./peer-process.ts";
 import { clientOf } from "./pins.ts";
 import { waitFor } from "./wait.ts";
 
-/** Of all namespaces. */
+/** Lists pins across all namespaces. */
 export const GPIO_PINS = "/apis/hardware.pi-controller.io/v1/gpiopins";
 const DEFAULT_PINS = GPIO_PINS.replace("gpiopins", "namespaces/default/gpiopins");
 

@@ -78,7 +78,7 @@ export class Ethernet {
 /** A machine on the Ethernet. */
 export class Host {
   readonly address: string;
-  /** Of the network. */
+  /** Name of the network namespace. */
   readonly namespace: string;
   readonly #setLink: (up: boolean) => void;
   #agent: Agent | undefined;

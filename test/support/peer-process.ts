@@ -37,7 +37,7 @@ export interface PeerProcessOptions {
   readonly startWithinMs?: number;
   /** Do not wait until it serves. */
   readonly expectFailure?: boolean;
-  /** Of the mesh that it belongs to, or will: requests are made with its token. */
+  /** Credentials for the mesh that the peer belongs to or will join. Requests use its token. */
   readonly access?: MeshAccess;
 }
 
@@ -148,7 +148,7 @@ export class PeerProcess {
     return this.#exitCode === undefined;
   }
 
-  /** Of its API and UI. */
+  /** Base URL of the peer's API and UI. */
   get url(): string {
     if (this.#url === undefined) throw new Error(`${this.name} has no URL yet`);
     return this.#url;
@@ -312,7 +312,7 @@ export async function startMesh(
   options: {
     readonly meshName: string;
     readonly flags?: readonly string[];
-    /** Of each peer, in their order. */
+    /** Environment variables for each peer, in peer order. */
     readonly env?: readonly Readonly<Record<string, string>>[];
   },
 ): Promise<PeerProcess[]> {

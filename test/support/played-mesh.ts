@@ -53,7 +53,7 @@ export class PlayedMesh {
   readonly mesh = memoryDocument();
   readonly machines = new Map<string, PlayedMachine>();
   readonly operations: PlayedOperations;
-  /** Of all machines. */
+  /** Shared by all machines. */
   readonly clock: HurriedClock;
   readonly #answers = new Map<NodeId, Map<string, Answer>>();
   /** By node and method. */

@@ -9,7 +9,7 @@ import type { Example } from "./examples.ts";
 
 /** A mesh of two nodes, pi-a and pi-b, on which people try what the manual says. */
 export interface TriedMesh {
-  /** Of each node's page, by plain HTTP. */
+  /** Plain HTTP URL of each node's UI. */
   readonly urls: readonly [string, string];
   readonly nodes: readonly [string, string];
   readonly userName: string;
@@ -17,7 +17,7 @@ export interface TriedMesh {
   readonly apiToken: string;
   /** In PEM. */
   readonly rootCertificate: string;
-  /** Of pi-a. */
+  /** pi-a's data directory. */
   readonly dataDirectory: string;
 }
 
@@ -128,7 +128,7 @@ function fillIn({ replacements, text: written }: Example, mesh: TriedMesh, direc
   );
 }
 
-/** Of a console what was typed, and not what was answered. */
+/** For a console block, returns the typed commands without their output. */
 function commandsOf(language: string, filled: string): string {
   if (language !== "console") return filled;
   return filled

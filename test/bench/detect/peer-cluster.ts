@@ -81,7 +81,7 @@ export class PeerCluster extends Cluster {
   }
 }
 
-/** Of what it logs, what the rival tells as well. */
+/** Parses a peer's log line, keeping only the state changes that the competitor also reports. */
 function readPeer(line: string): { member: string; state: "alive" | "dead" } | undefined {
   const change = readChange(line);
   if (change?.state !== "alive" && change?.state !== "dead") return undefined;

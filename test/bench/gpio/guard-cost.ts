@@ -11,7 +11,7 @@ import { median } from "../../support/statistics.ts";
 import { benchOwner } from "./bench-owner.ts";
 import type { Times } from "./shared-time.ts";
 
-/** Of one write, in us: medians of rounds that took turns. */
+/** Cost of one write in microseconds, as medians of interleaved rounds. */
 export interface GuardCost {
   readonly driver: string;
   /** The driver's call alone. */

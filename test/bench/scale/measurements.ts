@@ -5,7 +5,7 @@ import type { TrafficRates } from "./traffic.ts";
 export interface Measurements extends TrafficRates {
   readonly peers: number;
   readonly meshBytes: number;
-  /** Of all node documents together. */
+  /** Total size of all node documents. */
   readonly nodeBytes: number;
   readonly steadySeconds: number;
   /** Until everybody took everybody for alive, when all were switched on within 3 s. */

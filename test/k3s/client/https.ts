@@ -9,7 +9,7 @@ export interface HttpsAnswer {
 }
 
 export interface Credentials extends SecureContextOptions {
-  /** Of the `Authorization` header. */
+  /** Value of the `Authorization` header. */
   readonly authorization?: string | undefined;
   /** Only to read the certificate that the others are then checked against. */
   readonly trustsAnybody?: boolean;

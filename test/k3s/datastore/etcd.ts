@@ -16,7 +16,7 @@ export interface Member {
 
 /** Port: this server's member of etcd. K3s has it inside, so it ends with this process. */
 export interface Etcd {
-  /** Of the member, as others know it. */
+  /** The name by which other members know this one. */
   readonly name: string;
   /** Goes on with the data that is there; resolves when a majority is. */
   restart(): Promise<void>;

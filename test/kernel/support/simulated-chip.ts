@@ -8,7 +8,7 @@ const DEVICES = "/sys/devices/platform";
 export const HEADER_LABELS = { pi4: "pinctrl-bcm2711", pi5: "pinctrl-rp1" } as const;
 
 export interface ChipOptions {
-  /** Of its directory in configfs; no two chips share one. */
+  /** Name of the chip's configfs directory; must be unique. */
   readonly name: string;
   /** What programs see: they find the chip by it. */
   readonly label: string;
@@ -25,7 +25,7 @@ export interface ChipOptions {
 export class SimulatedChip {
   readonly #name: string;
   readonly #attributes: string;
-  /** Of its character device. */
+  /** Path of the chip's character device. */
   readonly path: string;
 
   private constructor(name: string) {

@@ -10,7 +10,7 @@ export interface SimulateOptions {
   readonly peers: number;
   /** Simulated time in which things go wrong. */
   readonly minutes: number;
-  /** Of the plan's faults, only those at these places; all of them when undefined. */
+  /** Indexes of the plan's faults to keep; undefined keeps all. */
   readonly keep: readonly number[] | undefined;
   /** Processes that simulate at the same time. */
   readonly workers: number;

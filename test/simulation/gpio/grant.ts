@@ -20,7 +20,7 @@ export interface GrantTerms {
 export interface Told {
   readonly sentMs: number;
   readonly answeredMs: number;
-  /** Of the owner's machine when it was asked. */
+  /** The life of the owner's machine at the time of the request. */
   readonly life: Life;
 }
 

@@ -43,7 +43,7 @@ const MAX_HOLDINGS = 2;
 const MAX_RETRIES = 3;
 /** Nobody who is asked over the mesh is given up in this time. */
 const AT_ONCE_MS = 100;
-/** Of a hundred, what comes before. */
+/** The roll, out of 100, at which the "leave a value" action starts. */
 const LEAVES_A_VALUE = 80;
 /** What nobody was told the end of may be done for so long after its time: disks stall, processes stand still. */
 const MAY_BE_DONE_WITHIN_MS = 45_000;

@@ -4,7 +4,7 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Of one node, and of all nodes together: `metrics-budget.ts`. */
+/** Limits per node and across all nodes; see `metrics-budget.ts`. */
 const MAX_POINTS_OF_NODE = 720;
 const MAX_POINTS = 12_000;
 /** A peer asks each other one a few things at a time. */

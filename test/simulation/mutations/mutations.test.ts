@@ -4,7 +4,7 @@ import { fileOf, mutate } from "./apply.ts";
 import { mutationNamed, mutations } from "./planted/index.ts";
 import { hunt } from "./trials.ts";
 
-/** Of three areas, and found in seconds: the others are for `npm run simulate -- --hunt`. */
+/** Bugs from three areas that are found within seconds. `npm run simulate -- --hunt` covers the rest. */
 const QUICK = ["gpio-two-holders", "requests-wait-for-ever", "enrolment-token-once-too-often"];
 const WITHIN_MS = 110_000;
 

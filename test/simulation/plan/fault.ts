@@ -4,7 +4,7 @@ interface Timed {
   readonly durationMs: number;
 }
 
-/** Of one machine, by its index. */
+/** A fault that affects one machine, identified by its index. */
 interface OfMachine extends Timed {
   readonly machine: number;
 }

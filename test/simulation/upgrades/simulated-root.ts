@@ -26,7 +26,7 @@ export class SimulatedRoot
   #withinMs = 0;
   #works = false;
   #isUnwanted = false;
-  /** Of the script that runs; another number ends it. */
+  /** Identifies the current script run; changing it aborts that run. */
   #run = 0;
 
   constructor(

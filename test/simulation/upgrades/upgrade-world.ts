@@ -94,7 +94,7 @@ export class UpgradeWorld {
     return this.world.machines;
   }
 
-  /** Of all machines, in their order. */
+  /** Each machine's version, in machine order. */
   get versions(): readonly string[] {
     return [...this.roots.values()].map(({ version }) => version);
   }

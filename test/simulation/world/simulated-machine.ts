@@ -134,7 +134,7 @@ export class SimulatedMachine {
     return this.state === "off" && this.#isSwitchedOn && !this.isForgotten;
   }
 
-  /** Of the world's monotonic clock. */
+  /** Current time on the world's monotonic clock. */
   worldMs(): number {
     return this.#world.clock.monotonic();
   }

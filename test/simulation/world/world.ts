@@ -33,7 +33,7 @@ export interface WorldOptions {
 
 export interface Violation {
   readonly invariant: string;
-  /** Of the world's monotonic clock. */
+  /** Time on the world's monotonic clock. */
   readonly atMs: number;
   readonly text: string;
 }

@@ -25,7 +25,7 @@ export function askOver(from: Pick<Machine, "host">, to: Machine, port = PORT): 
     const isJson = /json/.test(headers["content-type"] ?? "");
     return {
       status,
-      // Of this one Node gives a list.
+      // Node returns this header as an array.
       headers: { ...headers, "set-cookie": [headers["set-cookie"] ?? ""].flat().join("; ") },
       body: isJson ? (JSON.parse(text) as unknown) : text,
     };

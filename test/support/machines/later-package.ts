@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 export interface LaterPackageOptions {
-  /** Of the version. */
+  /** Appended to the version. */
   readonly suffix?: string;
   /** Changes the unpacked files, which are in this directory. */
   readonly change?: (directory: string) => void;

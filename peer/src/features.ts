@@ -5,14 +5,13 @@ import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-cont
 import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
-import type { Cleanup } from "@pi-controller/feature";
-import { firewallFeature, peerPorts, removeFirewall } from "@pi-controller/firewall";
+import { firewallFeature, peerPorts } from "@pi-controller/firewall";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
-import { meshAddressFeature, releaseMeshAddress } from "@pi-controller/mesh-address";
+import { meshAddressFeature } from "@pi-controller/mesh-address";
 import { nodesFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
@@ -36,9 +35,6 @@ import {
   TRIAL,
 } from "./storage/data-directory.ts";
 import { buildDateMs, productVersion } from "./version.ts";
-
-/** What features undo on a machine that has left its mesh. */
-export const cleanups: readonly Cleanup[] = [removeFirewall, releaseMeshAddress];
 
 type Context = ReturnType<typeof openShared>["context"];
 

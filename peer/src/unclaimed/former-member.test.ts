@@ -13,7 +13,7 @@ async function cleanupsRun(failures: number): Promise<readonly string[]> {
     if (failuresLeft-- > 0) throw new Error("The helper does not answer");
   };
   const second = async () => void ran.push("second");
-  const service = formerMember({ cleanups: async () => [first, second], clock, logger: silentLogger });
+  const service = formerMember({ cleanups: [first, second], clock, logger: silentLogger });
   await service.start(new AbortController().signal);
   await clock.advance(60_000);
   await service.stop();

@@ -7,8 +7,7 @@ import {
 } from "@pi-controller/runtime";
 
 export interface FormerMemberComponents {
-  /** Loads the features' cleanups, bound to their context. */
-  readonly cleanups: () => Promise<readonly (() => Promise<void>)[]>;
+  readonly cleanups: readonly (() => Promise<void>)[];
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -21,17 +20,12 @@ export function formerMember({ cleanups, clock, logger }: FormerMemberComponents
     let isStopped = false;
     const timer = new SingleTimer(clock, () => void cleanUp());
     async function cleanUp(): Promise<void> {
-      try {
-        const loaded = await cleanups();
-        if (isStopped) return;
-        const results = await Promise.allSettled(loaded.map((cleanup) => cleanup()));
-        const failure = results.find((result) => result.status === "rejected");
-        if (failure !== undefined) throw failure.reason;
-      } catch (error) {
-        if (isStopped) return;
-        logger.warn({ error }, "Could not remove what the former mesh set up on this machine; trying again");
-        timer.set(RETRY_MS);
-      }
+      const results = await Promise.allSettled(cleanups.map((cleanup) => cleanup()));
+      const failure = results.find((result) => result.status === "rejected");
+      if (failure === undefined || isStopped) return;
+      const error: unknown = failure.reason;
+      logger.warn({ error }, "Could not remove what the former mesh set up on this machine; trying again");
+      timer.set(RETRY_MS);
     }
     subscriptions.add(timer, () => {
       isStopped = true;

@@ -1,5 +1,4 @@
 import { networkInterfaces } from "node:os";
-import type { CleanupContext } from "@pi-controller/feature";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { helperClient } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http";
@@ -23,6 +22,7 @@ import {
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../context.ts";
+import { allowList } from "../helper/allow-list.ts";
 import { createMachine, isSimulated } from "../machine/board.ts";
 import { apiUrlsOf, macAddressesOf, multiaddrOf, portsOf } from "../network/addresses.ts";
 import { apiOptions } from "../network/api-options.ts";
@@ -187,11 +187,8 @@ class UnclaimedStage implements Stage {
 
   #createCleanup(): Service {
     const { clock, logger } = this.#context.component("peer");
-    const context: CleanupContext = { rootClient: helperClient, logger };
-    // Loaded in the background, so that the set-up page does not wait for the code of all features.
-    const load = async () =>
-      (await import("../features.ts")).cleanups.map((cleanup) => () => cleanup(context));
-    return formerMember({ cleanups: load, clock, logger });
+    const cleanups = allowList.map((set) => () => set.cleanUp(helperClient, logger));
+    return formerMember({ cleanups, clock, logger });
   }
 
   /** Under systemd, writes the set-up code and the page's URLs where the console shows them. */

@@ -144,15 +144,6 @@ export interface FeatureContext<Declared extends Manifest = Manifest> extends Me
   readonly isReady: (url: string) => Promise<boolean>;
 }
 
-/**
- * Undoes what a feature has set up on the machine. It runs whenever a peer starts without a mesh, and again until it succeeds,
- * so it must do nothing if there is nothing to undo.
- */
-export type Cleanup = (context: CleanupContext) => Promise<void>;
-
-/** What is left of a `FeatureContext` on a node that belongs to no mesh. */
-export type CleanupContext = Pick<FeatureContext, "logger" | "rootClient">;
-
 /** The nodes that run a peer. */
 export interface KnownNodes {
   readonly self: NodeId;

@@ -1,4 +1,4 @@
-import { SerialQueue } from "@pi-controller/runtime";
+import { type Logger, SerialQueue } from "@pi-controller/runtime";
 import { parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { RootAccess, UnprivilegedAccess } from "./root-access.ts";
@@ -89,13 +89,28 @@ export interface RootActionSet<Set extends Actions = Actions> {
   readonly actions: Set;
   /** What a simulated machine needs in order to run them. */
   readonly simulation?: Simulation;
+  /** See `RootActionOptions.cleanUp`. */
+  readonly cleanUp: (rootClient: RootClientFactory, logger: Logger) => Promise<void>;
+}
+
+interface RootActionOptions<Set extends Actions> extends Pick<RootActionSet, "simulation"> {
+  /**
+   * Undoes what these actions have set up, once the machine has left its mesh. The peer runs it at every start without a mesh,
+   * and again until it succeeds, so it must do nothing if there is nothing to undo.
+   */
+  readonly cleanUp?: (root: NoInfer<Methods<Set>>, logger: Logger) => Promise<void>;
 }
 
 export function defineRootActions<Set extends Actions>(
   actions: Set,
-  options: Pick<RootActionSet, "simulation"> = {},
+  { cleanUp, ...options }: RootActionOptions<Set> = {},
 ): RootActionSet<Set> {
-  return { actions, ...options };
+  const set: RootActionSet<Set> = {
+    actions,
+    ...options,
+    cleanUp: async (rootClient, logger) => cleanUp?.(rootClient(set), logger),
+  };
+  return set;
 }
 
 /**

@@ -1,4 +1,3 @@
 // Each node lets in only what it uses. `rules.ts` derives the rules, and `root/` applies them on trial.
-export { removeFirewall } from "./cleanup.ts";
 export { firewallFeature } from "./feature.ts";
 export { peerPorts } from "./peer-ports.ts";

@@ -1,4 +1,3 @@
 // The mesh's virtual IP address. The choice is a signed record, which each node applies to its own machine (`own-address.ts`).
 // keepalived decides which node holds the address.
-export { releaseMeshAddress } from "./cleanup.ts";
 export { meshAddressFeature } from "./feature.ts";

@@ -46,7 +46,16 @@ export const firewallActions = defineRootActions(
     /** Removes our rules. Those of other programs stay. */
     removeFirewall: rootAction({ effect: "write", run: removeFirewall }),
   },
-  { simulation },
+  {
+    simulation,
+    // Without a mesh nobody could manage the firewall, and its rules would block the machine's next use.
+    async cleanUp(root, logger) {
+      const { kept, trying } = await root.firewall();
+      if (kept === null && trying === null) return;
+      await root.removeFirewall();
+      logger.warn({}, "This machine belongs to no mesh any more, so its firewall was removed");
+    },
+  },
 );
 
 export type FirewallClient = RootClient<typeof firewallActions>;

@@ -19,7 +19,12 @@ export const addressActions = defineRootActions(
       run: shareAddress,
     }),
   },
-  { simulation },
+  {
+    simulation,
+    async cleanUp(root) {
+      if (await root.sharesAddress()) await root.shareAddress(null);
+    },
+  },
 );
 
 export type AddressClient = RootClient<typeof addressActions>;

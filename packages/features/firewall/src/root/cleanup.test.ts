@@ -1,7 +1,7 @@
-import type { CleanupContext } from "@pi-controller/feature";
+import type { RootClientFactory } from "@pi-controller/hosts";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
-import { removeFirewall } from "./cleanup.ts";
+import { firewallActions } from "./index.ts";
 
 const rules = { settings: { ports: ["443/tcp"], nodePorts: false }, openings: [], pods: [] };
 
@@ -12,7 +12,7 @@ describe("a node that has left its mesh", () => {
     ["asks nothing of root if it has no firewall", { kept: null, trying: null }, 0],
   ])("%s", async (_title, state, removals) => {
     const host = { firewall: async () => state, removeFirewall: vi.fn() };
-    await removeFirewall({ rootClient: () => host, logger: silentLogger } as unknown as CleanupContext);
+    await firewallActions.cleanUp((() => host) as unknown as RootClientFactory, silentLogger);
     expect(host.removeFirewall).toHaveBeenCalledTimes(removals);
   });
 });

@@ -1,6 +1,7 @@
-import type { CleanupContext } from "@pi-controller/feature";
+import type { RootClientFactory } from "@pi-controller/hosts";
+import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
-import { releaseMeshAddress } from "./cleanup.ts";
+import { addressActions } from "./index.ts";
 
 describe("a node that has left its mesh", () => {
   it.each([
@@ -8,7 +9,7 @@ describe("a node that has left its mesh", () => {
     ["asks nothing of root if it shares no address", false, []],
   ])("%s", async (_title, isShared, calls) => {
     const host = { sharesAddress: async () => isShared, shareAddress: vi.fn() };
-    await releaseMeshAddress({ rootClient: () => host } as unknown as CleanupContext);
+    await addressActions.cleanUp((() => host) as unknown as RootClientFactory, silentLogger);
     expect(host.shareAddress.mock.calls).toEqual(calls);
   });
 });

@@ -1,11 +1,4 @@
-import {
-  defineRootActions,
-  rootAction,
-  runChecked,
-  type Simulation,
-  succeeded,
-  unprivilegedAction,
-} from "@pi-controller/hosts";
+import { defineRootActions, rootAction, runChecked, type Simulation, succeeded } from "@pi-controller/hosts";
 
 const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
@@ -24,8 +17,14 @@ const simulation: Simulation = {
 
 export const powerActions = defineRootActions(
   {
-    /** The kernel's random id of the current boot; null if it has none. */
-    bootId: unprivilegedAction(async (access) => (await access.read(BOOT_ID))?.trim() ?? null),
+    /**
+     * The random id of the current boot; null if there is none. The helper reads it because in a container, the peer's sandbox
+     * shows the host's id. That one survives a restart, so the restart would be repeated for ever.
+     */
+    bootId: rootAction({
+      effect: "read",
+      run: async (access) => (await access.read(BOOT_ID))?.trim() ?? null,
+    }),
 
     /** Schedules the shutdown and returns. The timer is transient, so it cannot fire in a later boot. */
     powerOff: rootAction({

@@ -52,10 +52,14 @@ export class Machine {
     this.#model = options.model;
   }
 
+  get isOn(): boolean {
+    return this.#container !== undefined;
+  }
+
   /** Resolves when its units have started. */
   async powerOn(): Promise<void> {
     this.#boot();
-    await this.#running();
+    await this.waitUntilRunning();
   }
 
   /** Shuts it down in good order; its disk stays. */
@@ -82,7 +86,7 @@ export class Machine {
     const before = this.#init;
     await this.attempt(["systemctl", "reboot"]);
     await waitFor(`${this.name} goes down`, () => this.#init !== before, { withinMs: POWER_OFF_WITHIN_MS });
-    await this.#running();
+    await this.waitUntilRunning();
   }
 
   /**
@@ -153,7 +157,7 @@ export class Machine {
     });
   }
 
-  async #running(): Promise<void> {
+  async waitUntilRunning(): Promise<void> {
     await waitFor(
       `${this.name} is up`,
       async () => {

@@ -115,7 +115,7 @@ function NodeLine({ progress }: { readonly progress: NodeProgress }) {
 export function StepList({ steps }: { readonly steps: readonly OperationStepView[] }) {
   return (
     <details>
-      <summary>All {steps.length} steps</summary>
+      <summary>{steps.length === 1 ? "1 step" : `All ${steps.length} steps`}</summary>
       <ol class="operation-steps">
         {steps.map((step) => (
           <li key={step.id}>

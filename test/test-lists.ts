@@ -14,7 +14,6 @@ export const slowTests: readonly string[] = [
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
   "test/e2e/nemesis.test.ts",
-  "test/e2e/nemesis-detection.test.ts",
   "test/e2e/partition.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/cluster-coordinator.test.ts",
@@ -34,13 +33,17 @@ export const slowTests: readonly string[] = [
 /** Tests that measure how soon something happens. They never run beside a Kubernetes cluster, which loads every core. */
 export const latencyTests: readonly string[] = [
   "test/e2e/gpio-partition.test.ts",
-  "test/e2e/nemesis-detection.test.ts",
   "test/e2e/nemesis.test.ts",
   "test/e2e/kernel.test.ts",
-  "test/e2e/package.test.ts",
   "test/e2e/pigpio.test.ts",
   "test/e2e/stop-page.test.ts",
   "test/integration/hostile-load.test.ts",
   "test/integration/pigpiod.test.ts",
   "test/integration/revocation.test.ts",
+];
+
+/** Tests whose limits assume two idle cores. Nothing runs beside them. */
+export const soloTests: readonly string[] = [
+  "test/e2e/nemesis-detection.test.ts",
+  "test/e2e/package.test.ts",
 ];

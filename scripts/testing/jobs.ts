@@ -1,5 +1,5 @@
 // Splits test files into vitest processes, in the order in which they should start.
-import { datedTests, latencyTests, slowTests } from "../../test/test-lists.ts";
+import { datedTests, latencyTests, slowTests, soloTests } from "../../test/test-lists.ts";
 import { isListed, isQuick, type Project, type TestFile } from "./test-files.ts";
 
 /** One vitest process. */
@@ -41,7 +41,7 @@ function isQuickUnitTest(file: TestFile): boolean {
 }
 
 function sharingOf({ path, project, needs }: TestFile): Job["sharing"] {
-  if (project === "timed") return "alone";
+  if (project === "timed" || isListed(soloTests, path)) return "alone";
   if (project === "kubernetes" || needs.some((need) => need.startsWith("kubernetes"))) return "cluster";
   return isListed(latencyTests, path) ? "latency" : "any";
 }

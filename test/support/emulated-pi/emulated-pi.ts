@@ -36,7 +36,8 @@ export async function startEmulatedPi(cleanup: Cleanup, image: string, host: Hos
       ...["-nodefaults", "-display", "none", "-no-reboot"],
       ...["-chardev", `file,id=console,path=${log},append=on`, "-serial", "chardev:console"],
       ...["-kernel", join(directory, "kernel8.img"), "-initrd", join(directory, "initramfs8")],
-      ...["-append", commandLine],
+      // Page table isolation is cheap on a real processor, but makes QEMU flush its TLB at every system call.
+      ...["-append", `${commandLine} kpti=0`],
       ...["-drive", `file=${image},if=none,id=card,format=raw,cache=unsafe`],
       ...["-device", "virtio-blk-device,drive=card"],
       ...["-netdev", `tap,id=cable,ifname=${tap},script=no,downscript=no`],

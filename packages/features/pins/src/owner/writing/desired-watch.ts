@@ -20,10 +20,7 @@ export interface DesiredWatch {
  */
 export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
   const { node, mesh, evidence, registry, records, events, clock, trustedNow, onError } = parts;
-  /**
-   * The last validly signed write processed for each reservation. Prevents replaying it, or an older one, over later
-   * writes.
-   */
+  /** The last validly signed write of each reservation, so that neither it nor an older one is replayed. */
   const done = new RecentMap<string, Pick<DesiredRecord, "signature" | "writtenAt">>(MAX_REMEMBERED);
   let unsubscribe: Unsubscribe | undefined;
   const reconciler = new Reconciler(clock, takeAll);
@@ -58,9 +55,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
     });
   }
 
-  /**
-   * Persists that a write was processed, so that it is not replayed after a restart. Only for validly signed writes.
-   */
+  /** Persists that a validly signed write was processed, so that it is not replayed after a restart. */
   async function writeDown({ id, signature, writtenAt }: DesiredRecord): Promise<void> {
     const reservation = registry.get(id);
     if (reservation === undefined || done.get(id)?.signature !== signature) return;

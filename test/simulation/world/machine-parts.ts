@@ -8,7 +8,7 @@ import type { SimulatedTrustDisk, TestNode } from "@pi-controller/trust/testing"
 export const NAME = "raspberrypi";
 export const BUILD_MS = Date.UTC(2026, 0, 1);
 
-/** What a peer that belongs to no mesh has on its card. */
+/** The enrolment secrets on an unclaimed peer's card. */
 export interface EnrolmentCard {
   readonly setupCode: string;
   /** Put there by somebody with physical access to the machine. */

@@ -15,7 +15,7 @@ export interface TransferOptions {
   readonly onProgress?: (doneBytes: number) => void;
 }
 
-/** What an added file is checked against. */
+/** Constraints that a file must meet to be added to the store. */
 export interface ExpectedFile {
   readonly sha256?: string | undefined;
   /** The total size, if known. Free space is then checked before anything is written. */

@@ -37,7 +37,7 @@ interface ActionWithoutInput<Result> extends ActionTraits {
 interface ActionWithInput<Input extends z.ZodType, Result> extends ActionTraits {
   /** The caller is not trusted: this must reject anything that could be taken for a path, a flag or shell syntax. */
   readonly input: Input;
-  /** What validation errors call the argument. */
+  /** The argument's name in validation errors, such as "shared address". */
   readonly inputName: string;
   /** See `PrivilegedAction.uploads`. */
   readonly uploads?: { readonly [Field in keyof z.output<Input>]?: string };

@@ -23,7 +23,7 @@ import { UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
 interface ApiComponents extends RouteComponents, EdgeBasics {
   /** Calls back when rights have changed, so that streams that are no longer allowed end at once. */
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
-  /** What features add to `/metrics`. */
+  /** The features' Prometheus collectors, served at `/metrics`. */
   readonly metrics?: readonly MetricsCollector[];
 }
 

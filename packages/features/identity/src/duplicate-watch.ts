@@ -26,7 +26,7 @@ const TIMEOUT_MS = 2_000;
 const questionSchema = z.object({
   kind: z.literal(KIND),
   challenge: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Proof that the queried node runs on two machines, if the sender has any. */
+  /** The sender's evidence, if any, that two machines use the queried node's identity. */
   signs: z.array(signOfLifeSchema).max(3).optional(),
 });
 const answerSchema = z.object({ sign: signOfLifeSchema });

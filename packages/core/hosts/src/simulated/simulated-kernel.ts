@@ -27,7 +27,7 @@ export class SimulatedKernel {
     this.#bootedAtMs = this.#components.clock.monotonic();
   }
 
-  /** Changes the boot id only now, so that whoever sees a new one also finds the units started. */
+  /** Sets a new boot id. Call it after the units have started, because callers take a new id to mean that. */
   finishBoot(): void {
     this.#bootId = randomUUID();
   }

@@ -27,7 +27,7 @@ export function matchRoute(routes: readonly Route[]): Middleware {
   };
 }
 
-/** What is needed to answer requests, besides the routes. */
+/** The dependencies of request handling, other than the routes. */
 export interface Answering {
   readonly clock: Pick<Clock, "monotonic">;
   readonly ui: UiFiles;

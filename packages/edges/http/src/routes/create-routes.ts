@@ -21,7 +21,7 @@ import { procedureRoutes } from "./procedure-routes.ts";
 import type { Route } from "./route.ts";
 import { oidcRoutes, sessionRoutes, terminalLoginRoutes } from "./session-routes.ts";
 
-/** What a member's routes depend on. */
+/** The dependencies of the routes that a mesh member serves. */
 export interface RouteComponents {
   readonly events: EventReader;
   readonly health: () => Health;

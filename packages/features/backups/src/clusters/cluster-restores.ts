@@ -67,7 +67,7 @@ export class ClusterRestores {
 
   /**
    * Loads the keys, and deletes plaintext left by an interrupted restore, whose step will unpack it again. That step may resume
-   * before this feature has started, so whoever needs this first runs it.
+   * before this feature has started, so every user of the keys calls this first.
    */
   prepare(): Promise<void> {
     this.#prepared ??= (async () => {

@@ -5,7 +5,7 @@ import { makeDirectory } from "@pi-controller/runtime";
 import type { ClaimedDevice } from "./names.ts";
 import type { HeldDevice, OpenDeviceSocket } from "./ports.ts";
 
-/** Containers may run as any user. Other users of this machine cannot enter the peer's parent directory. */
+/** Open to all, because a container may run as any user. The parent directory keeps this machine's users out. */
 const DIRECTORY_MODE = 0o755;
 /** A file next to the socket, with the uid of the claim that holds the device. */
 const CLAIM = "claim";

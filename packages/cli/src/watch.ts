@@ -7,6 +7,7 @@ import {
   isForPeople,
   plainText,
   type Terminal,
+  tolerateOutages,
 } from "@pi-controller/cli-kit";
 import type { Client, EventFilter } from "@pi-controller/client";
 import { listEvents } from "@pi-controller/nodes/contract";
@@ -17,7 +18,6 @@ import { optionsOf } from "./features.ts";
 import type { MeshNames } from "./names/mesh-names.ts";
 import { hasIds, withNames } from "./names/show-names.ts";
 import { outputText } from "./output/show.ts";
-import { tolerateOutages } from "./tolerate-outages.ts";
 
 const EVERY_MS = 2_000;
 

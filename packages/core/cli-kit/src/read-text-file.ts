@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { UsageError } from "@pi-controller/cli-kit";
 import { decodeTyped, errorMessage } from "@pi-controller/runtime";
+import { UsageError } from "./usage-error.ts";
 
 /** Reads a file that a person wrote, in any encoding that common editors use. @throws UsageError */
 export async function readTextFile(path: string): Promise<string> {

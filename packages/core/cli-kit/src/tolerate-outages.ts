@@ -1,5 +1,5 @@
-import { exitCodeOf, exitCodes } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
+import { exitCodeOf, exitCodes } from "./exit-codes.ts";
 
 /** Long enough for a node to restart. */
 const MAX_OUTAGE_MS = 60_000;

@@ -1,0 +1,1 @@
+export { type Behaviour, SimulatedRunner, type SimulatedRunnerOptions } from "./simulated-runner.ts";

@@ -2,9 +2,13 @@ import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from "vitest/config";
 import { type Project, projectPatterns } from "./scripts/testing/test-files.ts";
 
+const SETUP_FILES = ["test/support/wait-defaults.ts"];
+
 function project(name: Project, options: TestUserConfig): TestProjectInlineConfiguration {
   const shared = {
-    setupFiles: ["test/support/wait-defaults.ts"],
+    setupFiles: SETUP_FILES,
+    // The default of one second is too short for a busy machine. A test that checks a latency passes its own `timeout`.
+    expect: { poll: { timeout: 15_000 } },
     // `npm test` starts many vitest processes; the cache spares each one transforming the same sources again.
     fsModuleCache: true,
   };
@@ -18,7 +22,12 @@ export default defineConfig({
     // Timeouts only catch tests that hang. A test that checks a latency asserts it.
     projects: [
       // No unit test changes a module's state, so each worker loads a module only once.
-      project("unit", { testTimeout: 60_000, hookTimeout: 60_000, isolate: false }),
+      project("unit", {
+        testTimeout: 120_000,
+        hookTimeout: 120_000,
+        isolate: false,
+        setupFiles: [...SETUP_FILES, "test/support/property-seed.ts"],
+      }),
       project("simulation", { testTimeout: 120_000 }),
       // These files start several processes each. `npm test` decides which may run side by side.
       project("integration", { testTimeout: 120_000, hookTimeout: 120_000, fileParallelism: false }),

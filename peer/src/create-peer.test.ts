@@ -57,5 +57,5 @@ describe("a peer", () => {
     await peer.stop();
     expect(failures).toEqual([]);
     expect(existsSync(join(directory, "trust.db"))).toBe(true);
-  }, 40_000);
+  });
 });

@@ -231,8 +231,8 @@ describe("peers", () => {
     expect(thingsOf(other).map(({ id }) => id)).toEqual(["x", "y"]);
   });
 
-  test("converge after random writes, cuts, losses and kills", { timeout: 60_000 }, async () => {
-    const seed = Number(process.env["SEED"] ?? Date.now() % 2 ** 31);
+  test("converge after random writes, cuts, losses and kills", async () => {
+    const seed = Number(process.env["SEED"] ?? 1);
     try {
       await converge(seed);
     } catch (error) {

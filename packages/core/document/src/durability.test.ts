@@ -74,7 +74,7 @@ type State = readonly (readonly { readonly id: string; readonly n: number }[])[]
 
 describe("documents on a real disk", () => {
   test(`lose no acknowledged write in ${KILLS} kills`, { timeout: 300_000 }, async () => {
-    const seed = Number(process.env["SEED"] ?? Date.now() % 2 ** 31);
+    const seed = Number(process.env["SEED"] ?? 1);
     const random = seededRandom(seed);
     const directory = await newDirectory();
     const acknowledged = new Map<string, number>();
@@ -100,9 +100,7 @@ describe("documents on a real disk", () => {
     expect(await epochsOf(directory), `with SEED=${seed}`).toBe(1);
   });
 
-  test("see at the next start that LevelDB has lost the end of its log, and go on in a new epoch", {
-    timeout: 20_000,
-  }, async () => {
+  test("see at the next start that LevelDB has lost the end of its log, and go on in a new epoch", async () => {
     const directory = await newDirectory();
     const first = startChild(directory);
     for (let line = 0; line < 200; line++) expect(await nextLine(first.lines)).not.toBe("");
@@ -120,9 +118,7 @@ describe("documents on a real disk", () => {
     }
   });
 
-  test("cannot be opened by two peers: the second says so, the first goes on", {
-    timeout: 20_000,
-  }, async () => {
+  test("cannot be opened by two peers: the second says so, the first goes on", async () => {
     const directory = await newDirectory();
     const { lines } = startChild(directory);
     expect(await nextLine(lines)).toContain("state");

@@ -164,7 +164,7 @@ describe("a peer whose store has lost acknowledged writes", () => {
 });
 
 describe("restarts that lose nothing", () => {
-  test("1,000 kills in the midst of writes add no epoch and no author", { timeout: 60_000 }, async () => {
+  test("1,000 kills in the midst of writes add no epoch and no author", async () => {
     const seed = Number(process.env["SEED"] ?? 1);
     const random = seededRandom(seed);
     const fixture = new Fixture(seed);

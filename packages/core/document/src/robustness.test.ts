@@ -71,7 +71,7 @@ describe("restarts", () => {
     }
   });
 
-  test("1,000 times do not add authors, nor bytes", { timeout: 60_000 }, async () => {
+  test("1,000 times do not add authors, nor bytes", async () => {
     const fixture = new Fixture();
     const peer = await fixture.add("a");
     await put(peer, "x", -1);

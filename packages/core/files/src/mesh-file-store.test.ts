@@ -100,7 +100,7 @@ describe("meshFileStore", () => {
     await Promise.all(others.map(({ store }) => store.fetch(file, patiently())));
     expect(others.every(({ store }) => store.has(file.sha256))).toBe(true);
     expect((mesh.sentBytes.get(first.id) ?? 0) / file.bytes).toBeLessThan(4);
-  }, 60_000);
+  });
 
   it("keeps what it has when it is stopped, and asks only for the rest", async () => {
     const content = contentOf(20 * MEGABYTE);

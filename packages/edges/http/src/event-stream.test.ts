@@ -135,7 +135,7 @@ describe("the event stream", () => {
     }
     events.keep(2);
     follower.socket.resume();
-    await vi.waitUntil(() => follower.sequences().at(-1) === 400, { timeout: 5_000 });
+    await vi.waitUntil(() => follower.sequences().at(-1) === 400);
     const dropped = follower.messages.flatMap((message) =>
       message.kind === "dropped" ? [message.count] : [],
     );

@@ -174,7 +174,7 @@ describe("pins of a mesh, over the API of one peer", () => {
       },
       { interval: 5, timeout: 10_000 },
     );
-    await vi.waitUntil(() => edges.length === 1_000, { timeout: 5_000 });
+    await vi.waitUntil(() => edges.length === 1_000);
     expect(coalescedInAll).toBe(0);
     for (const line of lines) {
       const ofLine = edges.filter(({ gpio }) => gpio === line);

@@ -80,10 +80,10 @@ describe("the stream of changes at pins", () => {
     }
     isReady = false;
     client.socket.resume();
-    await vi.waitUntil(() => isReady, { timeout: 5_000 });
+    await vi.waitUntil(() => isReady);
     unsubscribe();
     follower.tell(hundred());
-    await vi.waitUntil(() => client.changes().length === sent, { timeout: 5_000 });
+    await vi.waitUntil(() => client.changes().length === sent);
     const seen = client.changes().map(({ kernelTimestampNs }) => Number(kernelTimestampNs) - 1_000_000);
     expect(seen).toEqual(Array.from({ length: sent }, (_none, index) => index));
   });

@@ -90,9 +90,9 @@ describe("an upload", () => {
     await vi.waitUntil(() => received.startsWith("HTTP/1.1 100 "));
     socket.write("abc");
     const startedAtMs = performance.now();
-    await vi.waitUntil(() => performance.now() - startedAtMs > 1_500, { timeout: 5_000 });
+    await vi.waitUntil(() => performance.now() - startedAtMs > 1_500);
     socket.write("def");
-    await vi.waitUntil(() => received.includes("HTTP/1.1 201 "), { timeout: 5_000 });
+    await vi.waitUntil(() => received.includes("HTTP/1.1 201 "));
   });
 
   it("ends when its client goes away or falls silent", async () => {
@@ -105,7 +105,7 @@ describe("an upload", () => {
     const silent = rawSocket(url);
     silent.write(`${head([bearer, "Content-Length: 6"])}abc`);
     await untilClosed(silent);
-    await vi.waitUntil(() => failed.mock.calls.length >= 1, { timeout: 5_000 });
+    await vi.waitUntil(() => failed.mock.calls.length >= 1);
     for (const [error] of failed.mock.calls) expect(error).toMatchObject({ code: "CANCELLED" });
   });
 });

@@ -97,9 +97,7 @@ describe("a database whose log ends in the middle of a write", () => {
 
 describe("a database in whose log a bit has turned over", () => {
   // No DATA_LOSS: nothing is left after it in this block, the last. For the document it is a disk that was set back.
-  test("has the writes before that one, and says nothing of those that are lost", {
-    timeout: 60_000,
-  }, async () => {
+  test("has the writes before that one, and says nothing of those that are lost", async () => {
     const seed = Number(process.env["SEED"] ?? 1);
     const random = seededRandom(seed);
     for (let round = 0; round < ROUNDS; round++) {

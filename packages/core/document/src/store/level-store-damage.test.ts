@@ -149,9 +149,7 @@ const damages = [
 ];
 
 describe.each(damages)("a database of several documents $name", ({ damage }) => {
-  test("in LevelDB's log is found to be damaged, or is as it was at one moment before", {
-    timeout: 60_000,
-  }, async () => {
+  test("in LevelDB's log is found to be damaged, or is as it was at one moment before", async () => {
     const random = seededRandom(seed);
     const { length } = await readFile(await levelFile(logged, LOG));
     const blocks = Math.ceil(length / BLOCK_BYTES);
@@ -175,7 +173,7 @@ describe.each(damages)("a database of several documents $name", ({ damage }) => 
   test.each([
     { place: "a table", name: /\.ldb$/ },
     { place: "the list of its files", name: /^MANIFEST-/ },
-  ])("in $place is found to be damaged, or has everything", { timeout: 60_000 }, async ({ name }) => {
+  ])("in $place is found to be damaged, or has everything", async ({ name }) => {
     const random = seededRandom(seed);
     const { length } = await readFile(await levelFile(tabled, name));
     const outcomes: (number | string)[] = [];

@@ -43,7 +43,7 @@ function switchOn(count: number) {
   return { network, join, watch, heardBy: (index: number) => heard.get(index) ?? new Set<string>() };
 }
 
-describe("mDNS of a large mesh", { timeout: 90_000 }, () => {
+describe("mDNS of a large mesh", () => {
   it.each([10, 100, 250])("is a fixed load for each of %i members, at every time", async (count) => {
     const { network, watch } = switchOn(count);
     await watch(30 * 60);

@@ -98,6 +98,11 @@ function heldBytes(): number {
   return process.memoryUsage().arrayBuffers;
 }
 
+/** Looks rarely: each collection blocks the event loop, which the data in transit needs in order to arrive. */
+async function expectHeldBytesBelow(limit: number): Promise<void> {
+  await expect.poll(heldBytes, { interval: 500, timeout: 30_000 }).toBeLessThan(limit);
+}
+
 describe("libp2pNetwork among hostile peers", () => {
   it("has room for others when one peer connects again and again", async () => {
     const greedy = await createNode(
@@ -166,9 +171,9 @@ describe("libp2pNetwork among hostile peers", () => {
       await pour(stream, repeated(more, (15 * MEGABYTE) / FRAME_PAYLOAD_BYTES));
     }
     // 180 MB were sent and 32 are the share of one peer; what was on its way comes on top until it has arrived.
-    await until(() => heldBytes() - before < 64 * MEGABYTE, 30_000);
+    await expectHeldBytesBelow(before + 64 * MEGABYTE);
     await expectOthersServed();
-  }, 120_000);
+  });
 
   it("keeps nothing of a gossip message of 100 MB", async () => {
     const before = heldBytes();
@@ -177,7 +182,7 @@ describe("libp2pNetwork among hostile peers", () => {
     stream.send(Uint8Array.from([0x80, 0x80, 0x80, 0x32]));
     // gossipsub gives the stream up at its head; what still comes is thrown away.
     await pour(stream, repeated(new Uint8Array(MEGABYTE), 100));
-    await until(() => heldBytes() - before < 8 * MEGABYTE);
+    await expectHeldBytesBelow(before + 8 * MEGABYTE);
     await expectOthersServed();
   });
 
@@ -192,7 +197,7 @@ describe("libp2pNetwork among hostile peers", () => {
     const outcomes = await Promise.all(attempts);
     expect(outcomes.filter((outcome) => outcome === "opened").length).toBeLessThanOrEqual(32);
     await expectOthersServed();
-  }, 20_000);
+  });
 
   it("closes a connection on which a muxer frame of gigabytes is announced", async () => {
     const connection = await hostile.dial(multiaddr(victim.network.status().addresses[0]));

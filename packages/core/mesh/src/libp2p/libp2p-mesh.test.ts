@@ -73,7 +73,7 @@ describe("libp2pNetwork", () => {
     expect((disconnectedMs as number) - killedMs).toBeLessThan(500);
     const result = await peer.network.dial({ peer: other }, 1_000);
     expect(result.outcome, result.reason).toBe("refused");
-  }, 20_000);
+  });
 
   it("does not let a large request delay a small one", async () => {
     const [one, other] = await startPair();
@@ -88,7 +88,7 @@ describe("libp2pNetwork", () => {
     for (let probe = 0; probe < 5; probe++) await ask(10);
     expect(largeDone).toBe(false);
     await large;
-  }, 20_000);
+  });
 
   it("measures the round trip", async () => {
     const [one, other] = await startPair();
@@ -111,7 +111,7 @@ describe("libp2pNetwork", () => {
       if (!settled) sinceMs = performance.now();
       return performance.now() - sinceMs > 500;
     });
-  }, 20_000);
+  });
 
   it("still gossips both ways after one of two connections was closed", async () => {
     const [one, other] = await startPair();

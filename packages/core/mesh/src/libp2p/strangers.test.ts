@@ -84,7 +84,7 @@ describe("libp2pNetwork among strangers", () => {
       home.friend.network.self,
     ]);
     await expectFriendServed(home);
-  }, 20_000);
+  });
 
   it("speaks nothing but Noise without a network cipher, either", async () => {
     const home = await startHome();
@@ -93,7 +93,7 @@ describe("libp2pNetwork among strangers", () => {
       expect(await speak(stranger, addressOf(home.victim), protocol), protocol).toBe("refused");
     }
     await expectFriendServed(home);
-  }, 20_000);
+  });
 
   it("cuts a member within a second of its removal, though nothing was under way", async () => {
     const home = await startHome({ networkKeys });
@@ -119,7 +119,7 @@ describe("libp2pNetwork among strangers", () => {
     expect(await half.closed).toBeLessThan(4_500);
     expect([wrong, plain, half].flatMap(({ received }) => received)).toEqual([]);
     await expectFriendServed(home);
-  }, 10_000);
+  });
 
   it("gives those who are slow with their first message no more time for being many, and serves others meanwhile", async () => {
     const home = await startHome({ networkKeys });
@@ -133,7 +133,7 @@ describe("libp2pNetwork among strangers", () => {
       expect(duration).toBeLessThan(4_500);
     }
     await expectFriendServed(home);
-  }, 15_000);
+  });
 
   it("keeps no more of one machine waiting than leaves room for others", async () => {
     const home = await startHome({ networkKeys });
@@ -145,7 +145,7 @@ describe("libp2pNetwork among strangers", () => {
     await Promise.all(callers.map(({ closed }) => closed));
     expect(atOnce.size).toBe(18);
     await expectFriendServed(home);
-  }, 15_000);
+  });
 
   it("shows a listener on the wire nothing that can be told from chance", async () => {
     const home = await startHome({ networkKeys });
@@ -240,5 +240,5 @@ describe("libp2pRequests", () => {
       expect(await speak(stranger, addressOf(pending), protocol), protocol).toBe("refused");
     }
     expect(await speak(stranger, addressOf(pending), "/pi-controller/pending/request/1")).toBe("spoken");
-  }, 20_000);
+  });
 });

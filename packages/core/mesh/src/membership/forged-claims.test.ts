@@ -198,7 +198,7 @@ describe("Self", () => {
   });
 });
 
-describe("Members of a mesh in which one lies", { timeout: 30_000 }, () => {
+describe("Members of a mesh in which one lies", () => {
   it("are not silenced by whatever it broadcasts about them, and survive its absurd numbers", async () => {
     const mesh = await SimulatedMesh.of(6, 21);
     // Until all are connected with all.

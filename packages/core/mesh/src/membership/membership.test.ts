@@ -21,7 +21,7 @@ function suspicions(observers: readonly SimulatedMember[]) {
 }
 
 // Minutes of virtual time take seconds on a busy machine.
-describe.each(SEEDS)("Membership (seed %i)", { timeout: 30_000 }, (seed) => {
+describe.each(SEEDS)("Membership (seed %i)", (seed) => {
   it("finds all members alive and keeps believing so", async () => {
     const mesh = await SimulatedMesh.of(10, seed);
     await mesh.clock.advance(120_000);
@@ -107,7 +107,7 @@ describe.each(SEEDS)("Membership (seed %i)", { timeout: 30_000 }, (seed) => {
   });
 });
 
-describe("Membership", { timeout: 30_000 }, () => {
+describe("Membership", () => {
   it("finds a machine without power dead, also when nobody can be reached there", async () => {
     const mesh = await SimulatedMesh.of(5, 11);
     const { id } = mesh.get(2);

@@ -202,7 +202,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         const answer = await settle(mesh, ask(one, other, "test.echo", payload, { timeoutMs: 30_000 }));
         expect(answer.byteLength).toBe(MAX_REQUEST_BYTES);
         expect(answer.every((byte) => byte === 7)).toBe(true);
-      }, 30_000);
+      });
 
       it("refuses to send more than the largest payload", async () => {
         const { mesh, one, other } = await startPair();

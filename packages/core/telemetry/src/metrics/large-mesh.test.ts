@@ -132,7 +132,7 @@ describe("metrics of a large mesh", () => {
     expect(mean(verified)).toBeGreaterThan(9);
     expect(quantile(verified, 1)).toBeLessThan(12);
     expect(peers.flatMap(({ messages }) => messages)).toEqual([]);
-  }, 60_000);
+  });
 
   it("are all there after the first exchange of a peer that joins or starts again, and its own go on (seed 9)", async () => {
     const count = 40;
@@ -156,7 +156,7 @@ describe("metrics of a large mesh", () => {
       // Its sequence began anew, at a later start.
       expect(shown(other, first.id)?.trueAgeMs).toBeLessThan(spreadTimeMs(count));
     }
-  }, 60_000);
+  });
 
   it("are new whatever clocks show: of a node that lives in 1970, and is set to the right time, as of all others (seed 11)", async () => {
     const count = 40;
@@ -185,7 +185,7 @@ describe("metrics of a large mesh", () => {
     const oldestMs = publishIntervalMs(count) + spreadTimeMs(count);
     expect(Math.max(...(await trueAgeMs(true)))).toBeLessThan(oldestMs);
     expect(Math.max(...(await trueAgeMs(false)))).toBeLessThan(oldestMs);
-  }, 60_000);
+  });
 
   it("stay as they were heard last, and grow old, while the mesh is cut in two (seed 10)", async () => {
     const count = 40;
@@ -202,5 +202,5 @@ describe("metrics of a large mesh", () => {
     await connectNeighbours();
     await run(publishIntervalMs(count) + spreadTimeMs(count));
     for (const id of ids.slice(20)) expect(shown(one, id)?.ageMs).toBeLessThan(staleAfterMs(count));
-  }, 60_000);
+  });
 });

@@ -39,7 +39,7 @@ describe("selfReportSigner", () => {
     expect(signer.verify(node, bytes, signer.sign(bytes))).toBe(true);
   });
 
-  it("still verifies after more members than it keeps the keys of", { timeout: 60_000 }, async () => {
+  it("still verifies after more members than it keeps the keys of", async () => {
     const first = await peer();
     const signature = first.signer.sign(bytes);
     for (let count = 0; count < 2_100; count++) {

@@ -298,7 +298,7 @@ describe("a pending node among hostile peers", () => {
     for (const stranger of [member, ...hostile]) await stranger.stop();
     await node.stop();
     await network.stop();
-  }, 60_000);
+  });
 });
 
 function libp2pNode(privateKey: Awaited<ReturnType<typeof generateKeyPair>>, listen: readonly string[]) {

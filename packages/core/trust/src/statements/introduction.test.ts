@@ -63,7 +63,7 @@ describe("trustIntroduction", () => {
     await admit(mesh, 2_100);
     expect(await introduce(other, mesh.trust)).toBe(3);
     expect(other.hash).toBe(mesh.trust.hash);
-  }, 60_000);
+  });
 
   it("refuses who belongs to another mesh", async () => {
     const [one, other] = [await newMesh(), await newMesh()];

@@ -188,7 +188,7 @@ describe("peers that were apart", () => {
         });
       if (seed < 6) await fixture.dispose();
     }
-  }, 60_000);
+  });
 });
 
 function role(name: string): StatementDraft {

@@ -222,7 +222,7 @@ describe("Trust", () => {
       expect(genuine.has(envelope.statement), `seed ${seed}`).toBe(true);
     }
     expect(other.hash, `seed ${seed}`).toBe(trust.hash);
-  }, 60_000);
+  });
 
   it("takes one statement among a thousand members within 5 ms", async () => {
     mesh = await testMesh();
@@ -237,7 +237,7 @@ describe("Trust", () => {
     }
     // The minimum leaves out garbage collections.
     expect(Math.min(...times)).toBeLessThan(25);
-  }, 60_000);
+  });
 });
 
 function parseOrNull(text: string): unknown {

@@ -16,7 +16,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const check = () => checkDatastore(path, AbortSignal.timeout(30_000));
 
-it("counts what is in K3s' database, and tells when that is damaged", { timeout: 60_000 }, async () => {
+it("counts what is in K3s' database, and tells when that is damaged", async () => {
   const database = new DatabaseSync(path);
   database.exec("CREATE TABLE kine (id INTEGER PRIMARY KEY, name TEXT, deleted INTEGER, value BLOB)");
   const insert = database.prepare("INSERT INTO kine (name, deleted, value) VALUES (?, ?, zeroblob(2000))");

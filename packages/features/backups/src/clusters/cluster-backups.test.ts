@@ -124,7 +124,7 @@ it("a cluster is saved once with each backup of the mesh, and opened by the kit 
   await again.forget(id);
   expect(readdirSync(join(folder, "restore"))).toEqual([]);
   expect(readFileSync(join(folder, "keys"), "utf8")).toBe("{}");
-}, 60_000);
+});
 
 it("what is in a cluster can be downloaded from any node, or the one that has it is named", async () => {
   const { recipient } = await newAgeKey();
@@ -153,7 +153,7 @@ it("what is in a cluster can be downloaded from any node, or the one that has it
     code: "UNAVAILABLE",
     message: expect.stringContaining("Turn one on: pi-a"),
   });
-}, 60_000);
+});
 
 it("data that K3s could not read is no backup, and says so", async () => {
   const { recipient } = await newAgeKey();
@@ -166,4 +166,4 @@ it("data that K3s could not read is no backup, and says so", async () => {
   expect(failed).toEqual([expect.stringMatching(/^Cluster lab: The database of the cluster/)]);
   expect(() => startRestores().find("lab")).toThrow("There is no backup");
   expect(files.list()).toEqual([]);
-}, 60_000);
+});

@@ -245,5 +245,5 @@ describe("an owner and people who do what they like", () => {
         await life.machine.cleanUp();
       }
     }
-  }, 60_000);
+  });
 });

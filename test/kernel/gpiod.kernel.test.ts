@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import {
   type DescriptorStore,
   type LineConfig,
@@ -183,10 +184,10 @@ describe("the kernel's GPIO", () => {
     const gone = { code: "UNAVAILABLE", message: expect.stringContaining("was removed") };
     await expect(driver.write([{ line: 0, level: "high" }])).rejects.toMatchObject(gone);
     await expect(driver.read([1])).rejects.toMatchObject(gone);
-    const { user, system } = process.cpuUsage();
-    let turns = 0;
-    await soon(() => ++turns).toBe(40);
-    const spent = process.cpuUsage({ user, system });
+    // The test itself must be idle while it measures. A driver that spins would use all of the 500 ms.
+    const before = process.cpuUsage();
+    await setTimeout(500);
+    const spent = process.cpuUsage(before);
     expect(spent.user + spent.system).toBeLessThan(150_000);
     await driver.stop();
     await expect(driver.start(AbortSignal.timeout(1_000))).rejects.toMatchObject({

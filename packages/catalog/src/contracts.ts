@@ -4,6 +4,7 @@ import * as backups from "@pi-controller/backups/contract";
 import * as clusters from "@pi-controller/clusters/contract";
 import * as firewall from "@pi-controller/firewall/contract";
 import * as identity from "@pi-controller/identity/contract";
+import * as jobs from "@pi-controller/jobs/contract";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
 import * as logs from "@pi-controller/logs/contract";
 import * as machine from "@pi-controller/machine/contract";
@@ -21,6 +22,7 @@ export const contracts = {
   clusters,
   firewall,
   identity,
+  jobs,
   kubernetes,
   logs,
   machine,

@@ -1,0 +1,4 @@
+export * from "./attachments.ts";
+export * from "./jobs.ts";
+export * from "./spec.ts";
+export * from "./views.ts";

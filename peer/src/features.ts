@@ -172,7 +172,7 @@ function createBackups(
       auditedCalls: member.gateway.callsFor("restore"),
       signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
       trial: new PeerTrial(component("backups"), { directory: pathOf(TRIAL) }),
-      vault: ownVault(member.privateKey),
+      vault: ownVault(member.privateKey, "backup targets"),
     },
     {
       version: productVersion(),

@@ -6,6 +6,7 @@ import * as firewall from "@pi-controller/firewall/contract";
 import * as identity from "@pi-controller/identity/contract";
 import * as jobs from "@pi-controller/jobs/contract";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
+import * as locks from "@pi-controller/locks/contract";
 import * as logs from "@pi-controller/logs/contract";
 import * as machine from "@pi-controller/machine/contract";
 import * as meshAddress from "@pi-controller/mesh-address/contract";
@@ -24,6 +25,7 @@ export const contracts = {
   identity,
   jobs,
   kubernetes,
+  locks,
   logs,
   machine,
   meshAddress,

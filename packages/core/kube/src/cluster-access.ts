@@ -19,10 +19,10 @@ export interface ClusterAccess {
    */
   askServer<T>(cluster: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
   /**
-   * Runs `work` against the API server on this node.
+   * Runs `work` against the API server on this node. `kube` is the same object for as long as the node stays in the cluster.
    *
-   * @throws MeshError UNAVAILABLE if this node is not a server of the cluster or the API is down; FAILED_PRECONDITION if `work`
-   *   lets a refusal by Kubernetes through; any other error of `work`
+   * @throws MeshError UNAVAILABLE if this node is not a server of the cluster or the API is down; INVALID_ARGUMENT or
+   *   FAILED_PRECONDITION if Kubernetes refuses a request; any other error of `work`
    */
   withApi<T>(cluster: string, work: (kube: KubeApi) => Promise<T>): Promise<T>;
 }

@@ -1,6 +1,6 @@
 import { type ClusterAccess, type KubeApi, KubeConnection, KubeError } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import { askServer } from "../ask-server.ts";
 import type { Directory } from "../directory.ts";
 import type { ClustersComponents } from "../ports.ts";
@@ -13,19 +13,16 @@ interface ServerAccessComponents extends Pick<ClustersComponents, "host" | "node
 export class ServerAccess implements ClusterAccess, Service {
   readonly name = "Kubernetes API access";
   readonly #components: ServerAccessComponents;
-  readonly #connection: KubeConnection;
-  /** The cluster that the connection's credentials belong to. */
-  #connectedUid: string | undefined;
+  #connected: { readonly clusterUid: string; readonly kube: KubeConnection } | undefined;
 
   constructor(components: ServerAccessComponents) {
     this.#components = components;
-    this.#connection = new KubeConnection(() => components.host.kubeconfig());
   }
 
   async start(): Promise<void> {}
 
   async stop(): Promise<void> {
-    this.#connection.close();
+    this.#connected?.kube.close();
   }
 
   names(): readonly string[] {
@@ -37,24 +34,26 @@ export class ServerAccess implements ClusterAccess, Service {
   }
 
   async withApi<T>(cluster: string, work: (kube: KubeApi) => Promise<T>): Promise<T> {
-    const { directory, nodes } = this.#components;
+    const { directory, host, nodes } = this.#components;
     const own = directory.clusterOf(nodes.self);
     if (own?.id !== cluster || directory.recordOf(nodes.self).role !== "server") {
       throw new MeshError("UNAVAILABLE", `This node is not a server of cluster ${cluster}`);
     }
-    if (own.uid !== this.#connectedUid) this.#connection.interrupt();
-    this.#connectedUid = own.uid;
+    if (this.#connected?.clusterUid !== own.uid) {
+      this.#connected?.kube.close();
+      this.#connected = { clusterUid: own.uid, kube: new KubeConnection(() => host.kubeconfig()) };
+    }
     try {
-      return await work(this.#connection);
+      return await work(this.#connected.kube);
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
-      const code = isTransient(error) ? "UNAVAILABLE" : "FAILED_PRECONDITION";
-      throw new MeshError(code, `Cluster ${cluster}: ${error.message}`, { cause: error });
+      throw new MeshError(codeOf(error), `Cluster ${cluster}: ${error.message}`, { cause: error });
     }
   }
 }
 
-/** No response, credentials that have just been renewed, throttling, or a server error. */
-function isTransient({ status }: KubeError): boolean {
-  return status === 0 || status === 401 || status === 429 || status >= 500;
+function codeOf({ status }: KubeError): ErrorCode {
+  // No response, credentials that have just been renewed, throttling, or a server error.
+  if (status === 0 || status === 401 || status === 429 || status >= 500) return "UNAVAILABLE";
+  return status === 422 ? "INVALID_ARGUMENT" : "FAILED_PRECONDITION";
 }

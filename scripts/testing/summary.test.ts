@@ -22,6 +22,7 @@ describe("summarize", () => {
     const files = [file(1, { failed: 1, skipped: 2, failures: ["lamp > glows\nit is dark"] })];
     const { text, ok } = summarize([{ name: "unit", ok: false, files }], ["lint"]);
     expect(text).toMatch(/^lamp > glows\nit is dark\n.*failed: lint, unit\n1 passed, 1 failed, 2 skipped$/s);
+    expect(text).toContain("\nfailed: lamp > glows: it is dark\n");
     expect(ok).toBe(false);
   });
 

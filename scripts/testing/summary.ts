@@ -1,6 +1,7 @@
 import type { JobResult } from "./run-job.ts";
 
 const SLOWEST_FILES = 10;
+const MAX_HEADLINE_LENGTH = 400;
 
 export interface Summary {
   /** Ends with the line `N passed, N failed, N skipped`. */
@@ -19,11 +20,18 @@ export function summarize(results: readonly JobResult[], failedChecks: readonly 
     .toSorted((one, other) => other.durationMs - one.durationMs)
     .slice(0, SLOWEST_FILES)
     .map(({ path, durationMs }) => `${(durationMs / 1000).toFixed(1).padStart(7)} s  ${path}`);
+  const failures = files.flatMap((file) => file.failures);
   const lines = [
-    ...files.flatMap(({ failures }) => failures.map((failure) => `${failure}\n`)),
+    ...failures.map((failure) => `${failure}\n`),
     ...(slowest.length > 0 ? ["Slowest files:", ...slowest] : []),
+    ...failures.map((failure) => `failed: ${headline(failure)}`),
     ...(failed.length > 0 ? [`failed: ${failed.join(", ")}`] : []),
     `${total("passed")} passed, ${total("failed")} failed, ${total("skipped")} skipped`,
   ];
   return { text: lines.join("\n"), ok: failed.length === 0 && total("passed") > 0 };
+}
+
+/** A test's name and the first line of its error. CI repeats these lines at the very end, where a shortened log still has them. */
+function headline(failure: string): string {
+  return failure.split("\n", 2).join(": ").slice(0, MAX_HEADLINE_LENGTH);
 }

@@ -8,7 +8,7 @@ import { InputFiles } from "./files/input-files.ts";
 import { type OutputFilesComponents, outputFileProcedures } from "./files/output-files.ts";
 import { DepositStore, type Vault } from "./secrets/deposit-store.ts";
 import { JobSecrets, type JobSecretsComponents } from "./secrets/job-secrets.ts";
-import { depositSecrets, SHARE_METHOD } from "./secrets/messages.ts";
+import { admitLock, depositSecrets, SHARE_METHOD } from "./secrets/messages.ts";
 
 export interface AttachmentPorts
   extends Pick<JobSecretsComponents, "lockHolder" | "matches">,
@@ -20,7 +20,7 @@ export interface AttachmentPorts
 
 export interface JobAttachments
   extends Required<Pick<Feature, "downloads" | "procedures" | "services" | "uploads">> {
-  readonly secrets: Pick<JobSecrets, "distribute" | "obtain">;
+  readonly secrets: Pick<JobSecrets, "admit" | "distribute" | "obtain">;
   readonly inputs: Pick<InputFiles, "fetch">;
 }
 
@@ -45,7 +45,11 @@ export function jobAttachments(
   return {
     secrets,
     inputs,
-    procedures: [implement(depositSecrets, ({ deposit }) => store.add(deposit)), ...outputs.procedures],
+    procedures: [
+      implement(depositSecrets, ({ deposit }) => store.add(deposit)),
+      implement(admitLock, ({ digest, lock }) => store.admit(digest, lock)),
+      ...outputs.procedures,
+    ],
     uploads: [
       implementUpload(uploadJobFile, ({ fileName, sha256 }, file) => inputs.add(fileName, file, sha256)),
     ],

@@ -11,7 +11,7 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Sweeper } from "../files/sweeper.ts";
-import { type Deposit, depositSchema } from "./messages.ts";
+import { type Deposit, depositSchema, MAX_EXTRA_LOCKS } from "./messages.ts";
 
 /** Port: encrypts with a key that only this node has. */
 export interface Vault {
@@ -89,8 +89,20 @@ export class DepositStore implements Service {
     return this.#changes.run(() => this.#write(deposit));
   }
 
+  /** Adds to a deposit's `extraLocks`, and drops the oldest beyond their limit. Does nothing without that deposit. */
+  admit(digest: string, lock: string): Promise<void> {
+    return this.#changes.run(async () => {
+      const deposit = await this.get(digest);
+      if (deposit === undefined) return;
+      await this.#write({
+        ...deposit,
+        extraLocks: [...(deposit.extraLocks ?? []), lock].slice(-MAX_EXTRA_LOCKS),
+      });
+    });
+  }
+
   async #write(deposit: Deposit): Promise<void> {
-    if (this.#fileNames.size >= MAX_DEPOSITS) {
+    if (!this.#fileNames.has(deposit.digest) && this.#fileNames.size >= MAX_DEPOSITS) {
       throw new MeshError("RESOURCE_EXHAUSTED", `A node keeps the secrets of at most ${MAX_DEPOSITS} jobs`);
     }
     makeDirectory(this.#directory, 0o700);

@@ -8,6 +8,7 @@ import { MAX_KEEPERS, type SecretsBinding, type SecretValues } from "../contract
 import type { DepositStore } from "./deposit-store.ts";
 import {
   type Audience,
+  admitLock,
   type Bundle,
   bundleSchema,
   type Deposit,
@@ -83,17 +84,35 @@ export class JobSecrets {
   }
 
   /**
+   * Lets the holder of another lock obtain a job's secrets, for an extra run that a user starts by hand.
+   *
+   * @throws MeshError UNAVAILABLE if too few keepers are reachable
+   */
+  async admit({ digest, keepers }: SecretsBinding, lock: string, call: CallContext): Promise<void> {
+    const { calls } = this.#components;
+    const results = await Promise.allSettled(
+      keepers.map((node) =>
+        calls.call(admitLock, { node, digest, lock }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS }),
+      ),
+    );
+    if (results.filter(({ status }) => status === "fulfilled").length < Math.min(keepers.length, 2)) {
+      throw new MeshError("UNAVAILABLE", "Too few of the nodes that keep the job's secrets are reachable");
+    }
+  }
+
+  /**
    * Gets the secrets of a job that this node is about to run. If the job needs a lock, this node must hold it.
    *
    * @param binding from the verified job
+   * @param lock the name of the lock that it holds, if that was passed to `admit`
    * @throws MeshError UNAVAILABLE if too few keepers hand over their shares, which may pass; PERMISSION_DENIED if the secrets
    *   were given for another job
    */
-  async obtain(jobId: string, binding: SecretsBinding): Promise<SecretValues> {
+  async obtain(jobId: string, binding: SecretsBinding, lock?: string): Promise<SecretValues> {
     const own = await this.#components.store.get(binding.digest);
     const shares = own === undefined ? [] : [own.share];
     const local = combine(shares, binding.digest);
-    const bytes = local ?? (await this.#collect(binding, shares));
+    const bytes = local ?? (await this.#collect(binding, lock, shares));
     const bundle = readPayload(bundleSchema, bytes);
     if (bundle?.jobId !== jobId)
       throw new MeshError("PERMISSION_DENIED", "The secrets belong to another job");
@@ -109,12 +128,12 @@ export class JobSecrets {
   async answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
     const { clock, store } = this.#components;
     requireNoWait(this.#rate.take(from, clock.monotonic()), "Too many requests for secrets");
-    const request = readPayload(shareRequestSchema, payload, 256);
+    const request = readPayload(shareRequestSchema, payload, 1_024);
     if (request === undefined)
       throw new MeshError("INVALID_ARGUMENT", "Expected the digest of a job's secrets");
     const deposit = await store.get(request.digest);
     if (deposit === undefined) throw new MeshError("NOT_FOUND", "It has no share of these secrets");
-    if (!(await this.#includes(deposit.audience, from))) {
+    if (!(await this.#includes(deposit, from, request.lock))) {
       throw new MeshError("PERMISSION_DENIED", "It does not see that this node may run the job");
     }
     return encodeJson(deposit.share);
@@ -131,10 +150,15 @@ export class JobSecrets {
       );
   }
 
-  async #includes(audience: Audience, node: NodeId): Promise<boolean> {
+  async #includes(
+    { audience, extraLocks = [] }: Deposit,
+    node: NodeId,
+    lock: string | undefined,
+  ): Promise<boolean> {
     if (audience.kind === "nodes") return audience.nodes.includes(node);
     if (audience.kind === "selector") return this.#components.matches(audience.selector, node);
-    return (await this.#components.lockHolder(audience.name)) === node;
+    const name = lock !== undefined && extraLocks.includes(lock) ? lock : audience.name;
+    return (await this.#components.lockHolder(name)) === node;
   }
 
   async #depositShares(whole: Deposit, call: CallContext): Promise<NodeId[]> {
@@ -172,14 +196,18 @@ export class JobSecrets {
   }
 
   /** Asks all keepers at once, and returns as soon as their shares suffice. @param shares those at hand; it adds to them */
-  async #collect({ digest, keepers }: SecretsBinding, shares: Share[]): Promise<Buffer> {
+  async #collect(
+    { digest, keepers }: SecretsBinding,
+    lock: string | undefined,
+    shares: Share[],
+  ): Promise<Buffer> {
     const { network, nodes } = this.#components;
     const problems: string[] = [];
     const { promise, resolve } = Promise.withResolvers<Buffer | undefined>();
     const ask = async (keeper: NodeId): Promise<void> => {
       try {
         const options = { timeoutMs: SHARE_TIMEOUT_MS };
-        const answer = await network.request(keeper, SHARE_METHOD, encodeJson({ digest }), options);
+        const answer = await network.request(keeper, SHARE_METHOD, encodeJson({ digest, lock }), options);
         shares.push(readPayload(shareSchema, answer) ?? []);
         const secret = combine(shares, digest);
         if (secret !== undefined) resolve(secret);

@@ -5,13 +5,16 @@ import * as z from "zod";
 import { MAX_SECRETS_BYTES, secretValuesSchema } from "../contract/attachments.ts";
 import { PART_COUNT } from "./shares.ts";
 
+export const MAX_EXTRA_LOCKS = 32;
+const lockNameSchema = z.string().max(256);
+
 /** The nodes that may have a job's secrets. */
 const audienceSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("nodes"), nodes: z.array(nodeIdSchema).max(1_024).readonly() }),
   /** Any node that matches when it asks. An empty selector matches all. */
   z.strictObject({ kind: z.literal("selector"), selector: z.string().max(4_096) }),
   /** The node that holds this lock when it asks. */
-  z.strictObject({ kind: z.literal("lock"), name: z.string().max(256) }),
+  z.strictObject({ kind: z.literal("lock"), name: lockNameSchema }),
 ]);
 export type Audience = z.infer<typeof audienceSchema>;
 
@@ -34,6 +37,8 @@ export const depositSchema = z.object({
   digest: sha256Schema,
   share: shareSchema,
   audience: audienceSchema,
+  /** The locks of recent runs that a user has started by hand, which count like the audience's own. */
+  extraLocks: z.array(lockNameSchema).max(MAX_EXTRA_LOCKS).readonly().optional(),
   /** Mesh time. After it, the deposit is kept only while a job needs it. */
   keepUntilMs: z.number(),
 });
@@ -50,6 +55,17 @@ export const depositSecrets = procedure({
   at: ({ node }) => node,
 });
 
+/** Needs a user too, because any node can take a lock with a new name. */
+export const admitLock = procedure({
+  name: "job-secrets.admit",
+  summary: "Let the holder of another lock have a job's secrets",
+  input: z.strictObject({ node: nodeIdSchema, digest: sha256Schema, lock: lockNameSchema }),
+  output: z.null(),
+  right: depositSecrets.right,
+  isPart: true,
+  at: ({ node }) => node,
+});
+
 /** A request from node to node, because no user is present when a job starts. The response is a share. */
 export const SHARE_METHOD = "job-secrets.share";
-export const shareRequestSchema = z.object({ digest: sha256Schema });
+export const shareRequestSchema = z.object({ digest: sha256Schema, lock: lockNameSchema.optional() });

@@ -1,15 +1,16 @@
-import { adminOnly, defineManifest, eventText, meshEvent } from "@pi-controller/schema";
+import { adminOnly, defineManifest, eventText, integerSetting, meshEvent } from "@pi-controller/schema";
 import * as z from "zod";
 
 const { bad, good, info, warning } = eventText;
 
 const job = { job: z.string(), name: z.string() };
 const run = { ...job, run: z.string(), attempt: z.int() };
+const terminal = { terminal: z.string(), by: z.string() };
 
 export const manifest = defineManifest({
   name: "jobs",
   // Core declares `jobs`, and released roles grant it to operators. It therefore covers only the names and states of jobs.
-  resources: { "job-execution": adminOnly },
+  resources: { "job-execution": adminOnly, terminals: adminOnly },
   events: {
     "jobs.job.submitted": meshEvent({ ...job, by: z.string() }, ({ by, name }) =>
       info(`accepted job ${name} from ${by}`),
@@ -34,5 +35,20 @@ export const manifest = defineManifest({
     "jobs.run.skipped": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>
       warning(`skipped job ${name}: ${reason}`),
     ),
+    "jobs.terminal.opened": meshEvent({ ...terminal, asRoot: z.boolean() }, ({ asRoot, by }) =>
+      info(`opened a ${asRoot ? "root " : ""}terminal for ${by}`),
+    ),
+    "jobs.terminal.closed": meshEvent({ ...terminal, reason: z.string() }, ({ by, reason }) =>
+      info(`closed the terminal of ${by} (${reason})`),
+    ),
   },
+  settings: [
+    {
+      key: "terminal-idle-minutes",
+      placeholder: "MINUTES",
+      help: "close a terminal on this node when nothing has been typed for this long",
+      schema: integerSetting("must be a number of minutes from 1 to 720", 1, 720),
+      defaultValue: 30,
+    },
+  ],
 });

@@ -92,11 +92,12 @@ export const readTerminal = procedure({
   http: { method: "POST", path: `${terminals}/{id}/read` },
 });
 
+export type TerminalOutput = z.infer<typeof readTerminal.output>;
+
 export const writeTerminal = procedure({
   name: "terminals.write",
   summary: "Type into a terminal, or resize it",
-  description:
-    "A busy terminal accepts only part of the input, or none. Send the rest again, from the returned offset.",
+  description: "A busy terminal may not accept the input. Send it again, from the returned offset.",
   input: terminalSessionSchema.extend({
     offset: offsetSchema.describe("Bytes of input before this one"),
     data: base64Schema(MAX_TERMINAL_INPUT_BYTES).describe("The input, in base64"),

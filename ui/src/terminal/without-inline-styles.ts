@@ -27,7 +27,7 @@ function styleStandIn(): HTMLElement {
     document.adoptedStyleSheets = document.adoptedStyleSheets.filter((each) => each !== sheet);
   };
   return Object.defineProperties(document.createElement("template"), {
-    textContent: { set: (css: string) => sheet.replaceSync(css) },
+    textContent: { set: (css: string) => void sheet.replaceSync(css) },
     remove: { value: remove },
   });
 }

@@ -80,7 +80,10 @@ export class InputFiles implements Service {
    *
    * @throws MeshError as `FileStore.fetch`, naming the file
    */
-  async fetch(inputs: readonly InputFile[], signal = this.#stopped.signal): Promise<LocalInput[]> {
+  async fetch(
+    inputs: readonly InputFile[],
+    signal: AbortSignal = this.#stopped.signal,
+  ): Promise<LocalInput[]> {
     const { files } = this.#components;
     const local: LocalInput[] = [];
     for (const { bytes, name, sha256 } of inputs) {

@@ -1,0 +1,18 @@
+import type { RunSpec } from "./run-spec.ts";
+import type { InputFile, RunnerCapabilities } from "./runner.ts";
+
+/** Port: starts and removes supervisors. This is all that differs between a machine with systemd and one without. */
+export interface Launcher {
+  /** Has a subdirectory for each running supervisor. */
+  readonly liveDirectory: string;
+  /** Has a subdirectory for each run that has not been removed. May be the same as `liveDirectory`. */
+  readonly stateDirectory: string;
+  capabilities(): Promise<RunnerCapabilities>;
+  /** Resolves once the supervisor accepts commands, or has ended. */
+  launch(spec: RunSpec, inputs: readonly InputFile[]): Promise<void>;
+  /** For a run whose supervisor is gone: makes sure that nothing of it is left running, and that it has an exit status. */
+  settle(id: string): Promise<void>;
+  pinsDirectory(id: string): Promise<string>;
+  /** Deletes all directories of a run. */
+  remove(id: string): Promise<void>;
+}

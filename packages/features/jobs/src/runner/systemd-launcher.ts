@@ -1,0 +1,49 @@
+import { join } from "node:path";
+import type { RootClient } from "@pi-controller/hosts";
+import { SerialQueue } from "@pi-controller/runtime";
+import type { jobActions } from "../root/index.ts";
+import { LIVE_DIRECTORY, STATE_DIRECTORY } from "../root/places.ts";
+import type { Launcher } from "./launcher.ts";
+import type { RunSpec } from "./run-spec.ts";
+import type { InputFile, RunnerCapabilities } from "./runner.ts";
+
+/** Starts runs as transient systemd units, through the root helper. */
+export class SystemdLauncher implements Launcher {
+  readonly liveDirectory: string;
+  readonly stateDirectory: string;
+  readonly #root: RootClient<typeof jobActions>;
+  // The helper takes only 16 calls at a time, for all features. With three queues, slow calls do not hold up starts.
+  readonly #starts = new SerialQueue();
+  readonly #uploads = new SerialQueue();
+  readonly #cleanups = new SerialQueue();
+
+  /** @param fileSystem where this process sees the machine's `/` */
+  constructor(root: RootClient<typeof jobActions>, fileSystem = "/") {
+    this.#root = root;
+    this.liveDirectory = join(fileSystem, LIVE_DIRECTORY);
+    this.stateDirectory = join(fileSystem, STATE_DIRECTORY);
+  }
+
+  capabilities(): Promise<RunnerCapabilities> {
+    return this.#root.jobCapabilities();
+  }
+
+  async launch(spec: RunSpec, inputs: readonly InputFile[]): Promise<void> {
+    for (const { name, path, sha256 } of inputs) {
+      await this.#uploads.run(() => this.#root.addRunInput({ id: spec.id, name, file: { path, sha256 } }));
+    }
+    await this.#starts.run(() => this.#root.startRun(spec));
+  }
+
+  async settle(id: string): Promise<void> {
+    await this.#cleanups.run(() => this.#root.settleRun(id));
+  }
+
+  pinsDirectory(id: string): Promise<string> {
+    return this.#starts.run(() => this.#root.createRunPinsDirectory(id));
+  }
+
+  async remove(id: string): Promise<void> {
+    await this.#cleanups.run(() => this.#root.removeRun(id));
+  }
+}

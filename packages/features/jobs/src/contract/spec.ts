@@ -55,6 +55,24 @@ export const placementSchema = z.discriminatedUnion("kind", [
 ]);
 export type Placement = z.infer<typeof placementSchema>;
 
+const pinSchema = z.string().regex(/^GPIO(0|[1-9]\d?)$/, "must be a pin such as GPIO17");
+const onExpire = z
+  .enum(["input", "low", "high"])
+  .optional()
+  .describe("The pin's state once the run has ended");
+const activeLow = z.boolean().optional().describe("Invert the pin's level");
+
+const pinSettingsSchema = z.discriminatedUnion("mode", [
+  z.strictObject({ mode: z.literal("input"), activeLow, pull: z.enum(["none", "up", "down"]).optional() }),
+  z.strictObject({
+    mode: z.literal("output"),
+    activeLow,
+    initial: z.enum(["low", "high"]).optional(),
+    onExpire,
+  }),
+  z.strictObject({ mode: z.literal("pwm"), onExpire }),
+]);
+
 export const needsSchema = z.strictObject({
   cpuCores: z
     .number()
@@ -67,11 +85,11 @@ export const needsSchema = z.strictObject({
     .describe("Memory to reserve; also the job's limit"),
   architecture: z.enum(["arm", "arm64", "x64"]).optional().describe("The node's CPU architecture"),
   labels: selectorSchema.optional().describe("Labels that the node must have, such as room=garden"),
-  pins: z
-    .array(z.string().regex(/^GPIO(0|[1-9]\d?)$/, "must be a pin such as GPIO17"))
-    .max(32)
+  pins: z.array(pinSchema).max(32).optional().describe("Pins that must be free, such as GPIO17"),
+  pinSettings: z
+    .record(pinSchema, pinSettingsSchema)
     .optional()
-    .describe("Pins that must be free, such as GPIO17"),
+    .describe("How the run uses each of its pins; as an input by default"),
   devices: z
     .array(
       z

@@ -4,6 +4,7 @@ import { cli as backups } from "@pi-controller/backups/cli";
 import { cli as clusters } from "@pi-controller/clusters/cli";
 import { cli as firewall } from "@pi-controller/firewall/cli";
 import { cli as identity } from "@pi-controller/identity/cli";
+import { cli as jobs } from "@pi-controller/jobs/cli";
 import { cli as kubernetes } from "@pi-controller/kubernetes/cli";
 import { cli as logs } from "@pi-controller/logs/cli";
 import { cli as machine } from "@pi-controller/machine/cli";
@@ -21,6 +22,7 @@ export const cli = {
   clusters,
   firewall,
   identity,
+  jobs,
   kubernetes,
   logs,
   machine,

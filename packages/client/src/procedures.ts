@@ -8,6 +8,15 @@ import type { CallOptions, ChangeOptions } from "./call-options.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 
+export {
+  type JobOutput,
+  type JobUpdate,
+  type OutputLine,
+  OutputLines,
+  readOutput,
+  watchJob,
+} from "@pi-controller/jobs/follow";
+
 export type Definition = ProcedureDefinition | UploadDefinition | DownloadDefinition;
 
 /** Every procedure, upload and download that is offered over HTTP. */

@@ -1,3 +1,4 @@
+import { parseEnv } from "node:util";
 import { ArgumentsError, askPassword, readTextFile, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { isPinOfNode } from "@pi-controller/pins/cli";
 import { decodeTyped } from "@pi-controller/runtime";
@@ -126,7 +127,10 @@ export function argumentName({ flag, type }: Field): string {
 function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers) {
   const { secret, type } = field;
   const texts = given.map(String);
-  if (secret === "file") return readText(texts[0] ?? "", terminal);
+  if (secret === "file") {
+    const text = readText(texts[0] ?? "", terminal);
+    return type.kind === "entries" ? text.then(parseEnv) : text;
+  }
   if (type.kind === "reservation") return texts.join("/");
   if (type.kind === "list") return readList(texts, type, names);
   if (type.kind === "entries") return readEntries(texts, names);

@@ -45,6 +45,8 @@ export interface CustomCommand {
   readonly description?: string;
   /** Its arguments, as in the usage line. */
   readonly usage?: string;
+  /** What follows the flags in the usage line, such as `-- COMMAND`. */
+  readonly trailing?: string;
   readonly flags: Flags;
   /** Arguments and flags of a typical call. */
   readonly example: string;

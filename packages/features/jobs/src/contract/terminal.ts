@@ -3,7 +3,8 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-export const MAX_TERMINAL_INPUT_BYTES = 4 * 1024;
+/** Small enough for the runner to accept all of it or none. */
+export const MAX_TERMINAL_INPUT_BYTES = 1_536;
 const MAX_TERMINAL_OUTPUT_BYTES = 256 * 1024;
 export const MAX_TERMINAL_CELLS = 1_000;
 
@@ -94,8 +95,8 @@ export const readTerminal = procedure({
 
 export type TerminalOutput = z.infer<typeof readTerminal.output>;
 
-export const writeTerminal = procedure({
-  name: "terminals.write",
+export const sendToTerminal = procedure({
+  name: "terminals.send",
   summary: "Type into a terminal, or resize it",
   description: "A busy terminal may not accept the input. Send it again, from the returned offset.",
   input: terminalSessionSchema.extend({
@@ -108,7 +109,7 @@ export const writeTerminal = procedure({
   idempotency: "none",
   isFrequent: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
-  http: { method: "POST", path: `${terminals}/{id}/write` },
+  http: { method: "POST", path: `${terminals}/{id}/send` },
 });
 
 export const closeTerminal = procedure({

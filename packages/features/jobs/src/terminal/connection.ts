@@ -7,10 +7,10 @@ import {
   MAX_TERMINAL_CELLS,
   MAX_TERMINAL_INPUT_BYTES,
   readTerminal,
+  sendToTerminal,
   type TerminalEnd,
   type TerminalSession,
   type TerminalSize,
-  writeTerminal,
 } from "../contract/terminal.ts";
 
 export interface TerminalConnectionComponents {
@@ -119,7 +119,7 @@ export class TerminalConnection {
         const size = this.#unsentSize;
         this.#unsentSize = undefined;
         const data = btoa(this.#unsent.slice(0, MAX_TERMINAL_INPUT_BYTES));
-        const { offset } = await this.#request(writeTerminal, {
+        const { offset } = await this.#request(sendToTerminal, {
           ...this.#session,
           offset: this.#sentBytes,
           data,

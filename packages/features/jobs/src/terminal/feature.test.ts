@@ -7,8 +7,8 @@ import {
   closeTerminal,
   openTerminal,
   readTerminal,
+  sendToTerminal,
   type TerminalSession,
-  writeTerminal,
 } from "../contract/terminal.ts";
 import { SimulatedRunner } from "../testing/simulated-runner.ts";
 import { callBy, WiredNodes } from "../testing/wired-nodes.ts";
@@ -133,7 +133,7 @@ describe("an open terminal", () => {
       const [input, call] = [{ ...session, key }, callBy(user)];
       const results = await Promise.allSettled([
         entry.calls.call(readTerminal, { ...input, offset: 0, waitMs: 0 }, call),
-        entry.calls.call(writeTerminal, { ...input, offset: 0, data: "" }, call),
+        entry.calls.call(sendToTerminal, { ...input, offset: 0, data: "" }, call),
         entry.calls.call(closeTerminal, input, call),
       ]);
       expect(results).toMatchObject(Array.from({ length: 3 }, () => ({ reason: { code: "NOT_FOUND" } })));
@@ -161,7 +161,7 @@ describe("an open terminal", () => {
 
   it("refuses input that would leave a gap", async () => {
     const { entry, open } = startMesh();
-    const written = entry.calls.call(writeTerminal, { ...(await open()), offset: 1, data: btoa("x") }, ada);
+    const written = entry.calls.call(sendToTerminal, { ...(await open()), offset: 1, data: btoa("x") }, ada);
     await expect(written).rejects.toThrow("offset: must be at most 0");
   });
 

@@ -7,10 +7,10 @@ import {
   closeTerminal,
   openTerminal,
   readTerminal,
+  sendToTerminal,
   terminalRight,
   terminalSessionSchema,
   terminalSizeSchema,
-  writeTerminal,
 } from "../contract/terminal.ts";
 import type { manifest } from "../manifest.ts";
 import type { TerminalRunner } from "./shell-session.ts";
@@ -44,8 +44,8 @@ export const startTerminal = procedure({
 const deliverInput = procedure({
   name: "terminals.deliver",
   summary: "Pass input to the shell of a terminal",
-  input: writeTerminal.input,
-  output: writeTerminal.output,
+  input: sendToTerminal.input,
+  output: sendToTerminal.output,
   right: terminalRight,
   isPart: true,
   at: ({ node }) => node,
@@ -81,7 +81,7 @@ export function terminalFeature(
       implement(readTerminal, (input, { requester }) =>
         terminals.find(input, requester).read(input.offset, input.waitMs),
       ),
-      implement(writeTerminal, (input, call) => calls.call(deliverInput, input, call)),
+      implement(sendToTerminal, (input, call) => calls.call(deliverInput, input, call)),
       implement(deliverInput, async ({ data, offset, size, ...session }, { requester }) => ({
         offset: await terminals.find(session, requester).write(offset, Buffer.from(data, "base64"), size),
       })),

@@ -1,3 +1,3 @@
-import { defineManifest } from "@pi-controller/schema";
+import { defineManifest, readableByAll } from "@pi-controller/schema";
 
-export const manifest = defineManifest({ name: "topology" });
+export const manifest = defineManifest({ name: "topology", resources: { topology: readableByAll } });

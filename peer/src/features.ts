@@ -6,6 +6,7 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallFeature, peerPorts } from "@pi-controller/firewall";
+import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
@@ -18,6 +19,7 @@ import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { powerFeature } from "@pi-controller/power";
 import { provisioningFeature } from "@pi-controller/provisioning";
+import { topologyFeature } from "@pi-controller/topology";
 import { trustIntroduction } from "@pi-controller/trust";
 import { upgradesFeature } from "@pi-controller/upgrades";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
@@ -25,7 +27,9 @@ import { peerSetup } from "./doctor/peer-setup.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { ownVault, sealOf } from "./member/own-seal.ts";
+import { AcceptedSignatures, userSignatures } from "./member/user-signatures.ts";
 import {
+  ACCEPTED_FLAGS,
   CLUSTER_DATA,
   CLUSTER_KEYS,
   IDENTITY_CONTEST,
@@ -64,6 +68,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   });
   const address = meshAddressFeature(context(manifests.meshAddress));
   const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
+  const flags = createFlags(member, context);
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -90,6 +95,11 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     }),
     power,
     address,
+    flags,
+    topologyFeature(context(manifests.topology), {
+      flags,
+      locks: { list: () => [], observe: () => () => {} },
+    }),
     firewallFeature(context(manifests.firewall), {
       ownPorts: () => peerPorts(config, member.ports()),
       clusterPlace: () => clusters.place(),
@@ -124,6 +134,12 @@ function createIdentity(member: Member, context: Context, pins: PinsFeature): Me
     },
     { ...member.node, contestPath: join(member.config.dataDir, IDENTITY_CONTEST) },
   );
+}
+
+function createFlags({ config, security }: Member, context: Context): FlagsFeature {
+  const flags = context(manifests.flags);
+  const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED_FLAGS), flags.logger);
+  return flagsFeature({ ...flags, signatures: userSignatures(security.useCases, accepted) });
 }
 
 function createDoctor(member: Member, context: Context): MemberFeature {

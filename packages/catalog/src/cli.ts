@@ -3,6 +3,7 @@ import { cli as access } from "@pi-controller/access/cli";
 import { cli as backups } from "@pi-controller/backups/cli";
 import { cli as clusters } from "@pi-controller/clusters/cli";
 import { cli as firewall } from "@pi-controller/firewall/cli";
+import { cli as flags } from "@pi-controller/flags/cli";
 import { cli as identity } from "@pi-controller/identity/cli";
 import { cli as jobs } from "@pi-controller/jobs/cli";
 import { cli as kubernetes } from "@pi-controller/kubernetes/cli";
@@ -14,6 +15,7 @@ import { cli as operations } from "@pi-controller/operations/cli";
 import { cli as pins } from "@pi-controller/pins/cli";
 import { cli as power } from "@pi-controller/power/cli";
 import { cli as provisioning } from "@pi-controller/provisioning/cli";
+import { cli as topology } from "@pi-controller/topology/cli";
 import { cli as upgrades } from "@pi-controller/upgrades/cli";
 
 export const cli = {
@@ -21,6 +23,7 @@ export const cli = {
   backups,
   clusters,
   firewall,
+  flags,
   identity,
   jobs,
   kubernetes,
@@ -32,5 +35,6 @@ export const cli = {
   pins,
   power,
   provisioning,
+  topology,
   upgrades,
 } as const;

@@ -3,6 +3,7 @@ import * as access from "@pi-controller/access/contract";
 import * as backups from "@pi-controller/backups/contract";
 import * as clusters from "@pi-controller/clusters/contract";
 import * as firewall from "@pi-controller/firewall/contract";
+import * as flags from "@pi-controller/flags/contract";
 import * as identity from "@pi-controller/identity/contract";
 import * as jobs from "@pi-controller/jobs/contract";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
@@ -15,6 +16,7 @@ import * as operations from "@pi-controller/operations/contract";
 import * as pins from "@pi-controller/pins/contract";
 import * as power from "@pi-controller/power/contract";
 import * as provisioning from "@pi-controller/provisioning/contract";
+import * as topology from "@pi-controller/topology/contract";
 import * as upgrades from "@pi-controller/upgrades/contract";
 
 export const contracts = {
@@ -22,6 +24,7 @@ export const contracts = {
   backups,
   clusters,
   firewall,
+  flags,
   identity,
   jobs,
   kubernetes,
@@ -34,5 +37,6 @@ export const contracts = {
   pins,
   power,
   provisioning,
+  topology,
   upgrades,
 } as const;

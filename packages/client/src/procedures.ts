@@ -8,6 +8,8 @@ import type { CallOptions, ChangeOptions } from "./call-options.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 
+// The streams that `client.follow` takes.
+export { watchFlags } from "@pi-controller/flags/contract";
 export {
   type JobOutput,
   type JobUpdate,
@@ -16,6 +18,7 @@ export {
   readOutput,
   watchJob,
 } from "@pi-controller/jobs/follow";
+export { watchTopology } from "@pi-controller/topology/contract";
 
 export type Definition = ProcedureDefinition | UploadDefinition | DownloadDefinition;
 
@@ -27,7 +30,7 @@ export const definitions: readonly Definition[] = Object.values(contracts)
 
 /**
  * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. Those that yield are
- * WebSockets and have none: see `client.gpio.follow`.
+ * WebSockets and have none: see `client.follow`.
  */
 export type MeshMethods = {
   readonly [Noun in NounOf<Exported> as CamelCase<Noun>]: {

@@ -37,6 +37,8 @@ export const CLUSTER_KEYS = "cluster-keys";
 export const CLUSTER_DATA = "cluster-data";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
+/** The same for flags, which can change often enough to push the other decisions out of that file. */
+export const ACCEPTED_FLAGS = "accepted-flag-signatures";
 /** The data directory of the temporary peer that test-restores a backup. */
 export const TRIAL = "backup-trial";
 /** Files that users put there by hand. The peer does not own them. */
@@ -67,6 +69,7 @@ export const KEPT = [
   CLUSTER_KEYS,
   CLUSTER_DATA,
   ACCEPTED,
+  ACCEPTED_FLAGS,
   TRIAL,
 ];
 /**

@@ -10,6 +10,7 @@ import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
+import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
@@ -33,6 +34,7 @@ import {
   CLUSTER_DATA,
   CLUSTER_KEYS,
   IDENTITY_CONTEST,
+  LOCK_VOTER,
   RESTORED,
   SCHEDULE,
   TARGETS,
@@ -69,6 +71,12 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   const address = meshAddressFeature(context(manifests.meshAddress));
   const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
   const flags = createFlags(member, context);
+  const clusterLocks = clusterLocksFeature(context(manifests.locks), clusters.access);
+  const locks = locksFeature(context(manifests.locks), {
+    storage: new JournalStorage({ path: join(config.dataDir, LOCK_VOTER) }),
+    confirm: context(manifests.locks).confirm,
+    clusterLocks: clusterLocks.backend,
+  });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -94,11 +102,13 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       watchPackages: watchDpkg,
     }),
     power,
+    clusterLocks,
+    locks,
     address,
     flags,
     topologyFeature(context(manifests.topology), {
       flags,
-      locks: { list: () => [], observe: () => () => {} },
+      locks: locks.locks,
     }),
     firewallFeature(context(manifests.firewall), {
       ownPorts: () => peerPorts(config, member.ports()),

@@ -21,6 +21,8 @@ export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
 export const DOCUMENT_CLOCKS = "document-clocks";
 /** The expiry times of the leases on this node's pins. */
 export const GPIO_LEASES = "gpio-leases";
+/** What this node has promised as a voter for locks. */
+export const LOCK_VOTER = "lock-voter";
 /** Exists while another machine has this node's identity. */
 export const IDENTITY_CONTEST = "identity-contest";
 /** Large files, each under its hash. */
@@ -61,6 +63,7 @@ export const KEPT = [
   LEAF,
   TPM_KEY,
   GPIO_LEASES,
+  LOCK_VOTER,
   IDENTITY_CONTEST,
   FILES,
   RESTORED,

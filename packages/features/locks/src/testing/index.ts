@@ -1,0 +1,8 @@
+import { LockEngine } from "../engine.ts";
+import { locksFeature } from "../feature.ts";
+
+export { MemoryStorage } from "./memory-storage.ts";
+
+/** `locksFeature` without its `import()`, which takes real time and so would make a simulation unrepeatable. */
+export const createLocks: typeof locksFeature = (context, ports, options) =>
+  locksFeature(context, ports, { ...options, loadEngine: async () => LockEngine });

@@ -23,7 +23,11 @@ export const jobFlags = {
   memory: { value: "SIZE", help: "Memory to reserve, such as 64M; also the limit" },
   arch: { value: "arm|arm64|x64", choices: ["arm", "arm64", "x64"], help: "Needs this architecture" },
   label: { value: "KEY=VALUE", multiple: true, help: "Needs a node with this label" },
-  pin: { value: "PIN", multiple: true, help: "Needs this pin to be free, such as GPIO17" },
+  pin: {
+    value: "PIN[=MODE[:SAFE]]",
+    multiple: true,
+    help: "Reserve a pin, such as GPIO4 or GPIO17=output:low",
+  },
   device: { value: "DEVICE", multiple: true, help: "Needs this device, such as i2c-1:0x48 or spi-0.0" },
 
   name: { value: "NAME", help: "The job's name; required for a schedule or service" },

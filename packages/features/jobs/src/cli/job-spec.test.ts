@@ -17,13 +17,17 @@ describe("the flags of a job", () => {
     expect(
       spec({
         memory: "1.5G",
-        pin: ["gpio17,GPIO18"],
+        pin: ["gpio17,GPIO18=output:low"],
         "time-limit": "1h30m",
         env: ["LANG", "A=b=c"],
         schedule: "@daily",
       }),
     ).toMatchObject({
-      needs: { memoryBytes: 1.5 * 1024 ** 3, pins: ["GPIO17", "GPIO18"] },
+      needs: {
+        memoryBytes: 1.5 * 1024 ** 3,
+        pins: ["GPIO17", "GPIO18"],
+        pinSettings: { GPIO18: { mode: "output", onExpire: "low" } },
+      },
       timeLimitMs: 5_400_000,
       env: { LANG: "de", A: "b=c" },
       schedule: { cron: "@daily", timeZone: "Europe/Berlin" },

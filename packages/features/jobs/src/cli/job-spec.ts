@@ -16,6 +16,7 @@ const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
   nodes: "node",
   outputs: "output-file",
   pins: "pin",
+  pinSettings: "pin",
 };
 
 /** Combines a job file with the command line, which wins. Variables, secrets and files add up. */
@@ -50,7 +51,7 @@ export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec
       memoryBytes: options.memory === undefined ? undefined : bytesOf(options.memory),
       architecture: options.arch,
       labels: options.label?.join(","),
-      pins: options.pin && listOf(options.pin).map((pin) => pin.toUpperCase()),
+      ...(options.pin && pinsOf(listOf(options.pin))),
       devices: options.device && listOf(options.device).map((device) => device.toLowerCase()),
     },
     schedule: scheduleOf(options, surroundings),
@@ -107,6 +108,25 @@ function scheduleOf(options: JobOptions, { timeZone }: Surroundings): object | u
   const stray = (["time-zone", "missed", "overlap"] as const).find((flag) => options[flag] !== undefined);
   if (stray !== undefined) throw new UsageError(`--${stray} needs a --schedule`);
   return undefined;
+}
+
+/** @param entries such as `GPIO4` or `GPIO17=output:low` */
+function pinsOf(entries: readonly string[]): object {
+  const pins = entries.map((entry) => {
+    const [, pin, mode, onExpire] =
+      /^([^=]*)(?:=(input$|output|pwm)(?::(input|low|high))?)?$/.exec(entry) ?? [];
+    if (pin === undefined) {
+      throw new UsageError(
+        `--pin must be like GPIO4, GPIO4=input, GPIO17=output:low or GPIO18=pwm, not “${entry}”`,
+      );
+    }
+    return [pin.toUpperCase(), mode && { mode, ...(onExpire && { onExpire }) }] as const;
+  });
+  const settings = pins.filter(([, setting]) => setting !== undefined);
+  return {
+    pins: pins.map(([pin]) => pin),
+    ...(settings.length > 0 && { pinSettings: Object.fromEntries(settings) }),
+  };
 }
 
 function variableOf(entry: string, env: NodeJS.ProcessEnv): readonly [string, string] {

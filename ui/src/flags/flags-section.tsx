@@ -1,4 +1,11 @@
-import { type Flag, type FlagValue, listFlags, setFlag, undoFlag } from "@pi-controller/flags/contract";
+import {
+  type Flag,
+  type FlagValue,
+  listFlags,
+  setFlag,
+  signFlags,
+  undoFlag,
+} from "@pi-controller/flags/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedTable } from "../components/list-table.tsx";
@@ -16,7 +23,7 @@ export function FlagsSection() {
   const may = useMay();
   const nameOf = useNameOf();
   const changes = useChanges(({ type }) => type.startsWith("flags."), 3);
-  const flags = useLoaded(async (peer, call) => (await peer.call(listFlags, {}, call)).items, [changes]);
+  const flags = useLoaded((peer, call) => peer.call(listFlags, {}, call), [changes]);
   const undoing = useSubmission(flags.reload);
   const [editing, setEditing] = useState<Flag | "new" | null>(null);
   const overridesCell = ({ overrides }: Flag) => {
@@ -46,9 +53,10 @@ export function FlagsSection() {
       }
     >
       <SubmissionError of={undoing} what="Cannot undo" />
+      {flags.value !== null && <SignatureWarnings {...flags.value} onSigned={flags.reload} />}
       <LoadedTable
         label="Flags"
-        loaded={flags}
+        loaded={{ ...flags, value: flags.value?.items ?? null }}
         keyOf={({ name }) => name}
         empty="No flags yet."
         columns={[
@@ -68,6 +76,35 @@ export function FlagsSection() {
         />
       )}
     </Section>
+  );
+}
+
+interface WarningProperties {
+  readonly needSigning: readonly string[];
+  readonly unverified: readonly string[];
+  readonly onSigned: () => void;
+}
+
+function SignatureWarnings({ needSigning, onSigned, unverified }: WarningProperties) {
+  const client = useClient();
+  const maySign = useMay()("update", "flags");
+  const signing = useSubmission(onSigned);
+  const sign = () => void signing.run(() => client.call(signFlags, {}));
+  return (
+    <>
+      <SubmissionError of={signing} what="Cannot sign" />
+      {needSigning.length > 0 && (
+        <p class="warning">
+          New nodes would reject these flags, because their signatures have lapsed: {needSigning.join(", ")}.{" "}
+          {maySign && <Button text="Sign again" look="inline" disabled={signing.busy} onClick={sign} />}
+        </p>
+      )}
+      {unverified.length > 0 && (
+        <p class="warning">
+          This node ignores changes whose signatures it cannot verify: {unverified.join(", ")}.
+        </p>
+      )}
+    </>
   );
 }
 

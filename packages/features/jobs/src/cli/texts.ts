@@ -7,7 +7,7 @@ export const jobColumns: readonly Column<Job>[] = [
   { title: "Name", of: ({ name }) => name },
   { title: "State", of: ({ state }) => state },
   { title: "Where", of: placementText },
-  { title: "When", of: scheduleText, verdictText },
+  { title: "When", of: scheduleText },
   { title: "Next run", isWide: true, of: ({ nextRunAt }) => nextRunAt && timeText(nextRunAt) },
   { title: "Age", of: ({ submittedAt }) => ageText(submittedAt) },
   { title: "By", isWide: true, of: ({ submittedBy }) => submittedBy },

@@ -7,7 +7,7 @@ import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useClient } from "../context.ts";
-import { documentWithoutInlineStyles } from "./without-inline-styles.ts";
+import { withoutStyleElements } from "./without-inline-styles.ts";
 
 const CONNECTED = "Connected. Press Ctrl+Shift+M to move the keyboard focus out of the terminal.";
 
@@ -45,7 +45,6 @@ export function TerminalScreen({ session }: { readonly session: TerminalSession 
 function createTerminal(element: HTMLElement, onLeave: () => void) {
   const style = getComputedStyle(element);
   const terminal = new Terminal({
-    documentOverride: documentWithoutInlineStyles(),
     fontFamily: style.fontFamily,
     fontSize: 14,
     scrollback: 5_000,
@@ -53,12 +52,13 @@ function createTerminal(element: HTMLElement, onLeave: () => void) {
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);
-  terminal.attachCustomKeyEventHandler(({ code, ctrlKey, shiftKey }) => {
-    const leaves = ctrlKey && shiftKey && code === "KeyM";
-    if (leaves) onLeave();
-    return !leaves;
+  terminal.attachCustomKeyEventHandler((event) => {
+    if (!(event.ctrlKey && event.shiftKey && event.key.toLowerCase() === "m")) return true;
+    event.preventDefault();
+    onLeave();
+    return false;
   });
-  terminal.open(element);
+  withoutStyleElements(() => terminal.open(element));
   fit.fit();
   terminal.focus();
   const resizes = new ResizeObserver(() => fit.fit());

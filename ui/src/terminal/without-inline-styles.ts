@@ -1,22 +1,22 @@
 // xterm.js writes <style> elements and `style` attributes, which the UI's content security policy blocks. The policy does allow
 // scripts to set styles through the CSS object model, so this sends both that way instead of weakening the policy.
 
-// For 24-bit colours. xterm.js creates these spans from the global document, so there is no narrower place for this.
+// For 24-bit colours. xterm.js creates these spans whenever it renders, so this has to stay in place.
 HTMLSpanElement.prototype.setAttribute = function setAttribute(name: string, value: string): void {
   if (name === "style") this.style.cssText = value;
   else Element.prototype.setAttribute.call(this, name, value);
 };
 
-/** A view of the document for xterm.js's `documentOverride`, in which new <style> elements are constructed style sheets. */
-export function documentWithoutInlineStyles(): Document {
-  const createElement = (name: string) => (name === "style" ? styleStandIn() : document.createElement(name));
-  return new Proxy(document, {
-    get(target, key) {
-      if (key === "createElement") return createElement;
-      const value: unknown = Reflect.get(target, key);
-      return typeof value === "function" ? (value.bind(target) as unknown) : value;
-    },
-  });
+/** Runs `create`, and turns the <style> elements that it creates into constructed style sheets. xterm.js creates all in `open`. */
+export function withoutStyleElements(create: () => void): void {
+  const createElement = document.createElement.bind(document);
+  const value = (name: string) => (name === "style" ? styleStandIn() : createElement(name));
+  Object.defineProperty(document, "createElement", { configurable: true, value });
+  try {
+    create();
+  } finally {
+    Reflect.deleteProperty(document, "createElement");
+  }
 }
 
 /** An inert element whose text is applied as a style sheet, until it is removed. */
@@ -27,7 +27,7 @@ function styleStandIn(): HTMLElement {
     document.adoptedStyleSheets = document.adoptedStyleSheets.filter((each) => each !== sheet);
   };
   return Object.defineProperties(document.createElement("template"), {
-    textContent: { set: (css: string) => void sheet.replaceSync(css) },
+    textContent: { set: sheet.replaceSync.bind(sheet) },
     remove: { value: remove },
   });
 }

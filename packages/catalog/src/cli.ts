@@ -7,6 +7,7 @@ import { cli as flags } from "@pi-controller/flags/cli";
 import { cli as identity } from "@pi-controller/identity/cli";
 import { cli as jobs } from "@pi-controller/jobs/cli";
 import { cli as kubernetes } from "@pi-controller/kubernetes/cli";
+import { cli as locks } from "@pi-controller/locks/cli";
 import { cli as logs } from "@pi-controller/logs/cli";
 import { cli as machine } from "@pi-controller/machine/cli";
 import { cli as meshAddress } from "@pi-controller/mesh-address/cli";
@@ -27,6 +28,7 @@ export const cli = {
   identity,
   jobs,
   kubernetes,
+  locks,
   logs,
   machine,
   meshAddress,

@@ -64,7 +64,9 @@ export class LockVoter {
       this.#promised(name, terms);
     }
     const note = state.notes.get(name, state.uptimeMs);
-    if (!this.#survivesCrash(name, terms)) await state.flush();
+    // After a crash, the voter must either know this promise, or outwait it without reviving an older one.
+    if (terms.ttlMs > state.header.unwrittenTtlMs) await state.writePromise(name);
+    else if (state.mayRestorePromise(name)) await state.flush();
     return { result: "promised", note };
   }
 
@@ -80,7 +82,7 @@ export class LockVoter {
     }
     const { holder, token, ttlMs } = promise;
     const note = state.notes.get(name, state.uptimeMs);
-    if (!state.isPromiseWritten(name)) await state.flush();
+    await state.writePromise(name);
     return { result: "renewed", terms: { id, token, holder, ttlMs }, note };
   }
 
@@ -158,7 +160,7 @@ export class LockVoter {
     if (token > tokenCeiling) state.updateHeader({ tokenCeiling: token + TOKEN_RESERVE });
     if (ttlMs > unwrittenTtlMs && ttlMs <= MAX_UNWRITTEN_TTL_MS)
       state.updateHeader({ unwrittenTtlMs: ttlMs });
-    state.promiseChanged(name);
+    state.promiseMade(name);
     this.#sweeper.ensure(SWEEP_INTERVAL_MS);
     listener.onChange();
   }
@@ -170,13 +172,6 @@ export class LockVoter {
     const waiters = this.#waiters.get(name);
     this.#waiters.delete(name);
     if (waiters !== undefined) listener.onFree(name, [...waiters]);
-  }
-
-  /** After a crash, the voter must either know a promise, or outwait it without reviving an older one of that lock. */
-  #survivesCrash(name: string, { ttlMs }: Terms): boolean {
-    const { state } = this.#components;
-    if (state.isPromiseWritten(name)) return true;
-    return ttlMs <= state.header.unwrittenTtlMs && !state.mayRestorePromise(name);
   }
 
   #sweepNotes(): void {

@@ -49,6 +49,8 @@ export class VoterState {
   #dirty = new Set<string>();
   /** Keys that may be on the disk, including those of a running or failed write. */
   readonly #possiblyWritten = new Set<string>();
+  /** Keys of new promises, oldest first, with the time when they are due. Until then they are written as absent. */
+  readonly #deferred = new Map<string, number>();
   /** Keys of the running write. */
   #writing: ReadonlySet<string> = new Set();
 
@@ -59,6 +61,7 @@ export class VoterState {
     this.#run = randomId(random);
     this.#header = this.#writtenHeader = emptyHeader(random);
     this.#writeBehind = new SingleTimer(clock, () => {
+      this.#endDeferrals(clock.monotonic());
       this.flush().catch((error: unknown) => logger.warn({ error }, "Could not store the locks"));
     });
   }
@@ -146,8 +149,15 @@ export class VoterState {
     return this.#header === this.#writtenHeader;
   }
 
-  /** Schedules the write of a lock's promise, or its removal. */
+  /** Schedules the write of a new promise, unless it ends soon. The next write only removes its predecessor. */
+  promiseMade(name: string): void {
+    this.promiseChanged(name);
+    this.#deferred.set(PROMISE_PREFIX + name, this.#components.clock.monotonic() + this.#writeBehindMs);
+  }
+
+  /** Includes a lock's promise, or its removal, in the next write, and schedules one. */
   promiseChanged(name: string): void {
+    this.#deferred.delete(PROMISE_PREFIX + name);
     this.#markDirty(PROMISE_PREFIX + name);
   }
 
@@ -155,8 +165,11 @@ export class VoterState {
     this.#markDirty(NOTE_PREFIX + name);
   }
 
-  isPromiseWritten(name: string): boolean {
-    return !this.#dirty.has(PROMISE_PREFIX + name) && !this.#writing.has(PROMISE_PREFIX + name);
+  /** Resolves once a lock's present promise is durable. @throws the storage's errors */
+  async writePromise(name: string): Promise<void> {
+    const key = PROMISE_PREFIX + name;
+    if (this.#deferred.delete(key)) this.#dirty.add(key);
+    if (this.#dirty.has(key) || this.#writing.has(key)) await this.flush();
   }
 
   /** Whether a crash now could bring back some promise of this lock. */
@@ -171,6 +184,7 @@ export class VoterState {
 
   /** Stores all promises, so that the next start need not wait for forgotten ones. Make no promise after this. */
   async close(): Promise<void> {
+    this.#endDeferrals(Number.POSITIVE_INFINITY);
     this.#writeBehind.cancel();
     if (this.#header.set === undefined) return;
     this.updateHeader({ unwrittenTtlMs: 0 });
@@ -199,11 +213,20 @@ export class VoterState {
         { ...note, keepUntilMs: uptimeMs + withDrift(keepMs) },
       ]),
     );
+    this.#deferred.clear();
     this.#dirty = new Set([
       ...this.#possiblyWritten,
       ...promises.map(({ name }) => PROMISE_PREFIX + name),
       ...notes.map(({ name }) => NOTE_PREFIX + name),
     ]);
+  }
+
+  #endDeferrals(untilMs: number): void {
+    for (const [key, dueAtMs] of this.#deferred) {
+      if (dueAtMs > untilMs) return this.#writeBehind.set(dueAtMs - untilMs);
+      this.#deferred.delete(key);
+      this.#dirty.add(key);
+    }
   }
 
   #markDirty(key: string): void {
@@ -241,6 +264,7 @@ export class VoterState {
   }
 
   #encode(key: string): string | undefined {
+    if (this.#deferred.has(key)) return undefined;
     if (key.startsWith(PROMISE_PREFIX)) {
       const promise = this.#promises.all.get(key.slice(PROMISE_PREFIX.length));
       return promise && encodePromise(promise, this.#components.clock.monotonic());

@@ -24,6 +24,7 @@ export type {
   ProcedureStreamHandlers,
   ProcedureStreamStatus,
   StreamDefinition,
+  StreamQuery,
 } from "./procedure-stream.ts";
 export type { StreamGap, StreamPosition, StreamStatus } from "./stream-status.ts";
 export type { ClientClock, ClientRandom } from "./time.ts";

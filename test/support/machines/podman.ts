@@ -13,7 +13,7 @@ export const BUSYBOX_IMAGE = "localhost/busybox:test";
 const IMAGE_ARCHIVE = "/usr/share/containers/busybox.tar";
 const PACKAGES = [
   ...["catatonit", "conmon", "crun", "golang-github-containers-common", "podman"],
-  ...["libassuan0", "libgpgme11", "libsubid4", "libyajl2"],
+  ...["libassuan0", "libglib2.0-0", "libgpgme11", "libsubid4", "libyajl2"],
 ];
 const SETTINGS = {
   // Overlays cannot be stacked on the machine's own.

@@ -97,7 +97,6 @@ function lifeCycle({ id, timeLimitMs }: RunSpec, { live, state }: RunPlaces): re
     ...(timeLimitMs === undefined
       ? []
       : [`RuntimeMaxSec=${Math.ceil((timeLimitMs + TIME_LIMIT_SLACK_MS) / 1_000)}`]),
-    `StandardInput=file:${live}/spec`,
     // The peer reads the supervisor's files through this group.
     `Group=${PEER_GROUP}`,
     `RuntimeDirectory=pi-controller-jobs/${id}`,

@@ -2,8 +2,8 @@
 # Supervises one run: starts its program, keeps a bounded copy of its output, and ends it on time. README.md beside this file
 # describes the files and commands.
 #
-#   job-supervisor.pl run LIVE STATE < SPEC    the main process of the run's unit
-#   job-supervisor.pl finish LIVE STATE        records the result, once systemd has killed whatever was left
+#   job-supervisor.pl run LIVE STATE       the main process of the run's unit
+#   job-supervisor.pl finish LIVE STATE    records the result, once systemd has killed whatever was left
 #
 # This is Perl because there is one process for each run: it starts in milliseconds and takes 1 MB, where Node takes 10 MB and,
 # on a small Pi, half a second. It may only use the modules of perl-base, which every Debian system has.
@@ -46,7 +46,7 @@ $action eq 'run' ? run() : finish();
 sub run {
   umask 027;
   read_spec();
-  # Ending a run for good takes two steps, so this program may have been started in between.
+  # A restarted peer may have given up on the run while it was being started.
   return if -e "$state/exit";
   write_file("$state/started", '');
   write_file("$live/private-output", '') if $spec{terminal};
@@ -71,8 +71,9 @@ sub run {
   finish() unless $notify_socket;
 }
 
-# The spec is a list of NAME=VALUE, each ended by a NUL.
+# The spec is a list of NAME=VALUE, each ended by a NUL. It comes from a file in RAM, or else from standard input.
 sub read_spec {
+  open STDIN, '<', "$live/spec" if -e "$live/spec";
   local $/ = "\0";
   %spec = map { $_ => [] } qw(arg env input output);
   while (my $field = <STDIN>) {

@@ -10,7 +10,7 @@ export interface Launcher {
   capabilities(): Promise<RunnerCapabilities>;
   /** Resolves once the supervisor accepts commands, or has ended. */
   launch(spec: RunSpec, inputs: readonly InputFile[]): Promise<void>;
-  /** For a run whose supervisor is gone: makes sure that nothing of it is left running, and that it has an exit status. */
+  /** For a run whose supervisor is gone: sees to it that nothing is left running, and that an exit status follows. */
   settle(id: string): Promise<void>;
   pinsDirectory(id: string): Promise<string>;
   /** Deletes all directories of a run. */

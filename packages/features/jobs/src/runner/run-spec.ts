@@ -117,7 +117,7 @@ function scriptPath(workDirectory: string): string {
   return `${workDirectory}/.script`;
 }
 
-/** Encodes what job-supervisor.pl reads from its standard input. */
+/** Encodes the spec that job-supervisor.pl reads. */
 export function encodeSpec(spec: RunSpec, execution: Execution): string {
   const { program, terminal, timeLimitMs } = spec;
   const fields = {

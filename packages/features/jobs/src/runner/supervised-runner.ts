@@ -133,12 +133,12 @@ export class SupervisedRunner implements Runner {
   async #exitOf(id: string): Promise<RunExit | undefined> {
     await this.#launched(id);
     const state = this.#state(id);
-    if (!existsSync(state)) return LOST;
+    if (!existsSync(this.#live(id)) && !existsSync(state)) return LOST;
     const exit = await readExit(state);
     if (exit !== undefined || hasSupervisor(this.#live(id))) return exit;
     try {
       await this.#launcher.settle(id);
-      return (await readExit(state)) ?? LOST;
+      return await readExit(state);
     } catch (error) {
       this.#logger.warn({ error, run: id }, "Could not clean up after a run that has lost its supervisor");
       return undefined;

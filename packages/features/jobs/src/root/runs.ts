@@ -4,7 +4,15 @@ import { listFolder, type RootAccess, runChecked, STOP_WITHIN_MS } from "@pi-con
 import { MeshError } from "@pi-controller/schema";
 import type { RunSpec } from "../runner/run-spec.ts";
 import { allowsRoot, hasPodman } from "./capabilities.ts";
-import { PEER_GROUP, PINS_DIRECTORY, placesOf, SETTINGS_FILE, SLICE, STATE_DIRECTORY } from "./places.ts";
+import {
+  LIVE_DIRECTORY,
+  PEER_GROUP,
+  PINS_DIRECTORY,
+  placesOf,
+  SETTINGS_FILE,
+  SLICE,
+  STATE_DIRECTORY,
+} from "./places.ts";
 import { CONTAINER_INIT } from "./podman.ts";
 import { planUnit } from "./unit.ts";
 
@@ -74,6 +82,7 @@ export async function removeRun(access: RootAccess, id: string): Promise<void> {
 
 export async function removeAllRuns(access: RootAccess): Promise<void> {
   await runChecked(access, "systemctl", ["stop", SLICE], { timeoutMs: STOP_WITHIN_MS });
+  await access.remove(LIVE_DIRECTORY);
   for (const name of await listFolder(access, PINS_DIRECTORY))
     await access.remove(`${PINS_DIRECTORY}/${name}`);
   await access.remove(STATE_DIRECTORY);

@@ -67,7 +67,7 @@ export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
   const { live, state, unit } = places;
   const confine = spec.program.kind === "image" ? inContainer : spec.asRoot ? asRoot : inSandbox;
   const { execution, files, properties } = confine(spec, places, facts);
-  const all = [...properties, ...lifeCycle(spec, places), ...limits(spec)];
+  const all = [...lifeCycle(spec, places), ...limits(spec), ...properties];
   return {
     files: [...files, { path: `${live}/spec`, text: encodeSpec(spec, execution), mode: 0o600 }],
     args: [
@@ -84,7 +84,7 @@ export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
   };
 }
 
-function lifeCycle({ id, timeLimitMs }: RunSpec, { live, state }: RunPlaces): readonly string[] {
+function lifeCycle({ id, terminal, timeLimitMs }: RunSpec, { live, state }: RunPlaces): readonly string[] {
   return [
     // The supervisor arms the watchdog for the deadline. The run's own processes cannot.
     "Type=notify",
@@ -101,9 +101,11 @@ function lifeCycle({ id, timeLimitMs }: RunSpec, { live, state }: RunPlaces): re
     `Group=${PEER_GROUP}`,
     `RuntimeDirectory=pi-controller-jobs/${id}`,
     "RuntimeDirectoryMode=0751",
+    // A terminal's output is not copied to the card, so it has to stay here until the run is removed.
+    ...(terminal === undefined ? [] : ["RuntimeDirectoryPreserve=yes"]),
     `StateDirectory=pi-controller-jobs/${id}`,
     "StateDirectoryMode=0750",
-    `ExecStopPost=+/usr/bin/perl ${SUPERVISOR} finish ${live} ${state}`,
+    `ExecStopPost=-+/usr/bin/perl ${SUPERVISOR} finish ${live} ${state}`,
   ];
 }
 

@@ -3,7 +3,7 @@
 # describes the files and commands.
 #
 #   job-supervisor.pl run LIVE STATE       the main process of the run's unit
-#   job-supervisor.pl finish LIVE STATE    records the result, once systemd has killed whatever was left
+#   job-supervisor.pl finish LIVE STATE    records the result, however that process has ended
 #
 # This is Perl because there is one process for each run: it starts in milliseconds and takes 1 MB, where Node takes 10 MB and,
 # on a small Pi, half a second. It may only use the modules of perl-base, which every Debian system has.
@@ -23,10 +23,10 @@ my $WATCHDOG_LAG_SECONDS = 0.25;
 my $ORPHAN_SECONDS = 60;
 my ($STDOUT, $STDERR) = (1, 2);
 # From the kernel's asm-generic/ioctls.h.
-my ($TIOCSPTLCK, $TIOCGPTN, $TIOCSWINSZ) = (0x40045431, 0x80045430, 0x5414);
+my ($TIOCSPTLCK, $TIOCGPTN, $TIOCSCTTY, $TIOCSWINSZ) = (0x40045431, 0x80045430, 0x540E, 0x5414);
 
 my ($action, $live, $state) = @ARGV;
-my $notify_socket = $ENV{NOTIFY_SOCKET};
+my $is_unit = defined $ENV{INVOCATION_ID};
 
 my %spec;
 my ($child, $terminal, $control);
@@ -63,12 +63,12 @@ sub run {
   my $status = eval { prepare_directory(); start_child() ? supervise() : '-' };
   if (!defined $status) {
     append_output($STDERR, "pi-controller: $@");
-    signal_child('KILL');
+    kill_all();
     $status = 126 << 8;
   }
   write_file("$live/status", ($reason // 'exited') . " $status");
   keep_output_files() if $child && ($reason // '') ne 'deadline';
-  finish() unless $notify_socket;
+  finish() unless $is_unit;
 }
 
 # The spec is a list of NAME=VALUE, each ended by a NUL. It comes from a file in RAM, or else from standard input.
@@ -145,8 +145,7 @@ sub open_terminal {
     && ioctl($terminal, $TIOCSPTLCK, $unlocked)
     && ioctl($terminal, $TIOCGPTN, $number)
     or die "cannot create a terminal: $!\n";
-  $spec{terminal_path} = '/dev/pts/' . unpack 'i', $number;
-  sysopen my $device, $spec{terminal_path}, O_RDWR | O_NOCTTY or die "cannot open the terminal: $!\n";
+  sysopen my $device, '/dev/pts/' . unpack('i', $number), O_RDWR | O_NOCTTY or die "cannot open the terminal: $!\n";
   chown $spec{user}, -1, $device if $spec{user};
   resize(split ' ', $spec{terminal});
   $streams{$STDOUT} = $terminal;
@@ -158,8 +157,7 @@ sub become_program {
   my @stdio = @_;
   POSIX::dup2(fileno $stdio[$_], $_) for 0 .. 2;
   POSIX::setsid();
-  # The first terminal that the leader of a session opens becomes its controlling terminal.
-  if ($terminal) { open my $device, '+<', $spec{terminal_path} or die "cannot open the terminal: $!\n" }
+  if ($terminal) { ioctl $stdio[0], $TIOCSCTTY, 0 or die "cannot take control of the terminal: $!\n" }
   $SIG{$_} = 'DEFAULT' for qw(HUP INT QUIT PIPE TERM);
   setpriority 0, 0, 10;
   # When memory runs out, the kernel kills the program rather than its supervisor or the peer.
@@ -196,8 +194,8 @@ sub supervise {
     read_output() if now() >= $throttled_until;
   }
   my $status = $?;
-  signal_child('KILL');
-  # Bounded, because a process that has left the group may still be printing.
+  kill_all();
+  # Bounded, because without a cgroup a process that has left the group may still be printing.
   for (1 .. 64) { read_output() or last }
   return $status;
 }
@@ -221,7 +219,7 @@ sub check_times {
   signal_child('KILL') if defined $grace_end && $now >= $grace_end;
   if (defined $deadline && $now >= $deadline) {
     $reason //= 'deadline';
-    signal_child('KILL');
+    kill_all();
   }
 }
 
@@ -256,6 +254,16 @@ sub stop {
 sub signal_child {
   my ($signal) = @_;
   kill $signal, -$child if $child;
+}
+
+# Under systemd, this also reaches containers and processes that have left the group, and returns once they are dead.
+sub kill_all {
+  signal_child('KILL');
+  my $path = cgroup_file('name=systemd', 'cgroup.procs', 'cgroup.procs') // return;
+  while (my @others = grep { $_ > 0 && $_ != $$ } split ' ', read_file($path) // '') {
+    kill 'KILL', @others;
+    select undef, undef, undef, 0.005;
+  }
 }
 
 sub set_deadline {
@@ -332,6 +340,8 @@ sub keep_output_files {
 
 sub finish {
   umask 022;
+  # After the watchdog has killed the supervisor, systemd would kill the rest only when this is done.
+  kill_all() if $is_unit;
   return if -e "$state/exit";
   my %reason_of_result = (watchdog => 'deadline', timeout => 'time-limit', 'oom-kill' => 'out-of-memory');
   my ($cause, $status) = split ' ', read_file("$live/status") // '';
@@ -352,13 +362,20 @@ sub finish {
 }
 
 sub has_run_out_of_memory {
-  return 0 unless $ENV{SERVICE_RESULT};
+  my $path = cgroup_file('memory', 'memory.oom_control', 'memory.events') // return 0;
+  return (read_file($path) // '') =~ /^oom_kill [1-9]/m;
+}
+
+# The path of a file in the run's own cgroup, for version 1 or 2 of cgroups. Undefined if the run has no cgroup to itself.
+sub cgroup_file {
+  my ($controller, $v1_name, $v2_name) = @_;
+  return undef unless $is_unit;
   my $groups = read_file('/proc/self/cgroup') // '';
-  my $counters =
-      $groups =~ /^\d+:memory:(.*)$/m ? read_file("/sys/fs/cgroup/memory$1/memory.oom_control")
-    : $groups =~ /^0::(.*)$/m         ? read_file("/sys/fs/cgroup$1/memory.events")
-    :                                   undef;
-  return ($counters // '') =~ /^oom_kill [1-9]/m;
+  my $own = qr{/.*/pi-controller-job-[^/\n]+\.service};
+  my $hierarchy = $controller =~ s/\Aname=//r;
+  return "/sys/fs/cgroup/$hierarchy$1/$v1_name" if $groups =~ /^\d+:$controller:($own)$/m;
+  return "/sys/fs/cgroup$1/$v2_name" if $groups =~ /^0::($own)$/m;
+  return undef;
 }
 
 # Seconds on a clock that the peer can read too. See machineSeconds in run-spec.ts.
@@ -370,10 +387,10 @@ sub now {
 # See sd_notify(3).
 sub notify {
   my ($message) = @_;
-  return unless $notify_socket;
+  my $address = $ENV{NOTIFY_SOCKET} // return;
   require Socket;
   socket my $socket, Socket::AF_UNIX(), Socket::SOCK_DGRAM(), 0 or die "cannot reach systemd: $!\n";
-  send $socket, $message, 0, Socket::pack_sockaddr_un($notify_socket =~ s/\A@/\0/r);
+  send $socket, $message, 0, Socket::pack_sockaddr_un($address =~ s/\A@/\0/r);
 }
 
 sub copy {

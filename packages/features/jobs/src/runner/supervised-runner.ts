@@ -99,7 +99,8 @@ export class SupervisedRunner implements Runner {
     for (;;) {
       // In this order, because output that is read after the end is complete.
       const hasEnded = (await this.#exitOf(id)) !== undefined;
-      const page = await readSegment(hasEnded ? this.#state(id) : this.#live(id), cursor);
+      const isInRam = !hasEnded || existsSync(join(this.#live(id), "private-output"));
+      const page = await readSegment(isInRam ? this.#live(id) : this.#state(id), cursor);
       if (page.chunks.length > 0) return { ...page, isEnd: false };
       const leftMs = untilMs - this.#clock.monotonic();
       if (hasEnded || leftMs <= 0) return { ...page, isEnd: hasEnded };

@@ -73,6 +73,7 @@ export function describeProcessContract(name: string, machine: () => RunnerUnder
       await runner.write(id, Buffer.from("\x03"));
       const { exitCode, signal } = await runner.wait(id);
       expect(signal ?? exitCode).toBeOneOf(["SIGINT", 130]);
+      expect((await outputOf(runner, id)).stdout).toContain("got hello");
     });
   });
 }

@@ -9,6 +9,7 @@ import { firewallFeature, peerPorts } from "@pi-controller/firewall";
 import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
+import { type JobsPorts, jobsFeature } from "@pi-controller/jobs";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
 import { logsFeature } from "@pi-controller/logs";
@@ -26,6 +27,7 @@ import { upgradesFeature } from "@pi-controller/upgrades";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { peerSetup } from "./doctor/peer-setup.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
+import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { ownVault, sealOf } from "./member/own-seal.ts";
 import { AcceptedSignatures, userSignatures } from "./member/user-signatures.ts";
@@ -34,6 +36,7 @@ import {
   CLUSTER_DATA,
   CLUSTER_KEYS,
   IDENTITY_CONTEST,
+  JOBS,
   LOCK_VOTER,
   RESTORED,
   SCHEDULE,
@@ -104,6 +107,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     power,
     clusterLocks,
     locks,
+    createJobs(member, context, { locks: locks.locks, pins: jobPinsPorts(member, pins.local) }),
     address,
     flags,
     topologyFeature(context(manifests.topology), {
@@ -150,6 +154,18 @@ function createFlags({ config, security }: Member, context: Context): FlagsFeatu
   const flags = context(manifests.flags);
   const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED_FLAGS), flags.logger);
   return flagsFeature({ ...flags, signatures: userSignatures(security.useCases, accepted) });
+}
+
+function createJobs(
+  member: Member,
+  context: Context,
+  ports: Pick<JobsPorts, "locks" | "pins">,
+): MemberFeature {
+  return jobsFeature(
+    context(manifests.jobs),
+    { ...ports, signAsUser: member.security.signAsUser, vault: ownVault(member.privateKey, "job secrets") },
+    { directory: join(member.config.dataDir, JOBS) },
+  );
 }
 
 function createDoctor(member: Member, context: Context): MemberFeature {

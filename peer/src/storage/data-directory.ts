@@ -25,6 +25,8 @@ export const GPIO_LEASES = "gpio-leases";
 export const LOCK_VOTER = "lock-voter";
 /** Exists while another machine has this node's identity. */
 export const IDENTITY_CONTEST = "identity-contest";
+/** The jobs that this node knows, its runs, and their secrets and files. */
+export const JOBS = "jobs";
 /** Large files, each under its hash. */
 export const FILES = "files";
 /** What remains to be applied from the backup that this node was restored from. */
@@ -66,6 +68,7 @@ export const KEPT = [
   LOCK_VOTER,
   IDENTITY_CONTEST,
   FILES,
+  JOBS,
   RESTORED,
   TARGETS,
   SCHEDULE,

@@ -45,10 +45,10 @@ export const submitJob = procedure({
     "does not wait for the job to start.",
   input: jobSpecSchema.extend({
     secrets: secretValuesSchema.optional().describe("Variables that only the node that runs the job may see"),
+    paused: z.boolean().optional().describe("Store a schedule or service without starting it"),
   }),
   output: jobSchema,
   right: RUN_JOBS,
-  idempotency: "handler",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
   http: { method: "POST", path, status: 202 },
 });

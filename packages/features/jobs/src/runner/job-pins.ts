@@ -112,6 +112,12 @@ export class JobPins {
     await this.#close(id);
   }
 
+  /** The pins and devices that anybody has reserved, such as `GPIO17`. */
+  async taken(): Promise<string[]> {
+    const all = await (await this.#ports.owner()).list(undefined, trustedOrigin("placement"));
+    return all.map(({ record }) => record.resource);
+  }
+
   /** Closes all sockets. The runs keep their pins. */
   async stop(): Promise<void> {
     for (const id of [...this.#sockets.keys()]) await this.#close(id);

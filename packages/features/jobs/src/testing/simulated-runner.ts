@@ -211,7 +211,7 @@ export class SimulatedRunner implements Runner {
   }
 }
 
-function defaultBehaviour({ program }: RunRequest): Behaviour {
+export function defaultBehaviour({ program }: RunRequest): Behaviour {
   const [name, ...args] = program.kind === "command" ? program.argv : [];
   if (name === "sleep") return { durationMs: args[0] === "infinity" ? Infinity : Number(args[0]) * 1_000 };
   if (name === "echo") return { stdout: `${args.join(" ")}\n` };

@@ -1,0 +1,80 @@
+import { demand } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import { RUN_JOBS } from "./contract/jobs.ts";
+import type { Duty, JobStore } from "./history/job-store.ts";
+import {
+  type AcceptedJob,
+  digestOf,
+  hasExpired,
+  isStanding,
+  parseJob,
+  runsAnywhere,
+  type SignedJob,
+  supersedes,
+} from "./model/definition.ts";
+import type { SchedulerContext } from "./ports.ts";
+
+export interface AdmissionComponents extends Pick<SchedulerContext, "evidence" | "nodes" | "now"> {
+  readonly store: JobStore;
+  /** Called after a new job or revision has been stored. */
+  readonly onAccepted: (job: AcceptedJob, duties: readonly Duty[]) => void;
+}
+
+/** The only way in which a job enters this node's store. It trusts nothing but the user's signature. */
+export class Admission {
+  readonly #components: AdmissionComponents;
+
+  constructor(components: AdmissionComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * @returns the job, or the stored one if that is as new
+   * @throws MeshError INVALID_ARGUMENT; UNAUTHENTICATED or PERMISSION_DENIED for the signature; FAILED_PRECONDITION if it has
+   *   expired or has been here before
+   */
+  async verify(signed: SignedJob): Promise<AcceptedJob> {
+    const { evidence, now, store } = this.#components;
+    const job = parseJob(signed);
+    const known = store.job(job.id);
+    if (known !== undefined && !supersedes(job, known)) return known;
+    const startsOnce = !isStanding(job) && job.state === "active";
+    if (store.isSpent(job.id) || (startsOnce && (known !== undefined || hasExpired(job, now())))) {
+      throw new MeshError("FAILED_PRECONDITION", "The job has expired");
+    }
+    // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
+    const signer = await evidence.verifyIntent(signed.signature, digestOf(signed.text), {
+      isLasting: !startsOnce,
+    });
+    demand(signer, RUN_JOBS);
+    if (signer.userName !== job.submittedBy && job.state === "active") {
+      throw new MeshError("PERMISSION_DENIED", "The job names another user than the one who signed it");
+    }
+    return job;
+  }
+
+  /**
+   * Stores a verified job, unless the stored one is as new.
+   *
+   * @param extraDuties besides those that the job gives this node
+   * @returns the job as it is stored
+   */
+  accept(job: AcceptedJob, extraDuties: readonly Duty[] = []): AcceptedJob {
+    const { onAccepted, store } = this.#components;
+    const known = store.job(job.id);
+    if (known !== undefined && !supersedes(job, known)) return known;
+    const duties = [...this.#dutiesFor(job), ...extraDuties];
+    store.saveJob(job, duties);
+    onAccepted(job, duties);
+    return job;
+  }
+
+  #dutiesFor(job: AcceptedJob): Duty[] {
+    const { self } = this.#components.nodes;
+    if (isStanding(job)) return job.state !== "active" ? [] : [runsAnywhere(job) ? "custody" : "execution"];
+    return [
+      ...(job.targets.includes(self) ? (["execution"] as const) : []),
+      ...(job.custodians.includes(self) ? (["custody"] as const) : []),
+    ];
+  }
+}

@@ -14,7 +14,7 @@ import { RequestsEnd } from "./invariants/requests-end.ts";
 import { TrustHolds } from "./invariants/trust.ts";
 import { UnenrolledAreOut } from "./invariants/unenrolled.ts";
 import { applyFault } from "./plan/apply-fault.ts";
-import type { Plan } from "./plan/fault.ts";
+import type { Fault, Plan } from "./plan/fault.ts";
 import { DocumentWrites } from "./workload/document-writes.ts";
 import { Enrolments } from "./workload/enrolments.ts";
 import { GpioClients, usualGpioClients } from "./workload/gpio-clients.ts";
@@ -33,6 +33,8 @@ import { type Violation, World } from "./world/world.ts";
 export interface Parts {
   readonly workloads: readonly Workload[];
   readonly invariants: readonly Invariant[];
+  /** Redirects a fault, as it begins, at the machines that matter at that moment. */
+  readonly aim?: (world: World, fault: Fault) => readonly Fault[];
 }
 
 export interface RunOptions {
@@ -154,6 +156,7 @@ class Run {
   readonly #options: RunOptions;
   readonly #workloads: readonly Workload[];
   readonly #invariants: readonly Invariant[];
+  readonly #aim: NonNullable<Parts["aim"]>;
   /** Ends of the faults that go on. */
   readonly #ends = new Set<() => void>();
 
@@ -161,7 +164,8 @@ class Run {
     this.#world = world;
     this.#plan = plan;
     this.#options = options;
-    const { invariants, workloads } = (options.parts ?? usualParts)(plan);
+    const { invariants, workloads, aim = (_world, fault) => [fault] } = (options.parts ?? usualParts)(plan);
+    this.#aim = aim;
     this.#workloads = workloads;
     this.#invariants = invariants;
   }
@@ -206,20 +210,24 @@ class Run {
   }
 
   #schedule(): void {
-    const { clock, trace } = this.#world;
-    for (const fault of this.#plan.faults) {
-      clock.setTimer(() => {
-        trace.add(clock.monotonic(), `begins ${JSON.stringify(fault)}`);
-        const end = applyFault(this.#world, fault);
-        const ending = () => {
-          if (!this.#ends.delete(ending)) return;
-          trace.add(clock.monotonic(), `ends ${fault.kind} of ${fault.atMs}`);
-          end();
-        };
-        this.#ends.add(ending);
-        clock.setTimer(ending, fault.durationMs);
-      }, fault.atMs);
+    for (const planned of this.#plan.faults) {
+      this.#world.clock.setTimer(() => {
+        for (const fault of this.#aim(this.#world, planned)) this.#inject(fault);
+      }, planned.atMs);
     }
+  }
+
+  #inject(fault: Fault): void {
+    const { clock, trace } = this.#world;
+    trace.add(clock.monotonic(), `begins ${JSON.stringify(fault)}`);
+    const end = applyFault(this.#world, fault);
+    const ending = () => {
+      if (!this.#ends.delete(ending)) return;
+      trace.add(clock.monotonic(), `ends ${fault.kind} of ${fault.atMs}`);
+      end();
+    };
+    this.#ends.add(ending);
+    clock.setTimer(ending, fault.durationMs);
   }
 
   #heal(): void {

@@ -9,6 +9,8 @@ export interface PlanOptions {
   readonly faultsPerPeerMinute: number;
   /** Which kinds there are, and how often each next to the others; all of them when left out. */
   readonly weights: Partial<Record<FaultKind, number>>;
+  /** Defaults to `founded` for small meshes, and mostly to `grown` for large ones. */
+  readonly beginning?: Plan["beginning"];
 }
 
 /** How often each kind comes next to the others. */
@@ -52,7 +54,7 @@ const FOUNDED_EVERY = 20;
 /** Draws from a seed what goes wrong in a run. */
 export function planOf(seed: number, options: PlanOptions): Plan {
   const random = seededRandom(seed);
-  const { peers, strangers, durationMs, faultsPerPeerMinute } = options;
+  const { peers, strangers, durationMs, faultsPerPeerMinute, beginning = beginningOf(seed, peers) } = options;
   const perMinute =
     peers > SMALL_MESH
       ? Math.min(faultsPerPeerMinute * peers, MOST_FAULTS_PER_MINUTE)
@@ -60,7 +62,7 @@ export function planOf(seed: number, options: PlanOptions): Plan {
   const count = Math.ceil((perMinute * durationMs) / 60_000);
   const faults = Array.from({ length: count }, () => faultOf(random, options));
   faults.sort((one, other) => one.atMs - other.atMs);
-  return { seed, peers, strangers, beginning: beginningOf(seed, peers), durationMs, faults };
+  return { seed, peers, strangers, beginning, durationMs, faults };
 }
 
 /** To begin from nothing costs as the square of a mesh's size: large ones do so now and then. */

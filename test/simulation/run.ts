@@ -31,6 +31,8 @@ import { type Violation, World } from "./world/world.ts";
 
 /** What goes on in a run, and what is watched in it. */
 export interface Parts {
+  /** Adds features to the members, before any of them starts. */
+  readonly install?: (world: World) => void;
   readonly workloads: readonly Workload[];
   readonly invariants: readonly Invariant[];
   /** Redirects a fault, as it begins, at the machines that matter at that moment. */
@@ -154,9 +156,7 @@ class Run {
   readonly #world: World;
   readonly #plan: Plan;
   readonly #options: RunOptions;
-  readonly #workloads: readonly Workload[];
-  readonly #invariants: readonly Invariant[];
-  readonly #aim: NonNullable<Parts["aim"]>;
+  readonly #parts: Parts;
   /** Ends of the faults that go on. */
   readonly #ends = new Set<() => void>();
 
@@ -164,20 +164,18 @@ class Run {
     this.#world = world;
     this.#plan = plan;
     this.#options = options;
-    const { invariants, workloads, aim = (_world, fault) => [fault] } = (options.parts ?? usualParts)(plan);
-    this.#aim = aim;
-    this.#workloads = workloads;
-    this.#invariants = invariants;
+    this.#parts = (options.parts ?? usualParts)(plan);
   }
 
   async through(): Promise<void> {
     const { durationMs } = this.#plan;
-    for (const invariant of this.#invariants) invariant.begin?.(this.#world);
+    this.#parts.install?.(this.#world);
+    for (const invariant of this.#parts.invariants) invariant.begin?.(this.#world);
     this.#switchOn();
     this.#schedule();
-    for (const workload of this.#workloads) workload.begin(this.#world);
+    for (const workload of this.#parts.workloads) workload.begin(this.#world);
     while (this.#world.clock.monotonic() < durationMs && !this.#isOver) await this.#pass();
-    for (const workload of this.#workloads) workload.end();
+    for (const workload of this.#parts.workloads) workload.end();
     const stopping = this.#world.machines.filter(({ state }) => state === "stopping");
     this.#heal();
     const endMs = this.#world.clock.monotonic() + SETTLE_WITHIN_MS;
@@ -198,7 +196,7 @@ class Run {
 
   async #pass(): Promise<void> {
     await this.#world.clock.advance(CHECK_INTERVAL_MS);
-    for (const invariant of this.#invariants) invariant.check?.(this.#world);
+    for (const invariant of this.#parts.invariants) invariant.check?.(this.#world);
   }
 
   #switchOn(): void {
@@ -212,7 +210,7 @@ class Run {
   #schedule(): void {
     for (const planned of this.#plan.faults) {
       this.#world.clock.setTimer(() => {
-        for (const fault of this.#aim(this.#world, planned)) this.#inject(fault);
+        for (const fault of this.#parts.aim?.(this.#world, planned) ?? [planned]) this.#inject(fault);
       }, planned.atMs);
     }
   }
@@ -244,7 +242,7 @@ class Run {
 
   /** What does not hold yet, one after the other: to look at all of it takes longer than to simulate a second. */
   *#open(): Iterable<{ readonly name: string; readonly text: string }> {
-    for (const invariant of this.#invariants) {
+    for (const invariant of this.#parts.invariants) {
       // All that one of them has to say: it may ask peers something on the way, for the next time.
       const texts = [...(invariant.settled?.(this.#world) ?? [])];
       for (const text of texts) yield { name: invariant.name, text };

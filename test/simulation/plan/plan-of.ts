@@ -9,6 +9,10 @@ export interface PlanOptions {
   readonly faultsPerPeerMinute: number;
   /** Which kinds there are, and how often each next to the others; all of them when left out. */
   readonly weights: Partial<Record<FaultKind, number>>;
+  /** The time before the first fault. By default, all peers have started by then. */
+  readonly quietMs?: number;
+  /** Caps the longest duration of each kind of fault. */
+  readonly maxFaultMs?: number;
   /** Defaults to `founded` for small meshes, and mostly to `grown` for large ones. */
   readonly beginning?: Plan["beginning"];
 }
@@ -70,9 +74,15 @@ function beginningOf(seed: number, peers: number): Plan["beginning"] {
   return peers <= SMALL_MESH || seed % FOUNDED_EVERY === 0 ? "founded" : "grown";
 }
 
-function faultOf(random: Random, { peers, durationMs, weights }: PlanOptions): Fault {
-  const atMs = Math.round(QUIET_MS + random.next() * Math.max(0, durationMs - QUIET_MS));
-  const lasting = (maximumMs: number) => ({ atMs, durationMs: Math.round(maximumMs * random.next() ** 2) });
+function faultOf(
+  random: Random,
+  { peers, durationMs, weights, quietMs = QUIET_MS, maxFaultMs = Infinity }: PlanOptions,
+): Fault {
+  const atMs = Math.round(quietMs + random.next() * Math.max(0, durationMs - quietMs));
+  const lasting = (maximumMs: number) => ({
+    atMs,
+    durationMs: Math.round(Math.min(maximumMs, maxFaultMs) * random.next() ** 2),
+  });
   const machine = randomInteger(random, peers);
   const kind = kindOf(random, weights);
   switch (kind) {

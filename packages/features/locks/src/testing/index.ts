@@ -1,6 +1,7 @@
 import { LockEngine } from "../engine.ts";
 import { locksFeature } from "../feature.ts";
 
+export { type VoterSet, voterSetsCollection } from "../protocol/voter-set.ts";
 export { MemoryStorage } from "./memory-storage.ts";
 
 /** `locksFeature` without its `import()`, which takes real time and so would make a simulation unrepeatable. */

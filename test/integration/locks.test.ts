@@ -122,7 +122,9 @@ it("keeps a lease while two of three voters are killed and one comes back", asyn
     "the voter has stored the lease",
     async () => {
       await post(a, "boiler", "renew", { lease });
-      return [a, b].every((peer) => readFileSync(join(peer.dataDirectory, "lock-voter"), "utf8").includes(lease));
+      return [a, b].every((peer) =>
+        readFileSync(join(peer.dataDirectory, "lock-voter"), "utf8").includes(lease),
+      );
     },
     PATIENT,
   );

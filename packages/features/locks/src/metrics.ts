@@ -1,4 +1,4 @@
-import type { MetricFamily } from "@pi-controller/feature";
+import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { LockEngine } from "./engine.ts";
 import type { Lease } from "./locks.ts";
 

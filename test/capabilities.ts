@@ -145,6 +145,7 @@ export const capabilities = {
     name: "NetworkManager",
     missing: mountsMissing() ?? programMissing("nmcli", "network-manager"),
   },
+  pseudoTerminal: { name: "a pseudo-terminal", missing: programMissing("script", "bsdutils") },
   partitions: { name: "partitions", missing: programMissing("sfdisk", "fdisk") },
   fakeTime: {
     name: "fake time",

@@ -22,7 +22,7 @@ interface Entry {
 
 export const MAX_TERMINALS = 4;
 /** Starts the id of every run that is a terminal. */
-export const TERMINAL_RUN_PREFIX = "terminal-";
+const TERMINAL_RUN_PREFIX = "terminal-";
 /** Far more than the password checks that fit into a ticket's lifetime. */
 const REMEMBERED_TICKETS = 1_024;
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createTestPeer, type TestPeer, until } from "../testing/libp2p-peer.ts";
 import { createNode, type Node } from "./create-node.ts";
 import { encodeFrame, FRAME_PAYLOAD_BYTES } from "./request-frames.ts";
-import { untilWritable } from "./request-stream.ts";
+import { readFrames, untilWritable } from "./request-stream.ts";
 
 const PROTOCOL = "/pi-controller/test/request/1";
 const MEGABYTE = 1024 * 1024;
@@ -41,9 +41,19 @@ beforeEach(async () => {
     { listen: [], meshName: "test", maxConnections: 10, gossip: true },
   );
   await hostile.start();
-  // It passes for one of the mesh: it takes request streams, and answers nothing.
-  await hostile.handle(PROTOCOL, () => undefined);
+  await hostile.handle(PROTOCOL, answerOnlyPings);
 });
+
+/** Lets a peer pass for one of the mesh. One that ignored pings would be disconnected in the middle of a slow test. */
+function answerOnlyPings(stream: Stream): void {
+  readFrames(stream, {
+    onFrame({ id, kind }) {
+      if (kind === "ping") stream.send(encodeFrame({ kind: "pong", id }));
+    },
+    onMalformed: () => undefined,
+    onClose: () => undefined,
+  });
+}
 
 afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
@@ -116,7 +126,7 @@ describe("libp2pNetwork among hostile peers", () => {
       { listen: [], meshName: "test", maxConnections: 500, gossip: true },
     );
     await greedy.start();
-    await greedy.handle(PROTOCOL, () => undefined);
+    await greedy.handle(PROTOCOL, answerOnlyPings);
     const address = multiaddr(victim.network.status().addresses[0]);
     for (let count = 0; count < 80; count++) {
       await greedy.dial(address, { force: true }).catch(() => undefined);

@@ -74,6 +74,16 @@ export async function askFrom(from: Host, url: string, request: JsonRequest = {}
   return JSON.parse(await runNode(from, ["-e", ASK, JSON.stringify({ url, ...request })])) as HostAnswer;
 }
 
+/** Whether a TCP port accepts connections. Far cheaper than `askFrom`, for polling while something else is being timed. */
+export async function isListening(from: Host, address: string, port: number): Promise<boolean> {
+  const connect = ["timeout", "1", "bash", "-c", `: <> /dev/tcp/${address}/${port}`];
+  const [program = "", ...args] = [...from.wrapper, ...connect];
+  return run(program, args).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Runs on a host: sends some bytes to a port, and prints how many came back, and after how many ms it was closed. */
 const KNOCK = `
   const { host, port, bytes } = JSON.parse(process.argv[1]);

@@ -6,7 +6,7 @@ import { run } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { makeArm64Image } from "../support/emulated-pi/arm64-system.ts";
 import { startEmulatedPi } from "../support/emulated-pi/emulated-pi.ts";
-import { askFrom } from "../support/from-host.ts";
+import { askFrom, isListening } from "../support/from-host.ts";
 import { startOn } from "../support/hosts.ts";
 import { Ethernet } from "../support/namespaces.ts";
 import { allSee, Cleanup } from "../support/peer-process.ts";
@@ -45,8 +45,10 @@ describe.skipIf(skipWithout(capabilities.emulatedPi))("a Pi that is started from
       const startedMs = performance.now();
       const shown = await startEmulatedPi(cleanup, card, pi);
       try {
-        const hasPage = async () => (await askFrom(desk, `https://${pi.address}:8080/`)).status === 200;
-        await waitFor("its page", hasPage, { withinMs: STARTS_WITHIN_MS, everyMs: 3_000 });
+        const hasPage = async () =>
+          (await isListening(desk, pi.address, 8080)) &&
+          (await askFrom(desk, `https://${pi.address}:8080/`)).status === 200;
+        await waitFor("its page", hasPage, { withinMs: STARTS_WITHIN_MS, everyMs: 500 });
         pageMs = performance.now() - startedMs;
         console.log(`Its page was there after ${Math.round(pageMs / 1000)} s.`);
         await allSee([member], ["pi-kitchen"], "alive", JOINS_WITHIN_MS);

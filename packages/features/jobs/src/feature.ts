@@ -48,7 +48,7 @@ export function jobsFeature(
     },
     directory,
   );
-  const scheduling = serveScheduler(context, () => loader.load());
+  const scheduling = serveScheduler(context, loader);
   const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
   const pinSockets = { name: "pins of jobs", start: async () => undefined, stop: () => pins.stop() };
 

@@ -77,6 +77,12 @@ export function combine(
     if (summary === undefined || summary.state === "deleted") return [];
     const waitingReason = group.find((each) => each.waitingReason !== null)?.waitingReason ?? null;
     const runs = mergeRuns(group).filter(({ job }) => job === summary.id);
+    // A node that was only offered a one-off job may remember it for longer than those that know what became of it.
+    const isOrphan =
+      summary.kind === "once" &&
+      runs.length === 0 &&
+      !group.some(({ node }) => [...summary.custodians, ...summary.targets].includes(node));
+    if (isOrphan) return [];
     return [{ summary, signed: newest?.signed, waitingReason, runs }];
   });
 }

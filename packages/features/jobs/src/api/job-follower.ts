@@ -207,7 +207,7 @@ export class JobFollower {
     const waitingReason = sources.find(([, each]) => each.waitingReason !== null)?.[1].waitingReason ?? null;
     const job = viewOf(this.#components, { summary: this.#summary, waitingReason, runs: all });
     const texts = new Map(all.map((run) => [run.id, JSON.stringify(run)]));
-    const runs = all.filter(({ id }) => texts.get(id) !== this.#sent.get(id)).reverse();
+    const runs = all.filter(({ id }) => texts.get(id) !== this.#sent.get(id)).toReversed();
     this.#sent = texts;
     const unreachable = sources.flatMap(([node, { failure }]) =>
       failure === undefined ? [] : [{ ...members.named(node), reason: failure.reason }],

@@ -158,7 +158,14 @@ export class LocalHistory {
     const chunks = page.chunks.map(({ data, stream }) => chunkOf(stream, data));
     if (page.skippedBytes > 0)
       chunks.unshift(chunkOf("system", `${page.skippedBytes} bytes of output were discarded\n`));
-    return { chunks, cursor: String(page.cursor), isDone: page.isEnd && hasRunEnded(run) };
+    // The runner signals the end with an empty page, which is not worth another round trip.
+    const isDone = hasRunEnded(run) && (page.isEnd || (await this.#endsAt(run, page.cursor)));
+    return { chunks, cursor: String(page.cursor), isDone };
+  }
+
+  async #endsAt({ id }: RunRecord, cursor: number): Promise<boolean> {
+    const { chunks, isEnd } = await this.#components.runner.readOutput(id, cursor, 0);
+    return isEnd && chunks.length === 0;
   }
 
   #accountOf(job: AcceptedJob, runs: RunRecord[]): Account {

@@ -40,8 +40,11 @@ export interface JobsApi {
   readonly submissions: Submissions;
 }
 
-/** @param load called for each request, so that the scheduler need not exist before the first */
-export function jobProcedures(load: () => JobsApi | Promise<JobsApi>): Implementation[] {
+/**
+ * @param load called for each request, so that the scheduler need not exist before the first
+ * @param hasJobs spares a node that has never had a job from loading it when others search the mesh
+ */
+export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boolean): Implementation[] {
   return [
     implement(submitJob, async (request, call) => {
       const { controls, submissions } = await load();
@@ -60,8 +63,12 @@ export function jobProcedures(load: () => JobsApi | Promise<JobsApi>): Implement
     implement(triggerJob, async ({ id }, call) => (await load()).controls.trigger(id, call)),
     implement(deleteJob, async ({ id }, call) => (await load()).controls.delete(id, call)),
 
-    implement(listAtNode, async (input) => ({ accounts: (await load()).history.list(input) })),
-    implement(findAtNode, async (input, call) => ({ accounts: (await load()).history.find(input, call) })),
+    implement(listAtNode, async (input) => ({
+      accounts: hasJobs() ? (await load()).history.list(input) : [],
+    })),
+    implement(findAtNode, async (input, call) => ({
+      accounts: hasJobs() ? (await load()).history.find(input, call) : [],
+    })),
     implement(readAtNode, async (input) => (await load()).history.read(input)),
     implement(followAtNode, async (input, call) => {
       const { cursor, news } = await (await load()).history.follow(input, call);

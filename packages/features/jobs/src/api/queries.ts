@@ -45,7 +45,7 @@ export class Queries {
     const summaries = answers.flatMap(({ value }) => value.accounts.flatMap(({ summary }) => summary ?? []));
     const ids = [...new Set(summaries.filter((each) => each.kind === "once").map(({ id }) => id))]
       .sort()
-      .reverse();
+      .toReversed();
     const page = ids.slice(0, limit);
     const jobs = combine(answers, nodes.self).filter(
       ({ summary }) => kind === undefined || summary.kind === kind,

@@ -1,5 +1,5 @@
 // What a user asks for: the specification of a job.
-import { dnsLabelSchema, nodeIdSchema } from "@pi-controller/schema";
+import { dnsLabelSchema, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { inputFilesSchema, outputNamesSchema } from "./attachments.ts";
 
@@ -27,13 +27,16 @@ function integer(min: number, max: number, unit = ""): z.ZodInt {
 
 const duration = (minMs: number, maxMs: number): z.ZodInt => integer(minMs, maxMs, " of milliseconds");
 
-const SELECTOR_TERM = /^[A-Za-z0-9][\w./-]*(=[^=]*)?$/;
+function isSelectorTerm(term: string): boolean {
+  const [key = "", value = "", ...rest] = term.split("=");
+  return rest.length === 0 && typedLabelsSchema.safeParse({ [key]: value }).success;
+}
 
 export const selectorSchema = z
   .string()
   .max(1_024)
   .refine(
-    (selector) => selector.split(",").every((term) => SELECTOR_TERM.test(term)),
+    (selector) => selector.split(",").every(isSelectorTerm),
     "must be key=value or key, separated by commas",
   );
 

@@ -1,3 +1,4 @@
+import { unlessLate } from "@pi-controller/runtime";
 import type { JobStore } from "../history/job-store.ts";
 import type { Loop } from "../job-loops.ts";
 import { type AcceptedJob, isStanding, runsAnywhere } from "../model/definition.ts";
@@ -11,6 +12,8 @@ import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";
 
 /** Timers follow the monotonic clock, so this is how soon a jump of the wall clock, or a new label, is noticed. */
 const RECHECK_MS = 30_000;
+/** Enough for the runner to say that a run has ended. */
+const SETTLE_MS = 2_000;
 
 export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
   readonly store: JobStore;
@@ -41,11 +44,17 @@ export class JobWorker {
 
   /** Resolves when this node has nothing more to do for the job. */
   async run(): Promise<void> {
-    const { nodes, store } = this.#components;
+    const { clock, nodes, store } = this.#components;
     const { id, wakeup } = this.#loop;
     try {
       for (const run of store.openRuns(id, nodes.self)) this.#launch(this.#job(), run);
+      // Runs that ended while the peer was away must not count as overlapping a time that is due.
+      const settled = Promise.all(this.#tasks.values());
+      if (this.#tasks.size > 0 && this.#job().spec.schedule !== undefined) {
+        await unlessLate<unknown>(clock, SETTLE_MS, settled, async () => undefined);
+      }
       for (;;) {
+        this.#signal.throwIfAborted();
         const job = this.#job();
         const sleepMs = this.#step(job);
         if (this.#tasks.size === 0 && !this.#expectsWork(job)) return;

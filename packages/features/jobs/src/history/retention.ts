@@ -24,7 +24,7 @@ const IS_CLOSED = "NOT (is_executing OR is_in_custody)";
 
 export interface RetentionComponents extends Pick<SchedulerContext, "clock" | "logger" | "now"> {
   readonly sql: Sql;
-  readonly store: Pick<JobStore, "forgetJob" | "lastSequence">;
+  readonly store: Pick<JobStore, "forgetJob">;
   readonly runner: Pick<Runner, "remove">;
 }
 
@@ -66,10 +66,14 @@ export class Retention {
   }
 
   async #prune(): Promise<void> {
-    const { now, sql, store } = this.#components;
+    const { now, sql } = this.#components;
     const oldestMs = now() - RETENTION.ageMs;
-    if (store.lastSequence() > 0) this.#idle.set(IDLE_MS);
-    await this.#removeRuns("ended_ms < ?", oldestMs);
+    this.#idle.set(IDLE_MS);
+    // A one-off job goes together with its runs, because it would look as if it had never run without them.
+    await this.#removeRuns(
+      "ended_ms < ? AND job IN (SELECT id FROM jobs WHERE expires_ms IS NULL)",
+      oldestMs,
+    );
     await this.#removeRuns(`job IN (SELECT id FROM jobs WHERE state = 'deleted' AND NOT is_executing)`);
     const crowded = sql.all<{ job: string; node: string }>(
       "SELECT job, node FROM runs GROUP BY job, node HAVING count(*) > ?",
@@ -82,14 +86,18 @@ export class Retention {
     }
     await this.#removeJobs(oldestMs);
     await this.#removeExcessOutput();
+    const canAge = sql.all(
+      "SELECT 1 FROM runs UNION ALL SELECT 1 FROM jobs WHERE expires_ms IS NOT NULL LIMIT 1",
+    );
+    if (canAge.length === 0) this.#idle.cancel();
   }
 
   async #removeJobs(oldestMs: number): Promise<void> {
     const { now, sql, store } = this.#components;
     const jobs = sql.all<{ id: string; expiresAtMs: number }>(
       `SELECT id, expires_ms AS expiresAtMs FROM jobs WHERE ${IS_CLOSED} AND (
-         (expires_ms < ? AND NOT EXISTS (SELECT 1 FROM runs WHERE job = jobs.id))
-         OR id IN (SELECT id FROM jobs WHERE expires_ms IS NOT NULL ORDER BY rowid DESC LIMIT -1 OFFSET ?))`,
+         (expires_ms < ?1 AND NOT EXISTS (SELECT 1 FROM runs WHERE job = jobs.id AND ended_ms >= ?1))
+         OR id IN (SELECT id FROM jobs WHERE expires_ms IS NOT NULL ORDER BY rowid DESC LIMIT -1 OFFSET ?2))`,
       ...[oldestMs, RETENTION.oneOffJobs],
     );
     for (const job of jobs) {

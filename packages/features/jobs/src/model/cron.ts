@@ -9,10 +9,15 @@ type Timing = Pick<Schedule, "cron" | "timeZone">;
 
 const MINUTE_MS = 60_000;
 const parsed = new RecentMap<string, Cron>(256);
+const answers = new RecentMap<string, number | undefined>(512);
 
 /** The first scheduled time after `afterMs`; undefined if there is none. */
 export function nextTime(timing: Timing, afterMs: number): number | undefined {
-  return cronOf(timing).nextRun(new Date(afterMs))?.getTime();
+  // Workers ask the same question at every check, and time zone arithmetic is slow.
+  const key = `${timing.timeZone} ${timing.cron} ${afterMs}`;
+  const timeMs = answers.get(key) ?? cronOf(timing).nextRun(new Date(afterMs))?.getTime();
+  answers.set(key, timeMs);
+  return timeMs;
 }
 
 /** Up to `limit` scheduled times after `afterMs`, and no later than `untilMs`. */

@@ -9,6 +9,6 @@ export function createScheduler(
   ports: SchedulerPorts,
 ): Required<Pick<Feature, "procedures" | "services">> & { readonly scheduler: Scheduler } {
   const scheduler = new Scheduler(context, ports);
-  const { procedures, services } = serveScheduler(context, () => scheduler);
+  const { procedures, services } = serveScheduler(context, { hasJobs: true, load: async () => scheduler });
   return { procedures, scheduler, services: [scheduler, ...services] };
 }

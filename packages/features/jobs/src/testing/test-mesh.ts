@@ -113,7 +113,7 @@ export class TestMesh {
 
   /** Oldest first. */
   async runs(id: string, at?: string): Promise<Run[]> {
-    return (await this.call(listRuns, { id, limit: 200 }, { at })).items.reverse();
+    return (await this.call(listRuns, { id, limit: 200 }, { at })).items.toReversed();
   }
 
   /** Sends a request as a node could that does not follow the protocol. */
@@ -136,7 +136,7 @@ export class TestMesh {
     const { scheduler } = this.#peer(name);
     node.peer = undefined;
     this.#network.kill(node.id);
-    await this.settle(scheduler.stop());
+    await scheduler.stop();
     this.#membership.emit(node.id);
   }
 

@@ -131,5 +131,11 @@ describe("history and output", () => {
       await mesh.submit({ command: ["true"], placement: { kind: "all" } });
     await mesh.clock.advance(10);
     expect(await runner.list()).toEqual(mesh.started.slice(2).map(({ request }) => request.id));
+    const { chunks } = await mesh.call(readRunOutput, {
+      id: "true",
+      run: mesh.started[0]?.request.id ?? "",
+      node: mesh.node("pi-a").id,
+    });
+    expect(textOf(chunks)).toContain("was removed");
   });
 });

@@ -146,15 +146,22 @@ export class LocalHistory {
   }
 
   async #page(run: RunRecord, cursor: string): Promise<OutputPage> {
-    const { runner } = this.#components;
+    const { runner, store } = this.#components;
     const offset = offsetOf(cursor);
     if (!hasOutput(run)) return { chunks: [], cursor, isDone: hasRunEnded(run) };
-    const page = await runner.readOutput(run.id, offset, 0);
     const chunkOf = (stream: OutputChunk["stream"], data: Uint8Array | string): OutputChunk => ({
       run: run.id,
       stream,
       base64: Buffer.from(data).toString("base64"),
     });
+    if (store.isOutputRemoved(run.id)) {
+      return {
+        chunks: [chunkOf("system", "The output was removed to make room for newer runs\n")],
+        cursor,
+        isDone: true,
+      };
+    }
+    const page = await runner.readOutput(run.id, offset, 0);
     const chunks = page.chunks.map(({ data, stream }) => chunkOf(stream, data));
     if (page.skippedBytes > 0)
       chunks.unshift(chunkOf("system", `${page.skippedBytes} bytes of output were discarded\n`));

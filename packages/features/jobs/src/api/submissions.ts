@@ -30,6 +30,8 @@ export const MAX_STANDING_JOBS = 200;
 export const MAX_OPEN_JOBS = 1_000;
 /** How long a target that is away gets by default. Short, because somebody is usually waiting for all of them. */
 const DELIVER_WITHIN_MS = 30_000;
+/** A signature expires on a whole second, which may be too soon even for this node to verify it. */
+const MIN_SIGNED_MS = 10_000;
 /** Irrelevant for a lasting signature, whose expiry is ignored. */
 const LASTING_MS = 1_000;
 
@@ -180,7 +182,7 @@ export class Submissions {
     if (expiresAtMs === null) return this.#sign(definition, LASTING_MS, call);
     const withinMs = expiresAtMs - submittedAtMs;
     try {
-      return await this.#sign(definition, withinMs, call);
+      return await this.#sign(definition, Math.max(withinMs, MIN_SIGNED_MS), call);
     } catch (error) {
       const outlastsLogin = error instanceof MeshError && error.code === "FAILED_PRECONDITION";
       if (!outlastsLogin || spec.startWithinMs !== undefined || withinMs <= DELIVER_WITHIN_MS) throw error;

@@ -160,6 +160,14 @@ export class JobStore {
     return this.#runs("SELECT record FROM runs WHERE id = ?", id)[0];
   }
 
+  /** Whether the output of one of this node's finished runs has been removed to make room. */
+  isOutputRemoved(id: string): boolean {
+    return (
+      this.#sql.all("SELECT 1 FROM runs WHERE id = ? AND ended_ms IS NOT NULL AND output_bytes = 0", id)
+        .length > 0
+    );
+  }
+
   /** Newest first. */
   runs(job: string, limit: number, node?: NodeId): RunRecord[] {
     const order = "ORDER BY slot DESC, attempt DESC LIMIT ?";

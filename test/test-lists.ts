@@ -24,6 +24,7 @@ export const slowTests: readonly string[] = [
   "test/integration/gpio-power.test.ts",
   "test/integration/gpio.test.ts",
   "test/integration/hostile-load.test.ts",
+  "test/integration/jobs.test.ts",
   "test/integration/revocation.test.ts",
   "test/integration/secrets.test.ts",
   "test/integration/state.test.ts",

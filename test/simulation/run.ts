@@ -85,6 +85,7 @@ export async function run(plan: Plan, options: RunOptions = {}): Promise<RunResu
         seed: plan.seed,
         members: plan.peers,
         strangers: plan.strangers,
+        startMs: plan.startMs,
         conditions: USUAL_LINKS,
         images: plan.beginning === "grown" ? await grownMesh(plan.peers, determinism) : undefined,
         trace: options.trace,

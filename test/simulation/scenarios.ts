@@ -1,10 +1,12 @@
 import { documentParts } from "./document-parts.ts";
+import { jobParts } from "./job-parts.ts";
 import { lockParts } from "./lock-parts.ts";
 import type { Plan } from "./plan/fault.ts";
 import { type PlanOptions, planOf, usualPlan } from "./plan/plan-of.ts";
 import { type Parts, usualParts } from "./run.ts";
 import type { ScenarioName } from "./scenario-names.ts";
 import { trustParts } from "./trust-parts.ts";
+import { START_MS } from "./world/world.ts";
 
 /** A selection of workloads and invariants, with the faults that suit them. */
 export interface Scenario {
@@ -46,6 +48,8 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   documents: { parts: documentParts },
   trust: { parts: trustParts },
   locks: { parts: lockParts, plan: COORDINATION_PLAN },
+  // Half past a minute, so that a schedule comes due in the midst of even a short run.
+  jobs: { parts: jobParts, plan: { ...COORDINATION_PLAN, startMs: START_MS + 30_000 } },
 };
 
 /** The size of a run, and any overrides of its scenario's plan. */

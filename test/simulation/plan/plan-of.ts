@@ -13,6 +13,7 @@ export interface PlanOptions {
   readonly quietMs?: number;
   /** Caps the longest duration of each kind of fault. */
   readonly maxFaultMs?: number;
+  readonly startMs?: Plan["startMs"];
   /** Defaults to `founded` for small meshes, and mostly to `grown` for large ones. */
   readonly beginning?: Plan["beginning"];
 }
@@ -66,7 +67,7 @@ export function planOf(seed: number, options: PlanOptions): Plan {
   const count = Math.ceil((perMinute * durationMs) / 60_000);
   const faults = Array.from({ length: count }, () => faultOf(random, options));
   faults.sort((one, other) => one.atMs - other.atMs);
-  return { seed, peers, strangers, beginning, durationMs, faults };
+  return { seed, peers, strangers, beginning, startMs: options.startMs, durationMs, faults };
 }
 
 /** To begin from nothing costs as the square of a mesh's size: large ones do so now and then. */

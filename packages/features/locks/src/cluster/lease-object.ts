@@ -1,6 +1,7 @@
 // How a lock is stored in a Kubernetes Lease.
 import { createHash } from "node:crypto";
 import type { KubeObject } from "@pi-controller/kube";
+import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const NAMESPACE = "pi-controller-locks";
@@ -35,14 +36,7 @@ export function leaseNameOf(lock: string): string {
 
 /** @returns undefined if the Lease records no grant */
 export function grantOf({ metadata }: LeaseObject): StoredGrant | undefined {
-  const text = metadata.annotations?.[GRANT_ANNOTATION];
-  if (text === undefined) return undefined;
-  try {
-    return storedGrantSchema.parse(JSON.parse(text));
-  } catch {
-    // Somebody has edited the annotation, which ends the grant just as deleting the Lease would.
-    return undefined;
-  }
+  return storedGrantSchema.safeParse(parseJson(metadata.annotations?.[GRANT_ANNOTATION] ?? "")).data;
 }
 
 export function emptyLease(lock: string): object {
@@ -50,7 +44,8 @@ export function emptyLease(lock: string): object {
 }
 
 /**
- * The update that records a grant. It applies only to the version of `previous`.
+ * The update that records a grant. It applies only to the version of `previous`; without the uid, Kubernetes would
+ * recreate a Lease that has been deleted.
  *
  * @param nowMs Unix time. Like the rest of `spec`, it is only for people who use `kubectl`
  */

@@ -7,3 +7,4 @@ export { MemoryStorage } from "./memory-storage.ts";
 /** `locksFeature` without its `import()`, which takes real time and so would make a simulation unrepeatable. */
 export const createLocks: typeof locksFeature = (context, ports, options) =>
   locksFeature(context, ports, { ...options, loadEngine: async () => LockEngine });
+export { LeaseStore } from "../cluster/lease-store.ts";

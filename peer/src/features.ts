@@ -107,7 +107,11 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     power,
     clusterLocks,
     locks,
-    createJobs(member, context, { locks: locks.locks, pins: jobPinsPorts(member, pins.local) }),
+    createJobs(member, context, {
+      clusters: clusters.access,
+      locks: locks.locks,
+      pins: jobPinsPorts(member, pins.local),
+    }),
     address,
     flags,
     topologyFeature(context(manifests.topology), {
@@ -159,7 +163,7 @@ function createFlags({ config, security }: Member, context: Context): FlagsFeatu
 function createJobs(
   member: Member,
   context: Context,
-  ports: Pick<JobsPorts, "locks" | "pins">,
+  ports: Pick<JobsPorts, "clusters" | "locks" | "pins">,
 ): MemberFeature {
   return jobsFeature(
     context(manifests.jobs),

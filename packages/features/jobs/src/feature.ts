@@ -1,8 +1,10 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { ClusterAccess } from "@pi-controller/kube";
 import { labelMatcher } from "@pi-controller/roster";
 import { type AttachmentPorts, jobAttachments } from "./attachments.ts";
 import { jobsBackupPart } from "./backup-part.ts";
+import { withClusterJobs } from "./cluster/index.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
 import { jobMetrics, NO_JOBS } from "./metrics.ts";
@@ -13,6 +15,7 @@ import { serveScheduler } from "./serve.ts";
 import { type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
 export interface JobsPorts extends Pick<AttachmentPorts, "vault">, Pick<TerminalPorts, "signAsUser"> {
+  readonly clusters: ClusterAccess;
   readonly locks: LocksPort;
   readonly pins: JobPinsPorts;
 }
@@ -53,7 +56,11 @@ export function jobsFeature(
   const pinSockets = { name: "pins of jobs", start: async () => undefined, stop: () => pins.stop() };
 
   return {
-    procedures: [...scheduling.procedures, ...attachments.procedures, ...terminals.procedures],
+    procedures: [
+      ...withClusterJobs(scheduling.procedures, { ...context, clusters: ports.clusters }),
+      ...attachments.procedures,
+      ...terminals.procedures,
+    ],
     uploads: attachments.uploads,
     downloads: attachments.downloads,
     services: [pinSockets, ...attachments.services, loader, ...scheduling.services, ...terminals.services],

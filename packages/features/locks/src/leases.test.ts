@@ -205,4 +205,18 @@ describe("a voter that restarts", () => {
     mesh.crash("b");
     expect(await mesh.renew("a", lease)).toBeDefined();
   });
+
+  it("does not adopt a lease that may have ended before its reply arrived", async () => {
+    const mesh = new TestMesh(3);
+    await mesh.release("a", await mesh.hold("a"));
+    await mesh.stop("c");
+    const lease = await mesh.hold("a", { ttlMs: 1_000 });
+    await mesh.clock.advance(10);
+    mesh.start("c");
+    await mesh.run(mesh.at("a").voters());
+    mesh.network.links.except({ from: "c", to: "a" }, { latencyMs: 1_500 });
+    expect(await mesh.renew("a", lease)).toBeDefined();
+    await mesh.clock.advance(1_700);
+    expect(mesh.at("c").promiseCount).toBe(0);
+  });
 });

@@ -1,12 +1,12 @@
 import { pinsDirectoryName } from "../runner/run-spec.ts";
 
-/** In RAM. systemd removes a run's subdirectory when its unit ends. */
+/** In RAM. */
 export const LIVE_DIRECTORY = "/run/pi-controller-jobs";
 export const STATE_DIRECTORY = "/var/lib/pi-controller-jobs";
 /** The only one of these that the peer's sandbox lets it write to. */
 export const PINS_DIRECTORY = "/run/pi-controller-pins";
 export const SETTINGS_FILE = "/etc/pi-controller/jobs.yaml";
-export const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
+const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
 export const PEER_GROUP = "pi-controller";
 
 /** Has no dashes, which would make it a child of other slices. */
@@ -33,4 +33,8 @@ export function placesOf(id: string): RunPlaces {
     pins,
     pinSockets: `${pins}/sockets`,
   };
+}
+
+export function supervisorCommand(action: "run" | "recover", { live, state }: RunPlaces): readonly string[] {
+  return ["/usr/bin/perl", SUPERVISOR, action, live, state];
 }

@@ -9,9 +9,11 @@ import {
   PEER_GROUP,
   PINS_DIRECTORY,
   placesOf,
+  type RunPlaces,
   SETTINGS_FILE,
   SLICE,
   STATE_DIRECTORY,
+  supervisorCommand,
 } from "./places.ts";
 import { CONTAINER_INIT } from "./podman.ts";
 import { planUnit } from "./unit.ts";
@@ -26,7 +28,8 @@ const UNIT_NOT_LOADED = 5;
 
 /** @throws MeshError PERMISSION_DENIED for root, FAILED_PRECONDITION for a container, unless the machine allows them */
 export async function startRun(access: RootAccess, spec: RunSpec): Promise<void> {
-  const { live, state } = placesOf(spec.id);
+  const places = placesOf(spec.id);
+  const { live, state } = places;
   for (const path of [live, `${state}/started`, `${state}/exit`]) {
     if (await access.exists(path)) return;
   }
@@ -41,9 +44,10 @@ export async function startRun(access: RootAccess, spec: RunSpec): Promise<void>
     for (const { mode, path, text } of files) await access.write(path, text, mode);
     await runChecked(access, "systemd-run", args, { timeoutMs: STOP_WITHIN_MS });
   } catch (error) {
-    await stopUnit(access, spec.id);
+    await stopUnit(access, places);
     // A run that has got as far as its supervisor has a result, which must not be forgotten.
     if (await access.exists(`${state}/started`)) return;
+    await access.remove(live);
     await access.remove(state);
     throw error;
   }
@@ -64,20 +68,21 @@ async function requireSupport(access: RootAccess, { asRoot, program }: RunSpec):
   }
 }
 
-/** Stops whatever is left of a run. It is recorded as lost, unless it has a result by then. */
+/** Stops whatever is left of a run whose supervisor is gone, and records its result. */
 export async function settleRun(access: RootAccess, id: string): Promise<void> {
-  const { state } = placesOf(id);
-  await stopUnit(access, id);
-  if ((await access.exists(state)) && !(await access.exists(`${state}/exit`))) {
-    await access.write(`${state}/exit`, "lost -\n", 0o644);
-  }
+  const places = placesOf(id);
+  const exit = `${places.state}/exit`;
+  const result = await stopUnit(access, places);
+  if (await access.exists(exit)) return;
+  await access.run("env", [`SERVICE_RESULT=${result}`, ...supervisorCommand("recover", places)]);
+  // After a power cut, there is nothing to recover.
+  if (!(await access.exists(exit))) await access.write(exit, "lost -\n", 0o644);
 }
 
 export async function removeRun(access: RootAccess, id: string): Promise<void> {
-  const { pins, state } = placesOf(id);
-  await stopUnit(access, id);
-  await access.remove(state);
-  await access.remove(pins);
+  const places = placesOf(id);
+  await stopUnit(access, places);
+  for (const path of [places.live, places.state, places.pins]) await access.remove(path);
 }
 
 export async function removeAllRuns(access: RootAccess): Promise<void> {
@@ -96,13 +101,13 @@ export async function createPinsDirectory(access: RootAccess, id: string): Promi
   return pinSockets;
 }
 
-/** Resolves once the unit's processes are dead and its result is recorded. */
-async function stopUnit(access: RootAccess, id: string): Promise<void> {
-  const { live, unit } = placesOf(id);
-  if (!(await access.exists(live))) return;
+/** Stops a unit, and has systemd forget it. @returns how it had ended, such as `watchdog` */
+async function stopUnit(access: RootAccess, { live, unit }: RunPlaces): Promise<string> {
+  if (!(await access.exists(live))) return "";
   const { exitCode, stderr } = await access.run("systemctl", ["stop", unit], { timeoutMs: STOP_WITHIN_MS });
-  if (exitCode !== 0 && exitCode !== UNIT_NOT_LOADED) {
-    throw new MeshError("INTERNAL", `Could not stop ${unit}: ${stderr.trim()}`);
-  }
-  await access.remove(live);
+  if (exitCode === UNIT_NOT_LOADED) return "";
+  if (exitCode !== 0) throw new MeshError("INTERNAL", `Could not stop ${unit}: ${stderr.trim()}`);
+  const result = await runChecked(access, "systemctl", ["show", "--value", "--property=Result", unit]);
+  await access.run("systemctl", ["reset-failed", unit]);
+  return result.trim();
 }

@@ -2,7 +2,7 @@
 // supervisor's spec, so systemd neither expands `$` and `%` in them nor shows them to other users.
 import { commandLine, type Execution, encodeSpec, type RunSpec } from "../runner/run-spec.ts";
 import { STOP_GRACE_MS } from "../runner/runner.ts";
-import { PEER_GROUP, PINS_DIRECTORY, placesOf, type RunPlaces, SLICE, SUPERVISOR } from "./places.ts";
+import { PEER_GROUP, PINS_DIRECTORY, placesOf, type RunPlaces, SLICE, supervisorCommand } from "./places.ts";
 import { PODMAN, PODMAN_OVERHEAD, podmanCommand, podmanEnvironment } from "./podman.ts";
 
 /** What the plan of a unit depends on, besides the run. */
@@ -39,7 +39,6 @@ const TIME_LIMIT_SLACK_MS = STOP_GRACE_MS + 300_000;
 /** Where the peer, or the card it came on, keeps secrets. File permissions already protect most of these. */
 const HIDDEN_PATHS = [
   "/var/lib/pi-controller",
-  "/var/cache/pi-controller",
   "/etc/pi-controller",
   "/run/pi-controller",
   "/run/pi-controller-helper.sock",
@@ -52,9 +51,7 @@ const SANDBOX = [
   "NoNewPrivileges=yes",
   "PrivateDevices=yes",
   "PrivateIPC=yes",
-  "ProtectControlGroups=yes",
   "ProtectHome=yes",
-  "ProtectKernelTunables=yes",
   "ProtectProc=invisible",
   "ProtectSystem=strict",
   // In a user namespace, a run could mount file systems without a size limit.
@@ -64,27 +61,28 @@ const SANDBOX = [
 
 export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
   const places = placesOf(spec.id);
-  const { live, state, unit } = places;
+  const { live, unit } = places;
   const confine = spec.program.kind === "image" ? inContainer : spec.asRoot ? asRoot : inSandbox;
   const { execution, files, properties } = confine(spec, places, facts);
-  const all = [...lifeCycle(spec, places), ...limits(spec), ...properties];
+  const all = [...lifeCycle(spec), ...limits(spec), ...properties];
   return {
     files: [...files, { path: `${live}/spec`, text: encodeSpec(spec, execution), mode: 0o600 }],
     args: [
       ...[
         "--quiet",
-        "--collect",
+
         `--unit=${unit}`,
         `--slice=${SLICE}`,
         `--description=Pi-Controller job ${spec.id}`,
       ],
       ...all.map((property) => `--property=${property}`),
-      ...["--", "/usr/bin/perl", SUPERVISOR, "run", live, state],
+      "--",
+      ...supervisorCommand("run", places),
     ],
   };
 }
 
-function lifeCycle({ id, terminal, timeLimitMs }: RunSpec, { live, state }: RunPlaces): readonly string[] {
+function lifeCycle({ id, timeLimitMs }: RunSpec): readonly string[] {
   return [
     // The supervisor arms the watchdog for the deadline. The run's own processes cannot.
     "Type=notify",
@@ -101,11 +99,10 @@ function lifeCycle({ id, terminal, timeLimitMs }: RunSpec, { live, state }: RunP
     `Group=${PEER_GROUP}`,
     `RuntimeDirectory=pi-controller-jobs/${id}`,
     "RuntimeDirectoryMode=0751",
-    // A terminal's output is not copied to the card, so it has to stay here until the run is removed.
-    ...(terminal === undefined ? [] : ["RuntimeDirectoryPreserve=yes"]),
+    // For the output of a terminal, and of a run whose supervisor is killed.
+    "RuntimeDirectoryPreserve=yes",
     `StateDirectory=pi-controller-jobs/${id}`,
     "StateDirectoryMode=0750",
-    `ExecStopPost=-+/usr/bin/perl ${SUPERVISOR} finish ${live} ${state}`,
   ];
 }
 
@@ -164,6 +161,7 @@ function inContainer(spec: RunSpec, places: RunPlaces, { hasContainerInit, userI
     execution: { argv, env: { PATH, HOME: "/root" }, workDirectory, user: 0, owner },
     properties: [
       temporaryFileSystem(workDirectory, spec),
+      `ExecStopPost=-${supervisorCommand("recover", places).join(" ")}`,
       `ExecStopPost=-${PODMAN} rm --force --ignore --time=0 ${places.container}`,
     ],
     files: [{ path: envFile, text: podmanEnvironment(spec), mode: 0o600 }],

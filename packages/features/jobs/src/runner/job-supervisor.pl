@@ -2,8 +2,8 @@
 # Supervises one run: starts its program, keeps a bounded copy of its output, and ends it on time. README.md beside this file
 # describes the files and commands.
 #
-#   job-supervisor.pl run LIVE STATE       the main process of the run's unit
-#   job-supervisor.pl finish LIVE STATE    records the result, however that process has ended
+#   job-supervisor.pl run LIVE STATE        the main process of the run's unit
+#   job-supervisor.pl recover LIVE STATE    records the result if that process has been killed
 #
 # This is Perl because there is one process for each run: it starts in milliseconds and takes 1 MB, where Node takes 10 MB and,
 # on a small Pi, half a second. It may only use the modules of perl-base, which every Debian system has.
@@ -24,6 +24,8 @@ my $ORPHAN_SECONDS = 60;
 my ($STDOUT, $STDERR) = (1, 2);
 # From the kernel's asm-generic/ioctls.h.
 my ($TIOCSPTLCK, $TIOCGPTN, $TIOCSCTTY, $TIOCSWINSZ) = (0x40045431, 0x80045430, 0x540E, 0x5414);
+# Linux's values. Loading the module Socket for them would add 50 % to the start-up time.
+my ($AF_UNIX, $SOCK_DGRAM) = (1, 2);
 
 my ($action, $live, $state) = @ARGV;
 my $is_unit = defined $ENV{INVOCATION_ID};
@@ -35,13 +37,15 @@ my %streams;
 my ($pending_commands, $pending_input) = ('', '');
 # Why the run is being ended; undefined while nothing has interfered with it.
 my $reason;
+# The child has been reaped, so its process id may belong to somebody else.
+my $is_over;
 # Times on the clock of now().
 my ($deadline, $time_limit, $grace_end, $peer_seen);
 my $throttled_until = 0;
 my ($segment, @segments);
 my ($segment_bytes, $printed_bytes) = (0, 0);
 
-$action eq 'run' ? run() : finish();
+$action eq 'run' ? run() : recover();
 
 sub run {
   umask 027;
@@ -66,9 +70,14 @@ sub run {
     kill_all();
     $status = 126 << 8;
   }
-  write_file("$live/status", ($reason // 'exited') . " $status");
-  keep_output_files() if $child && ($reason // '') ne 'deadline';
-  finish() unless $is_unit;
+  $reason //= 'exited';
+  $is_over = 1;
+  # Nothing of the run is alive any more, so the deadline has been met.
+  undef $deadline;
+  notify('WATCHDOG_USEC=0');
+  eval { write_file("$live/status", "$reason $status") };
+  keep_output_files() if $child;
+  record_result($reason, $status);
 }
 
 # The spec is a list of NAME=VALUE, each ended by a NUL. It comes from a file in RAM, or else from standard input.
@@ -253,7 +262,7 @@ sub stop {
 
 sub signal_child {
   my ($signal) = @_;
-  kill $signal, -$child if $child;
+  kill $signal, -$child if $child && !$is_over;
 }
 
 # Under systemd, this also reaches containers and processes that have left the group, and returns once they are dead.
@@ -338,27 +347,34 @@ sub keep_output_files {
   }
 }
 
-sub finish {
-  umask 022;
-  # After the watchdog has killed the supervisor, systemd would kill the rest only when this is done.
-  kill_all() if $is_unit;
-  return if -e "$state/exit";
-  my %reason_of_result = (watchdog => 'deadline', timeout => 'time-limit', 'oom-kill' => 'out-of-memory');
-  my ($cause, $status) = split ' ', read_file("$live/status") // '';
-  ($cause, $status) = ($reason_of_result{ $ENV{SERVICE_RESULT} // '' } // 'lost', '-') unless defined $status;
+# Moves the output from RAM to the disk, and then writes the file that tells the peer that the run has ended.
+sub record_result {
+  my ($cause, $status) = @_;
   # A shell or podman reports a killed child as exit code 137.
   my $was_killed = $status eq '-' || $status == 9 || $status == 137 << 8;
   $cause = 'out-of-memory' if $was_killed && $cause =~ /\A(exited|lost)\z/ && has_run_out_of_memory();
 
   opendir my $directory, $live or return;
-  for my $name (grep { /\Aoutput\.\d+\z/ } readdir $directory) {
-    # What was shown in a terminal may include passwords, so it never reaches the disk.
-    next if $live eq $state || -e "$live/private-output";
-    eval { write_file("$state/$name", read_file("$live/$name")) };
-  }
+  my @names = readdir $directory;
+  # What a terminal has shown may include passwords, so it stays in RAM.
+  my @moved = $live eq $state || -e "$live/private-output" ? () : grep { /\Aoutput\.\d+\z/ } @names;
+  # On a full disk, the result matters more than the output.
+  eval { write_file("$state/$_", read_file("$live/$_")) } for @moved;
   system 'rm', '-rf', "$state/work" if -d "$state/work";
   write_file("$state/unfinished", "$cause $status\n");
   rename "$state/unfinished", "$state/exit";
+  unlink map { "$live/$_" } @moved, qw(container.env group passwd spec);
+}
+
+# Does what is left to do if the supervisor has been killed.
+sub recover {
+  # systemd itself would kill a container only after this.
+  kill_all();
+  return if -e "$state/exit";
+  umask 022;
+  my %reason_of_result = (watchdog => 'deadline', timeout => 'time-limit');
+  my @noted = split ' ', read_file("$live/status") // '';
+  record_result(@noted == 2 ? @noted : ($reason_of_result{ $ENV{SERVICE_RESULT} // '' } // 'lost', '-'));
 }
 
 sub has_run_out_of_memory {
@@ -388,9 +404,8 @@ sub now {
 sub notify {
   my ($message) = @_;
   my $address = $ENV{NOTIFY_SOCKET} // return;
-  require Socket;
-  socket my $socket, Socket::AF_UNIX(), Socket::SOCK_DGRAM(), 0 or die "cannot reach systemd: $!\n";
-  send $socket, $message, 0, Socket::pack_sockaddr_un($address =~ s/\A@/\0/r);
+  socket my $socket, $AF_UNIX, $SOCK_DGRAM, 0 or die "cannot reach systemd: $!\n";
+  send $socket, $message, 0, pack 'S a*', $AF_UNIX, $address =~ s/\A@/\0/r;
 }
 
 sub copy {
@@ -398,7 +413,7 @@ sub copy {
   open my $to, '>', $path or die "cannot create $path: $!\n";
   while (sysread $from, my $block, $SEGMENT_BYTES) {
     print {$to} $block or die "cannot write $path: $!\n";
-    # A large file takes long enough for the deadline to need extending.
+    # A large input takes long enough for the deadline to need extending.
     read_commands();
   }
   close $to or die "cannot write $path: $!\n";

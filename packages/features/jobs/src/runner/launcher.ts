@@ -3,14 +3,14 @@ import type { InputFile, RunnerCapabilities } from "./runner.ts";
 
 /** Port: starts and removes supervisors. This is all that differs between a machine with systemd and one without. */
 export interface Launcher {
-  /** Has a subdirectory for each running supervisor. */
+  /** Has a subdirectory for each run, with what need not outlast a reboot. */
   readonly liveDirectory: string;
   /** Has a subdirectory for each run that has not been removed. May be the same as `liveDirectory`. */
   readonly stateDirectory: string;
   capabilities(): Promise<RunnerCapabilities>;
   /** Resolves once the supervisor accepts commands, or has ended. */
   launch(spec: RunSpec, inputs: readonly InputFile[]): Promise<void>;
-  /** For a run whose supervisor is gone: sees to it that nothing is left running, and that an exit status follows. */
+  /** For a run whose supervisor is gone: ends what is left of it, and records an exit status. */
   settle(id: string): Promise<void>;
   pinsDirectory(id: string): Promise<string>;
   /** Deletes all directories of a run. */

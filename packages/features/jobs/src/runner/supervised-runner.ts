@@ -101,6 +101,8 @@ export class SupervisedRunner implements Runner {
       const hasEnded = (await this.#exitOf(id)) !== undefined;
       const isInRam = !hasEnded || existsSync(join(this.#live(id), "private-output"));
       const page = await readSegment(isInRam ? this.#live(id) : this.#state(id), cursor);
+      // Output that seems to be missing may just have been moved to the disk.
+      if (!hasEnded && page.skippedBytes > 0 && (await this.#exitOf(id)) !== undefined) continue;
       if (page.chunks.length > 0) return { ...page, isEnd: false };
       const leftMs = untilMs - this.#clock.monotonic();
       if (hasEnded || leftMs <= 0) return { ...page, isEnd: hasEnded };
@@ -135,8 +137,10 @@ export class SupervisedRunner implements Runner {
     await this.#launched(id);
     const state = this.#state(id);
     if (!existsSync(this.#live(id)) && !existsSync(state)) return LOST;
+    // In this order, because a supervisor records the result before it goes.
+    const isSupervised = hasSupervisor(this.#live(id));
     const exit = await readExit(state);
-    if (exit !== undefined || hasSupervisor(this.#live(id))) return exit;
+    if (exit !== undefined || isSupervised) return exit;
     try {
       await this.#launcher.settle(id);
       return await readExit(state);

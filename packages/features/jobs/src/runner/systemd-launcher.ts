@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RootClient } from "@pi-controller/hosts";
 import { SerialQueue } from "@pi-controller/runtime";
@@ -37,8 +36,6 @@ export class SystemdLauncher implements Launcher {
   }
 
   async settle(id: string): Promise<void> {
-    // The supervisor has ended in good order, so systemd is about to record the result.
-    if (existsSync(join(this.liveDirectory, id, "status"))) return;
     await this.#cleanups.run(() => this.#root.settleRun(id));
   }
 

@@ -72,10 +72,10 @@ sub run {
   }
   $reason //= 'exited';
   $is_over = 1;
+  eval { write_file("$live/status", "$reason $status") };
   # Nothing of the run is alive any more, so the deadline has been met.
   undef $deadline;
   notify('WATCHDOG_USEC=0');
-  eval { write_file("$live/status", "$reason $status") };
   keep_output_files() if $child;
   record_result($reason, $status);
 }

@@ -20,7 +20,7 @@ export const defaultTiming: LockTiming = {
   maxTtlMs: MAX_TTL_MS,
 };
 
-/** By how much the rates of two monotonic clocks may differ. Crystals and NTP's slewing stay below a tenth of this. */
+/** By how much the rates of two monotonic clocks may differ. Crystals drift a hundred times less. */
 const DRIFT_ALLOWANCE = 0.01;
 
 /** A time on this node's clock that lasts at least as long as `durationMs` on any other. */

@@ -51,7 +51,7 @@ function situationText(size: number, seated: number, waitMs: number | undefined)
   if (waitMs === undefined) {
     return (
       `Locks are unavailable: ${seated} of ${size} voters work, and ${majorityOf(size)} must. ` +
-      "If the others are gone for good, run: pictl locks reset-voters"
+      "If the missing ones are gone for good, “pictl locks reset-voters” forces a new set."
     );
   }
   if (waitMs > 0)

@@ -29,7 +29,7 @@ export const jobMutations: readonly Mutation[] = [
     replace: "of [])",
     why: "The next holder of a job's lock finds out what has run before.",
     invariant: "job-repeats",
-    hunt: { ...scale, peers: 5, faultsPerPeerMinute: 2 },
+    hunt: { ...scale, peers: 5, faultsPerPeerMinute: 2, seed: 4 },
   },
   {
     name: "jobs-restart-drops-custody",

@@ -38,7 +38,8 @@ export class ChildLauncher implements Launcher {
     return { enforcesLimits: false, hasPodman: false, allowsRoot: false };
   }
 
-  async launch(spec: RunSpec, inputs: readonly InputFile[]): Promise<void> {
+  async launch(currentSpec: () => RunSpec, inputs: readonly InputFile[]): Promise<void> {
+    const spec = currentSpec();
     const need = "needs a node with systemd and the Debian package of Pi-Controller";
     if (spec.asRoot) throw new MeshError("PERMISSION_DENIED", `Running as root ${need}`);
     if (spec.program.kind === "image") throw new MeshError("FAILED_PRECONDITION", `A container ${need}`);
@@ -47,7 +48,7 @@ export class ChildLauncher implements Launcher {
       await mkdir(directory, PRIVATE);
       await this.adoptRuns();
       for (const { name, path } of inputs) await copyFile(path, join(directory, `input.${name}`));
-      await this.#startSupervisor(spec, directory);
+      await this.#startSupervisor(currentSpec(), directory);
     } catch (error) {
       await rm(directory, { recursive: true, force: true });
       throw error;

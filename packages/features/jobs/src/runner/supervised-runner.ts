@@ -37,6 +37,8 @@ export class SupervisedRunner implements Runner {
   readonly #logger: Logger;
   readonly #launcher: Launcher;
   readonly #launches = new Map<string, Promise<void>>();
+  /** Deadlines that were extended during a launch, which can wait in a queue for longer than a lease lasts. */
+  readonly #extensions = new Map<string, number>();
   /** Keeps terminal input in order when it has to wait. */
   readonly #input = new SerialQueue();
 
@@ -54,12 +56,18 @@ export class SupervisedRunner implements Runner {
     const { id, inputs = [] } = request;
     if (this.#launches.has(id)) return this.#launches.get(id);
     if (["started", "exit"].some((name) => existsSync(join(this.#state(id), name)))) return;
-    const launch = this.#launcher.launch(this.#specOf(request), inputs);
+    const currentSpec = () =>
+      this.#specOf({ ...request, deadlineMs: this.#extensions.get(id) ?? request.deadlineMs });
+    const launch = this.#launcher.launch(currentSpec, inputs);
     this.#launches.set(id, launch);
-    await launch.finally(() => this.#launches.delete(id));
+    await launch.finally(() => {
+      this.#launches.delete(id);
+      this.#extensions.delete(id);
+    });
   }
 
   async extend(id: string, deadlineMs: number): Promise<void> {
+    if (this.#launches.has(id)) this.#extensions.set(id, deadlineMs);
     await this.#send(id, `deadline ${this.#killAtSeconds(deadlineMs).toFixed(3)}`);
   }
 

@@ -28,11 +28,12 @@ export class SystemdLauncher implements Launcher {
     return this.#root.jobCapabilities();
   }
 
-  async launch(spec: RunSpec, inputs: readonly InputFile[]): Promise<void> {
+  async launch(currentSpec: () => RunSpec, inputs: readonly InputFile[]): Promise<void> {
+    const { id } = currentSpec();
     for (const { name, path, sha256 } of inputs) {
-      await this.#uploads.run(() => this.#root.addRunInput({ id: spec.id, name, file: { path, sha256 } }));
+      await this.#uploads.run(() => this.#root.addRunInput({ id, name, file: { path, sha256 } }));
     }
-    await this.#starts.run(() => this.#root.startRun(spec));
+    await this.#starts.run(() => this.#root.startRun(currentSpec()));
   }
 
   async settle(id: string): Promise<void> {

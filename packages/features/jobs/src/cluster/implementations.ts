@@ -1,7 +1,7 @@
 import type { ClusterAccess } from "@pi-controller/kube";
 import { type Answer, type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   cancelJob,
@@ -95,12 +95,19 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
   };
   return [
     implement(submitJob, async (input, call) => {
-      const { secrets = {}, ...spec } = input;
+      const { paused, secrets = {}, ...spec } = input;
       const cluster = spec.placement.kind === "cluster" ? spec.placement.cluster : undefined;
       const standingName = jobKindOf(spec) === "once" ? undefined : spec.name;
       if (cluster !== undefined) check(spec, cluster, Object.keys(secrets));
       if (standingName !== undefined) await refuseMove(standingName, cluster, call);
       if (cluster === undefined) return inMesh(submitJob, input, call);
+      if (paused === true) {
+        throw fieldError(
+          "Invalid job: paused",
+          "paused",
+          "is not supported in a cluster; pause it afterwards",
+        );
+      }
       const id = standingName ?? newId();
       return clusters.askServer(cluster, (node) =>
         calls.call(submitOnServer, { node, cluster, id, spec, secrets }, call),

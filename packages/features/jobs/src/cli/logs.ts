@@ -23,7 +23,7 @@ interface Selection {
   readonly node: string | undefined;
   readonly run: string | undefined;
   readonly follow: boolean;
-  readonly isRaw: boolean;
+  readonly printer: OutputPrinter;
   readonly signal: AbortSignal;
 }
 
@@ -35,31 +35,33 @@ export function logs(args: readonly string[], { terminal, withMesh }: CommandEnv
   const print = async (mesh: Mesh, signal: AbortSignal): Promise<number> => {
     const job = await mesh.call(getJob, { id });
     const node = values.node === undefined ? undefined : await mesh.names.id("node", values.node);
-    const selection = {
-      node,
-      run: values.run,
-      follow: values.follow === true,
-      isRaw: values.raw === true,
-      signal,
-    };
-    if (selection.isRaw && job.targets.length > 1 && (node ?? values.run) === undefined) {
+    const { follow = false, raw: isRaw = false, run } = values;
+    if (isRaw && job.targets.length > 1 && (node ?? run) === undefined) {
       throw new UsageError("--raw is for the output of one node: add --node");
     }
-    if (!selection.follow || values.run !== undefined) return printRuns({ mesh, terminal }, job, selection);
-    for (const line of summaryOf(await printJob({ mesh, terminal }, job, selection)))
-      terminal.note(`${line}\n`);
-    return exitCodes.done;
+    const printer = new OutputPrinter(terminal, { isRaw });
+    const selection = { follow, node, printer, run, signal };
+    const problems: string[] = [];
+    if (follow && run === undefined) {
+      const ended = await printJob({ mesh, terminal }, job, selection);
+      for (const line of summaryOf(ended)) terminal.note(`${line}\n`);
+    } else {
+      problems.push(...(await printRuns({ mesh, terminal }, job, selection)));
+    }
+    for (const problem of problems) terminal.note(`${plainText(problem)}\n`);
+    return problems.length > 0 || printer.hasGap ? exitCodes.failed : exitCodes.done;
   };
   return withMesh(values.context, (mesh) => interruptible((signal) => print(mesh, signal)), {
     keepAlive: true,
   });
 }
 
+/** @returns a message for each node whose output is out of reach */
 async function printRuns(
   { mesh, terminal }: { readonly mesh: Mesh; readonly terminal: Terminal },
   job: Job,
-  { follow, isRaw, node, run: wanted, signal }: Selection,
-): Promise<number> {
+  { follow, node, printer, run: wanted, signal }: Selection,
+): Promise<readonly string[]> {
   const { items, unreachable } = await mesh.call(listRuns, { id: job.id, node, limit: MAX_RUNS });
   const runs = wanted === undefined ? latestStarted(job, items) : items.filter(({ id }) => id === wanted);
   const problems = [unreachableText({ unreachable })].filter((text) => text !== null);
@@ -69,7 +71,6 @@ async function printRuns(
       `${plainText(`${job.name} has not run yet${job.reason === null ? "" : `: ${job.reason}`}`)}\n`,
     );
   }
-  const printer = new OutputPrinter(terminal, { isRaw });
   printer.align(runs.map(({ nodeName }) => nodeName));
   for (const run of runs) {
     try {
@@ -80,8 +81,7 @@ async function printRuns(
     }
     await printer.flush();
   }
-  for (const problem of problems) terminal.note(`${plainText(problem)}\n`);
-  return problems.length === 0 ? exitCodes.done : exitCodes.failed;
+  return problems;
 }
 
 /** The last run that started on each node; for a job that moves between nodes, the last of all. @param runs newest first */

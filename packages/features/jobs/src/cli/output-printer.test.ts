@@ -51,6 +51,14 @@ it.each([
   }
 });
 
+it("notices a gap in raw output", async () => {
+  const printer = new OutputPrinter(testTerminal().terminal, { isRaw: true });
+  await printer.print([from("pi-a", "data")]);
+  expect(printer.hasGap).toBe(false);
+  await printer.print([from("pi-a", "output was dropped\n", "system")]);
+  expect(printer.hasGap).toBe(true);
+});
+
 it("passes raw output on unchanged, and keeps the peer's notices out of it", async () => {
   const output = [from("pi-a", "\x1b[1ma\r"), from("pi-a", "output was dropped\n", "system")];
   expect(await shown(output, { isRaw: true })).toEqual({

@@ -13,10 +13,16 @@ export class OutputPrinter {
   readonly #isRaw: boolean;
   readonly #lines = new OutputLines();
   #nameWidth = 0;
+  #hasGap = false;
 
   constructor(terminal: Terminal, { isRaw }: { readonly isRaw: boolean }) {
     this.#terminal = terminal;
     this.#isRaw = isRaw;
+  }
+
+  /** Whether a node has discarded a part of the raw output, which a program that reads it cannot tell. */
+  get hasGap(): boolean {
+    return this.#hasGap;
   }
 
   /** Makes room for these names, so that the lines of all nodes are aligned. */
@@ -26,6 +32,7 @@ export class OutputPrinter {
 
   async print(output: readonly JobOutput[]): Promise<void> {
     if (!this.#isRaw) return this.#printLines(this.#lines.push(output));
+    this.#hasGap ||= output.some(({ stream }) => stream === "system");
     for (const part of output) {
       if (part.stream === "system") await this.#printLines(this.#lines.push([part]));
       else await this.#terminal.write(part.stream, part.bytes);

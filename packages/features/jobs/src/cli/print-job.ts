@@ -1,11 +1,11 @@
 import type { Caller, Terminal } from "@pi-controller/cli-kit";
 import { hasRunEnded, type Job, type Run } from "../contract/index.ts";
 import { watchJob } from "../follow/index.ts";
-import { OutputPrinter } from "./output-printer.ts";
+import type { OutputPrinter } from "./output-printer.ts";
 import { StatusNotes } from "./status-notes.ts";
 
 interface PrintOptions {
-  readonly isRaw: boolean;
+  readonly printer: OutputPrinter;
   /** The id of the only node whose output is wanted. */
   readonly node?: string | undefined;
   readonly signal: AbortSignal;
@@ -15,9 +15,8 @@ interface PrintOptions {
 export async function printJob(
   { mesh, terminal }: { readonly mesh: Caller; readonly terminal: Terminal },
   started: Job,
-  { isRaw, node, signal }: PrintOptions,
+  { node, printer, signal }: PrintOptions,
 ): Promise<Job> {
-  const printer = new OutputPrinter(terminal, { isRaw });
   const notes = new StatusNotes();
   const isWanted = (run: Run): boolean => node === undefined || run.node === node;
   let job = started;

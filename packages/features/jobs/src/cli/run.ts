@@ -20,6 +20,7 @@ import { type JobOptions, runFlags } from "./flags.ts";
 import { Interruption } from "./interruption.ts";
 import { listOf, mergeOptions, specOf } from "./job-spec.ts";
 import { exitCodeOfJob, summaryOf } from "./outcome.ts";
+import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
 import { previewProblem, previewText, submittedText } from "./texts.ts";
 
@@ -114,12 +115,13 @@ async function attend(
   const { terminal } = session;
   const interruption = new Interruption(session, submitted, spec);
   const { detached } = interruption;
+  const printer = new OutputPrinter(terminal, { isRaw: options.raw === true });
   const ended = await trappingSignals(
     (signal) => void interruption.handle(signal),
     async () => {
       const job = await submitted;
       try {
-        return await printJob(session, job, { isRaw: options.raw === true, signal: detached });
+        return await printJob(session, job, { printer, signal: detached });
       } catch (error) {
         terminal.note(`The job may still be running. To follow it: pictl jobs logs ${job.id} --follow\n`);
         if (detached.aborted) return undefined;
@@ -136,7 +138,7 @@ async function attend(
   const hasAllFiles =
     spec.outputs.length === 0 || (await downloadOutputFiles(session, ended.latestRuns, destination));
   for (const line of summaryOf(ended)) terminal.note(`${line}\n`);
-  return exitCodeOfJob(ended) || (hasAllFiles ? exitCodes.done : exitCodes.failed);
+  return exitCodeOfJob(ended) || (hasAllFiles && !printer.hasGap ? exitCodes.done : exitCodes.failed);
 }
 
 /** Decided by the placement and not by today's nodes, so that a script always finds its files in the same place. */

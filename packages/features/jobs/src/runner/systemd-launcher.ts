@@ -7,13 +7,16 @@ import type { Launcher } from "./launcher.ts";
 import type { RunSpec } from "./run-spec.ts";
 import type { InputFile, RunnerCapabilities } from "./runner.ts";
 
+/** One for each of a Pi's cores. */
+const PARALLEL_STARTS = 4;
+
 /** Starts runs as transient systemd units, through the root helper. */
 export class SystemdLauncher implements Launcher {
   readonly liveDirectory: string;
   readonly stateDirectory: string;
   readonly #root: RootClient<typeof jobActions>;
-  // The helper takes only 16 calls at a time, for all features. With three queues, slow calls do not hold up starts.
-  readonly #starts = new SerialQueue();
+  // The helper takes only 16 calls at a time, for all features. With separate queues, slow calls do not hold up starts.
+  readonly #starts = Array.from({ length: PARALLEL_STARTS }, () => new SerialQueue());
   readonly #uploads = new SerialQueue();
   readonly #cleanups = new SerialQueue();
 
@@ -33,7 +36,7 @@ export class SystemdLauncher implements Launcher {
     for (const { name, path, sha256 } of inputs) {
       await this.#uploads.run(() => this.#root.addRunInput({ id, name, file: { path, sha256 } }));
     }
-    await this.#starts.run(() => this.#root.startRun(currentSpec()));
+    await this.#nextStartQueue().run(() => this.#root.startRun(currentSpec()));
   }
 
   async settle(id: string): Promise<void> {
@@ -41,10 +44,16 @@ export class SystemdLauncher implements Launcher {
   }
 
   pinsDirectory(id: string): Promise<string> {
-    return this.#starts.run(() => this.#root.createRunPinsDirectory(id));
+    return this.#nextStartQueue().run(() => this.#root.createRunPinsDirectory(id));
   }
 
   async remove(id: string): Promise<void> {
     await this.#cleanups.run(() => this.#root.removeRun(id));
+  }
+
+  #nextStartQueue(): SerialQueue {
+    const queue = this.#starts.shift() ?? new SerialQueue();
+    this.#starts.push(queue);
+    return queue;
   }
 }

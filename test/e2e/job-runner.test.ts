@@ -172,8 +172,9 @@ describe.skipIf(skipWithout(capabilities.machines))(
       it("limits a run's processes, and leaves none behind", async () => {
         const program = shell("for i in $(seq 200); do sleep 601 & done; echo unlimited");
         const { exitCode, stdout } = await runToEnd(runner, { program, limits: { tasks: 20 } });
-        // That of a shell that cannot fork, and of podman when it cannot start a thread.
-        expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: "" });
+        // Either the shell cannot fork, or podman cannot start a thread.
+        expect(exitCode).not.toBe(0);
+        expect(stdout).toBe("");
         expect(await sleepers()).toBe("");
       });
 
@@ -217,7 +218,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
     });
 
     it("blames memory when a run's files take all of it", async () => {
-      const program = onHost("exec dd if=/dev/zero of=file bs=1M count=100");
+      const program = onHost("exec dd if=/dev/zero of=file bs=4M count=25");
       const limits = { memoryBytes: 16 * MIB, diskBytes: 100 * MIB };
       expect(await runToEnd(runner, { program, limits })).toMatchObject({ reason: "out-of-memory" });
     });

@@ -77,7 +77,7 @@ async function printRuns(
       for await (const output of readOutput(mesh, run, { follow, signal })) await printer.print(output);
     } catch (error) {
       if (!(error instanceof MeshError && ["UNAVAILABLE", "NOT_FOUND"].includes(error.code))) throw error;
-      problems.push(`${run.nodeName}: ${error.message}`);
+      problems.push(`Cannot read the output from ${run.nodeName}: ${error.message}`);
     }
     await printer.flush();
   }

@@ -25,7 +25,8 @@ function exitCodeOfRun({ exitCode, signal, state }: Run): number {
 /** A run's state with its reason, such as `pi-b: failed (exit code 3)`. */
 export function runText(run: Run): string {
   const detail = exitText(run);
-  return plainText(`${run.nodeName}: ${run.state}${detail === "" ? "" : ` (${detail})`}`);
+  const attempt = run.attempt > 1 ? ` on attempt ${run.attempt}` : "";
+  return plainText(`${run.nodeName}: ${run.state}${attempt}${detail === "" ? "" : ` (${detail})`}`);
 }
 
 /** The closing lines. There are none for a single run that has succeeded. */

@@ -13,10 +13,11 @@ export class StatusNotes {
     if (hasJobEnded(job)) return [];
     const waiting = job.latestRuns.filter(({ reason, state }) => state === "waiting" && reason !== null);
     const isUnplaced = job.state === "waiting" && job.reason !== null && waiting.length === 0;
+    const silent = unreachable.filter(({ id }) => !waiting.some(({ node }) => node === id));
     const conditions = new Set([
       ...(isUnplaced ? [plainText(`Waiting: ${job.reason}`)] : []),
       ...waiting.map(runText),
-      ...unreachable.map(({ name, reason }) => plainText(`${name}: cannot be reached (${reason})`)),
+      ...silent.map(({ name, reason }) => plainText(`${name}: no answer (${reason})`)),
     ]);
     const fresh = [...conditions].filter((line) => !this.#previous.has(line));
     this.#previous = conditions;

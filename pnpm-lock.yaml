@@ -193,6 +193,12 @@ importers:
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../catalog
+      '@pi-controller/flags':
+        specifier: workspace:*
+        version: link:../features/flags
+      '@pi-controller/jobs':
+        specifier: workspace:*
+        version: link:../features/jobs
       '@pi-controller/nodes':
         specifier: workspace:*
         version: link:../features/nodes
@@ -208,6 +214,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema
+      '@pi-controller/topology':
+        specifier: workspace:*
+        version: link:../features/topology
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -260,6 +269,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
@@ -814,6 +826,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
@@ -871,18 +886,33 @@ importers:
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../../core/files
+      '@pi-controller/hardware':
+        specifier: workspace:*
+        version: link:../../core/hardware
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
+      '@pi-controller/kube':
+        specifier: workspace:*
+        version: link:../../core/kube
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
       croner:
         specifier: 11.2.0
         version: 11.2.0
@@ -937,6 +967,12 @@ importers:
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
+      '@pi-controller/kube':
+        specifier: workspace:*
+        version: link:../../core/kube
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
@@ -1153,12 +1189,18 @@ importers:
       '@pi-controller/cli-kit':
         specifier: workspace:*
         version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime

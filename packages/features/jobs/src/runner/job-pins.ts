@@ -135,11 +135,6 @@ export class JobPins {
   }
 }
 
-/** Whether a job needs `JobPins` at all. */
-export function needsPins({ devices = [], pins = [] }: RunWithPins["needs"]): boolean {
-  return pins.length + devices.length > 0;
-}
-
 function requestsOf({ id, jobName, needs }: RunWithPins): readonly Request[] {
   const { devices = [], pins = [], pinSettings = {} } = needs;
   return [...new Set([...pins, ...devices])].map((resource, index) => {

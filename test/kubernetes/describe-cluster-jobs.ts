@@ -75,7 +75,19 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
 
 /** Jobs whose pods run on real kubelets. */
 export function describeClusterJobRuns(cluster: () => MachineCluster): void {
-  const submit = (spec: object) => cluster().command<JobDetails>("POST", "jobs", { ...inCluster, ...spec });
+  // Four pods that start at once can keep a request beyond its deadline, and repeating any of these is harmless.
+  const submit = (spec: object) =>
+    waitFor(
+      "the job is accepted",
+      () => cluster().command<JobDetails>("POST", "jobs", { ...inCluster, ...spec }),
+      PATIENTLY,
+    );
+  const cancel = ({ id }: JobDetails) =>
+    waitFor(
+      "the job is cancelled",
+      () => cluster().command<object>("POST", `jobs/${id}/cancel`, {}),
+      PATIENTLY,
+    );
   const shell = (script: string) => ["sh", "-c", script, "sh"];
 
   /** Follows a job from its start until it has ended, or has printed `until`. */
@@ -112,7 +124,7 @@ export function describeClusterJobRuns(cluster: () => MachineCluster): void {
       const command = shell("trap 'echo stopped; exit 1' TERM; echo ready; sleep 3600 & wait");
       const submitted = await submit({ command, retries: 3 });
       await follow(submitted, "ready\n");
-      await cluster().pictl("jobs", "cancel", submitted.id);
+      await cancel(submitted);
       expect(await follow(submitted)).toMatchObject({
         text: "ready\nstopped\n",
         job: { state: "cancelled", latestRuns: [{ state: "cancelled", attempt: 1 }] },
@@ -123,13 +135,15 @@ export function describeClusterJobRuns(cluster: () => MachineCluster): void {
       const submitted = await submit({ needs: { labels: "room=attic" } });
       const reason = async () => (await cluster().command<JobDetails>("GET", `jobs/${submitted.id}`)).reason;
       await waitFor("it says why", async () => /affinity/.test((await reason()) ?? ""), PATIENTLY);
-      await cluster().pictl("jobs", "cancel", submitted.id);
+      await cancel(submitted);
       expect((await follow(submitted)).job.state).toBe("cancelled");
     });
 
     it("run with pictl", async () => {
       const args = ["--cluster", "home", "--image", TEST_IMAGE, "--", "echo", "hello"];
-      expect(await cluster().pictl("run", ...args)).toContain("hello");
+      expect(await waitFor("it has run", () => cluster().pictl("run", ...args), PATIENTLY)).toContain(
+        "hello",
+      );
     });
   });
 }

@@ -2,7 +2,7 @@
 import "./jobs.css";
 import { type JobState, RUN_JOBS, type RunState, type Unreachable } from "@pi-controller/jobs/contract";
 import type { MembershipState } from "@pi-controller/schema";
-import { Icon } from "../components/icon.tsx";
+import { Icon, type IconName } from "../components/icon.tsx";
 import { useMay } from "../context.ts";
 import { useChanges } from "../session/session-context.ts";
 
@@ -18,11 +18,13 @@ const badgeLooks: Readonly<Record<JobState | RunState, MembershipState>> = {
   skipped: "suspect",
 };
 
+const badgeIcons: Partial<Record<JobState | RunState, IconName>> = { running: "play", paused: "pause" };
+
 export function JobBadge({ state }: { readonly state: JobState | RunState }) {
   const look = badgeLooks[state];
   return (
     <span class={`badge badge-${look}`}>
-      <Icon name={state === "running" ? "play" : look} />
+      <Icon name={badgeIcons[state] ?? look} />
       {state}
     </span>
   );

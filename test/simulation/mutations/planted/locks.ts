@@ -65,7 +65,7 @@ export const lockMutations: readonly Mutation[] = [
     replace: "",
     why: "Tokens rise even if the clock of the peer that proposes them is wrong.",
     invariant: "lock-tokens",
-    hunt: { ...scale, peers: 3, weights: { "clock-jump": 1, "no-clock": 1 } },
+    hunt: { ...scale, peers: 3, weights: { "clock-jump": 1, "no-clock": 1 }, seed: 3 },
   },
   {
     name: "locks-unfenced-note",

@@ -1,7 +1,7 @@
 // What a member that does not follow the protocol, or a user without the right, can and cannot make a node do.
-import { describe, expect, it } from "vitest";
-import { cancelJob, deleteJob, followJob, getJob, listJobs, submitJob } from "./contract/index.ts";
-import { digestOf, type SignedJob } from "./model/definition.ts";
+import { describe, expect, it, vi } from "vitest";
+import { cancelJob, deleteJob, followJob, getJob, listJobs, resumeJob, submitJob } from "./contract/index.ts";
+import { digestOf, parseJob, type SignedJob, summaryOf } from "./model/definition.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
 import { testCall } from "./testing/test-users.ts";
 
@@ -112,4 +112,52 @@ it("shows an operator the state of jobs, but not their commands, environment or 
   await expect(mesh.call(cancelJob, { id }, { context })).rejects.toMatchObject(denied);
   await expect(mesh.call(submitJob, { command: ["true"] }, { context })).rejects.toMatchObject(denied);
   expect((await mesh.job(id)).spec?.env).toEqual({ NOTE: "private" });
+});
+
+describe("a job that another node hands over to be cancelled", () => {
+  /** Makes pi-b answer every search with this text, described as a one-off job that is waiting. */
+  async function meshAnswering(forge: (genuine: SignedJob) => SignedJob) {
+    const elsewhere = await TestMesh.start(["pi-a"]);
+    const submitted = await elsewhere.submit({ name: "task", command: ["true"] });
+    const genuine = storedJob(elsewhere, "pi-a", submitted.id);
+    const signed = forge(genuine);
+    const { id } = parseJob(signed);
+    const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+    const { history } = mesh.node("pi-b").peer?.scheduler.api ?? expect.unreachable();
+    const summary = { ...summaryOf(parseJob(genuine)), id, custodians: [mesh.node("pi-b").id] };
+    vi.spyOn(history, "find").mockReturnValue([{ summary, signed, waitingReason: null, runs: [] }]);
+    return { id, mesh };
+  }
+
+  function asService({ text }: SignedJob, state: string): SignedJob {
+    const job = JSON.parse(text);
+    const changed = JSON.stringify({
+      ...job,
+      id: "task",
+      state,
+      expiresAtMs: null,
+      spec: { ...job.spec, service: true },
+    });
+    return { text: changed, signature: `admin ${digestOf(changed)} 0` };
+  }
+
+  it.each([
+    ["UNAUTHENTICATED", (job: SignedJob) => ({ ...job, text: job.text.replace('["true"]', '["false"]') })],
+    ["UNAUTHENTICATED", (job: SignedJob) => ({ ...asService(job, "active"), signature: job.signature })],
+    ["UNAVAILABLE", (job: SignedJob) => asService(job, "active")],
+  ])("is not signed if it is forged or a standing job (%#)", async (code, forge) => {
+    const { id, mesh } = await meshAnswering(forge);
+    await expect(mesh.call(cancelJob, { id })).rejects.toMatchObject({ code });
+    await expect(mesh.call(deleteJob, { id })).rejects.toMatchObject({ code });
+    expect(mesh.records.all()).toEqual([]);
+    expect(mesh.node("pi-a").database).toBeUndefined();
+  });
+
+  it("cannot be resumed as a standing job", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ name: "task", command: ["true"] });
+    await mesh.records.put("task", asService(storedJob(mesh, "pi-a", id), "cancelled"));
+    await mesh.clock.advance(1_000);
+    await expect(mesh.call(resumeJob, { id: "task" })).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
 });

@@ -34,7 +34,7 @@ export class Admission {
    *   expired or has been here before
    */
   async verify(signed: SignedJob): Promise<AcceptedJob> {
-    const { evidence, now, store } = this.#components;
+    const { now, store } = this.#components;
     const job = parseJob(signed);
     const known = store.job(job.id);
     if (known !== undefined && !supersedes(job, known)) return known;
@@ -43,13 +43,20 @@ export class Admission {
       throw new MeshError("FAILED_PRECONDITION", "The job has expired");
     }
     // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
-    const signer = await evidence.verifyIntent(signed.signature, digestOf(signed.text), {
-      isLasting: !startsOnce,
-    });
-    demand(signer, RUN_JOBS);
-    if (signer.userName !== job.submittedBy && job.state === "active") {
-      throw new MeshError("PERMISSION_DENIED", "The job names another user than the one who signed it");
-    }
+    await this.#checkSignature(job, !startsOnce);
+    return job;
+  }
+
+  /**
+   * Checks that a user once signed a job, which may have expired since. That is enough to end the job, but not to run it.
+   *
+   * @throws MeshError INVALID_ARGUMENT; UNAUTHENTICATED or PERMISSION_DENIED for the signature
+   */
+  async authenticate(signed: SignedJob): Promise<AcceptedJob> {
+    const job = parseJob(signed);
+    const known = this.#components.store.job(job.id);
+    if (known?.signed.text === signed.text) return known;
+    await this.#checkSignature(job, true);
     return job;
   }
 
@@ -67,6 +74,15 @@ export class Admission {
     store.saveJob(job, duties);
     onAccepted(job, duties);
     return job;
+  }
+
+  async #checkSignature(job: AcceptedJob, isLasting: boolean): Promise<void> {
+    const { signature, text } = job.signed;
+    const signer = await this.#components.evidence.verifyIntent(signature, digestOf(text), { isLasting });
+    demand(signer, RUN_JOBS);
+    if (signer.userName !== job.submittedBy && job.state === "active") {
+      throw new MeshError("PERMISSION_DENIED", "The job names another user than the one who signed it");
+    }
   }
 
   #dutiesFor(job: AcceptedJob): Duty[] {

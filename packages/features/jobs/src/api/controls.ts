@@ -1,16 +1,18 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { Admission } from "../admission.ts";
 import type { JobSignal } from "../contract/jobs.ts";
 import { hasJobEnded, hasRunEnded, type Job, type Unreachable } from "../contract/views.ts";
 import type { JobStore } from "../history/job-store.ts";
 import { signalAtNode } from "../messages.ts";
-import { type AcceptedJob, isStanding, parseJob, summaryOf } from "../model/definition.ts";
+import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
 import type { Peers } from "../peers.ts";
 import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
 import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
 export interface ControlComponents extends GatherComponents {
+  readonly admission: Pick<Admission, "authenticate">;
   readonly peers: Pick<Peers, "ask">;
   readonly queries: Pick<Queries, "find">;
   readonly store: JobStore;
@@ -48,13 +50,15 @@ export class Controls {
     // A lost run may still be alive.
     const isOver =
       hasJobEnded(viewOf(this.#components, job)) && !job.runs.some(({ state }) => state === "lost");
-    return isOver || job.summary.state !== "active" ? { unreachable: [] } : this.#end(job, "cancelled", call);
+    return isOver || job.summary.state !== "active"
+      ? { unreachable: [] }
+      : this.#end(id, job, "cancelled", call);
   }
 
   async delete(id: string, call: CallContext): Promise<Reached> {
     const job = await this.#find(id, call);
-    if (job.summary.kind === "once") return this.#end(job, "deleted", call);
-    await this.#components.submissions.revise(this.#standing(job.summary.id), "deleted", call);
+    if (job.summary.kind === "once") return this.#end(id, job, "deleted", call);
+    await this.#components.submissions.revise(this.#standing(id), "deleted", call);
     return { unreachable: job.unreachable };
   }
 
@@ -87,24 +91,37 @@ export class Controls {
   /** Only this node's verified copy is ever signed again in a way that lets it run. */
   #standing(id: string): AcceptedJob {
     const job = this.#components.store.job(id);
-    if (job === undefined || job.state === "deleted")
+    if (job === undefined || job.state === "deleted" || (isStanding(job) && job.state === "cancelled"))
       throw new MeshError("NOT_FOUND", `No schedule or service is named ${id}`);
     if (!isStanding(job))
       throw new MeshError("FAILED_PRECONDITION", "This is a one-off job, not a schedule or service");
     return job;
   }
 
+  /** The verified text of the one-off job that a user has named. What other nodes say about it may be forged. */
+  async #oneOff(idOrName: string, { signed, summary }: KnownJob): Promise<AcceptedJob> {
+    const { admission, store } = this.#components;
+    const own = store.job(summary.id);
+    const job = await (signed &&
+      admission.authenticate(signed).catch((error: unknown) => {
+        if (own === undefined) throw error;
+        return own;
+      }));
+    if (job?.id !== summary.id || isStanding(job) || ![job.id, job.spec.name].includes(idOrName))
+      throw new MeshError("UNAVAILABLE", "No node that has the job has handed it over");
+    return job;
+  }
+
   async #end(
-    { runs, signed, summary }: KnownJob,
+    idOrName: string,
+    found: KnownJob,
     state: "cancelled" | "deleted",
     call: CallContext,
   ): Promise<Reached> {
     const { nodes, peers, submissions } = this.#components;
-    const job = signed && parseJob(signed);
-    if (job?.id !== summary.id)
-      throw new MeshError("UNAVAILABLE", "No node that has the job has handed it over");
+    const job = await this.#oneOff(idOrName, found);
     const ended = await submissions.revise(job, state, call);
-    const involved = new Set([...job.targets, ...job.custodians, ...runs.map(({ node }) => node)]);
+    const involved = new Set([...job.targets, ...job.custodians, ...found.runs.map(({ node }) => node)]);
     const others = nodes.all().filter((node) => involved.has(node));
     const { unreachable } = await gather(
       this.#components,

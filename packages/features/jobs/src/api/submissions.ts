@@ -80,7 +80,11 @@ export class Submissions {
     return this.#launch(job, call);
   }
 
-  /** Signs and stores the revision that puts a job into another state. */
+  /**
+   * Signs and stores the revision that puts a job into another state.
+   *
+   * @param job verified by this node, because the user's signature will vouch for all of it
+   */
   async revise(job: AcceptedJob, state: JobDefinition["state"], call: CallContext): Promise<AcceptedJob> {
     const { admission, journal, standing } = this.#components;
     const { signed: _signed, ...before } = job;

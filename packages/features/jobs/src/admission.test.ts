@@ -161,3 +161,35 @@ describe("a job that another node hands over to be cancelled", () => {
     await expect(mesh.call(resumeJob, { id: "task" })).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 });
+
+describe("progress with an invented slot", () => {
+  async function claimStarted(mesh: TestMesh, id: string, slot: number): Promise<void> {
+    const latest = { slot, attempt: 1, failures: 0, node: mesh.node("pi-c").id, phase: "started" };
+    const progress = { revision: 1, cursorMs: 0, latest };
+    mesh.locks.notes.set(`jobs/${id}`, JSON.stringify(progress));
+    for (const node of ["pi-a", "pi-b"]) {
+      await mesh.send("pi-c", node, "jobs.report", { job: id, progress, runs: [] });
+      await mesh.send("pi-c", node, "jobs.offer", storedJob(mesh, "pi-a", id));
+    }
+    await mesh.clock.advance(10_000);
+  }
+
+  it("does not repeat a finished job", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["true"] });
+    await mesh.clock.advance(10_000);
+    await claimStarted(mesh, id, 1);
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it.each(["2026-01-01T00:00:05Z", "2026-01-01T01:00:00Z"])(
+    "does not start a schedule for %s",
+    async (time) => {
+      const mesh = await TestMesh.start(ABC);
+      const { id } = await mesh.submit({ name: "task", command: ["true"], schedule: { cron: "@hourly" } });
+      await mesh.clock.advance(10_000);
+      await claimStarted(mesh, id, Date.parse(time));
+      expect(mesh.started).toEqual([]);
+    },
+  );
+});

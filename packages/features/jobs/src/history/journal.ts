@@ -4,7 +4,7 @@ import { hasRunEnded, type RunState } from "../contract/views.ts";
 import type { manifest } from "../manifest.ts";
 import type { Members } from "../members.ts";
 import { type AcceptedJob, runsAnywhere } from "../model/definition.ts";
-import { isFromTheFuture } from "../model/due-work.ts";
+import { credibleProgress, isFromTheFuture } from "../model/due-work.ts";
 import { type Attempt, type LatestAttempt, mergeProgress, type Progress } from "../model/progress.ts";
 import { type Ending, endRun, isAsRecent, newRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import type { Peers } from "../peers.ts";
@@ -83,8 +83,7 @@ export class Journal {
   learn(job: AcceptedJob, heard: Progress): void {
     const { nodes, now, store } = this.#components;
     const known = this.progressOf(job);
-    const progress =
-      isFromTheFuture(job, heard, now()) && heard.cursorMs > 0 ? known : mergeProgress(known, heard);
+    const progress = mergeProgress(known, credibleProgress(job, known, heard, now()));
     if (JSON.stringify(progress) !== JSON.stringify(known)) store.update(job.id, { progress });
     const { latest } = progress;
     if (latest === undefined) return;

@@ -12,6 +12,8 @@ const ON_TIME_MS = 60_000;
 const MAX_SKIP_RECORDS = 20;
 /** As in Debian's cron, a clock that goes back further than this has been corrected. After less, the schedule waits. */
 const CLOCK_CORRECTION_MS = 3 * 3_600_000;
+/** How far another node's clock may be ahead when it reports a scheduled time. */
+const CLOCK_SKEW_MS = 10_000;
 
 type Job = Pick<JobDefinition, "expiresAtMs" | "revision" | "spec" | "submittedAtMs">;
 
@@ -71,6 +73,24 @@ export function timeUntilScheduled(job: Job, progress: Progress, nowMs: number):
 export function isFromTheFuture(job: Job, { cursorMs }: Progress, nowMs: number): boolean {
   const lastMs = cursorMs === 0 ? job.submittedAtMs : cursorMs;
   return jobKindOf(job.spec) === "schedule" && lastMs > nowMs + CLOCK_CORRECTION_MS;
+}
+
+/** The part of another node's account that may be merged. An invented slot would outrank a result, and start the job again. */
+export function credibleProgress(job: Job, known: Progress, heard: Progress, nowMs: number): Progress {
+  if (isFromTheFuture(job, heard, nowMs) && heard.cursorMs > 0) return known;
+  const { latest, ...rest } = heard;
+  if (latest === undefined) return heard;
+  const hasResult = known.latest?.phase === "done" && known.latest.outcome?.state !== "lost";
+  const isSettled = hasResult && known.latest?.slot === latest.slot;
+  return isSettled || !isSlotOf(job, latest.slot, nowMs) ? rest : heard;
+}
+
+/** Slots of a standing job's earlier revisions count too. They are never resumed. */
+function isSlotOf({ revision, spec, submittedAtMs }: Job, slot: number, nowMs: number): boolean {
+  if (spec.service) return slot <= revision;
+  if (spec.schedule === undefined) return slot === 0;
+  if (slot <= submittedAtMs) return true;
+  return slot <= nowMs + CLOCK_SKEW_MS && nextTime(spec.schedule, slot - 1_000) === slot;
 }
 
 /** Times before the current revision do not count: the job was paused then, or had another schedule. */

@@ -88,3 +88,23 @@ it("waits for a pin, holds it across a restart, and frees it when the run ends",
   const [counter] = mesh.node("pi-a").peer?.scheduler.metrics() ?? [];
   expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
 });
+
+it("says to submit a job with pins again once its signature has ended", async () => {
+  const none = async () => ({});
+  const mesh = await meshWith({
+    pins: { taken: async () => [], hold: none, resume: none, release: async () => undefined },
+  });
+  const { id } = await mesh.submit({
+    name: "pump",
+    command: ["true"],
+    schedule: { cron: "* * * * *" },
+    needs: { pins: ["GPIO17"] },
+  });
+  await mesh.kill("pi-a");
+  mesh.node("pi-a").database?.exec("UPDATE jobs SET signature = 'ended'");
+  await mesh.boot("pi-a");
+  await mesh.clock.advance(70_000);
+  expect(await mesh.runs(id)).toMatchObject([
+    { state: "failed", reason: expect.stringContaining("submit the job again") },
+  ]);
+});

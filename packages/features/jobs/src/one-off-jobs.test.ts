@@ -343,3 +343,21 @@ describe("the list of jobs", () => {
     expect(second).toMatchObject({ items: [{ name: "job-1" }, { name: "job-0" }], nextCursor: null });
   });
 });
+
+it.each([undefined, { cron: "1 * * * *" }])(
+  "moves a run whose node dies after the start deadline (schedule: %j)",
+  async (schedule) => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({
+      name: "long",
+      command: ["sleep", "600"],
+      startWithinMs: 20_000,
+      schedule,
+    });
+    await mesh.clock.advance(90_000);
+    await mesh.powerOff(mesh.started[0]?.node ?? "");
+    await mesh.clock.advance(60_000);
+    expect(mesh.started).toMatchObject([{ overlaps: 0 }, { overlaps: 0 }]);
+    expect(await mesh.job(id)).toMatchObject({ state: "running" });
+  },
+);

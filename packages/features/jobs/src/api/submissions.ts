@@ -18,7 +18,7 @@ import {
   MAX_CUSTODIANS,
   runsAnywhere,
 } from "../model/definition.ts";
-import { DEFAULT_START_WITHIN_MS } from "../model/due-work.ts";
+import { DEFAULT_START_WITHIN_MS, rescheduleWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
 import type { Peers } from "../peers.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
@@ -140,7 +140,8 @@ export class Submissions {
     const others = isAnywhere ? members.inOrderFor(id).filter((node) => node !== nodes.self) : [];
     const custodians = [nodes.self, ...others].slice(0, MAX_CUSTODIANS);
     const stamp = { ...this.#stamp(id, call), revision: 1 };
-    const withinMs = spec.startWithinMs ?? (isAnywhere ? DEFAULT_START_WITHIN_MS : DELIVER_WITHIN_MS);
+    const startWithinMs = spec.startWithinMs ?? (isAnywhere ? DEFAULT_START_WITHIN_MS : DELIVER_WITHIN_MS);
+    const withinMs = isAnywhere && spec.reschedule ? rescheduleWithinMs(spec) : startWithinMs;
     return {
       id,
       state: "active",
@@ -180,7 +181,7 @@ export class Submissions {
     return job;
   }
 
-  /** A signature cannot outlast the login that made it, so a default expiry is halved until it fits. */
+  /** A signature cannot outlast the login that made it, so the expiry is halved until it fits, down to the start deadline. */
   async #signFirst(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
     const { expiresAtMs, spec, submittedAtMs } = definition;
     if (expiresAtMs === null) return this.#sign(definition, LASTING_MS, call);
@@ -189,8 +190,10 @@ export class Submissions {
       return await this.#sign(definition, Math.max(withinMs, MIN_SIGNED_MS), call);
     } catch (error) {
       const outlastsLogin = error instanceof MeshError && error.code === "FAILED_PRECONDITION";
-      if (!outlastsLogin || spec.startWithinMs !== undefined || withinMs <= DELIVER_WITHIN_MS) throw error;
-      return this.#signFirst({ ...definition, expiresAtMs: submittedAtMs + Math.floor(withinMs / 2) }, call);
+      const leastMs = spec.startWithinMs ?? DELIVER_WITHIN_MS;
+      if (!outlastsLogin || withinMs <= leastMs) throw error;
+      const shorterMs = Math.max(Math.floor(withinMs / 2), leastMs);
+      return this.#signFirst({ ...definition, expiresAtMs: submittedAtMs + shorterMs }, call);
     }
   }
 

@@ -6,8 +6,8 @@ import type { Journal } from "../history/journal.ts";
 import type { Loop } from "../job-loops.ts";
 import type { Members } from "../members.ts";
 import type { OfferAnswer } from "../messages.ts";
-import { type AcceptedJob, hasExpired, lockNameOf, runsAnywhere } from "../model/definition.ts";
-import { timeUntilDue } from "../model/due-work.ts";
+import { type AcceptedJob, lockNameOf, runsAnywhere } from "../model/definition.ts";
+import { isTooLate, timeUntilDue } from "../model/due-work.ts";
 import { mismatches, rankNodes } from "../model/placement.ts";
 import { parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { isSameReason, shortened } from "../model/runs.ts";
@@ -89,7 +89,7 @@ export class Placer {
       return POLL_MS;
     }
     if (timeUntilDue(job, store.progress(job.id), now()) > 0) return 0;
-    if (hasExpired(job, now())) return this.#expire(job);
+    if (isTooLate(job, store.progress(job.id), now())) return this.#expire(job);
     const ahead = lines.aheadOf(job.id, job.spec);
     const reason = ahead === undefined ? await this.#offer(job) : store.waitingReason(ahead);
     if (reason === undefined) {
@@ -147,7 +147,7 @@ export class Placer {
     const lock = await abortable(inspection, this.#loop.signal);
     journal.learn(job, parseNote(lock?.note));
     const progress = store.progress(job.id);
-    if (timeUntilDue(job, progress, now()) > 0) return 0;
+    if (timeUntilDue(job, progress, now()) > 0 || !isTooLate(job, progress, now())) return 0;
     if (lock?.holder !== undefined) this.#heardMs = clock.monotonic();
     const attempt = unfinishedAttempt(progress);
     const mayBeRunning = attempt !== undefined || lock?.holder !== undefined;

@@ -73,13 +73,14 @@ export const jobSummarySchema = z.object({
   schedule: scheduleSchema.nullable(),
   priority: z.int(),
   reschedule: z.boolean(),
+  startWithinMs: z.int().positive().optional(),
 });
 export type JobSummary = z.infer<typeof jobSummarySchema>;
 
 export function summaryOf(job: AcceptedJob): JobSummary {
   const { spec, secrets: _secrets, copyOf: _copyOf, signed: _signed, ...header } = job;
-  const { name, placement, priority, reschedule, schedule = null } = spec;
-  return { ...header, name, kind: jobKindOf(spec), placement, schedule, priority, reschedule };
+  const { name, placement, priority, reschedule, schedule = null, startWithinMs } = spec;
+  return { ...header, name, kind: jobKindOf(spec), placement, schedule, priority, reschedule, startWithinMs };
 }
 
 /** Does not verify the signature. @throws MeshError INVALID_ARGUMENT */
@@ -104,6 +105,16 @@ export function isStanding({ expiresAtMs }: Pick<JobDefinition, "expiresAtMs">):
 
 export function hasExpired({ expiresAtMs }: Pick<JobDefinition, "expiresAtMs">, nowMs: number): boolean {
   return expiresAtMs !== null && nowMs > expiresAtMs;
+}
+
+/** Whether it is too late for the first attempt at a one-off job. Later attempts may start until the job expires. */
+export function hasMissedStart(
+  job: Pick<JobDefinition, "expiresAtMs" | "submittedAtMs">,
+  startWithinMs: number | undefined,
+  nowMs: number,
+): boolean {
+  const isLate = nowMs - job.submittedAtMs > (startWithinMs ?? Number.POSITIVE_INFINITY);
+  return !isStanding(job) && (isLate || hasExpired(job, nowMs));
 }
 
 export function runsAnywhere({ spec }: { readonly spec: Pick<JobSpec, "placement"> }): boolean {

@@ -1,7 +1,7 @@
 // Decides what a job needs next. Pure.
-import { jobKindOf, type Schedule } from "../contract/spec.ts";
+import { type JobSpec, jobKindOf, type Schedule } from "../contract/spec.ts";
 import { lastTime, nextTime, timesBetween } from "./cron.ts";
-import { hasExpired, type JobDefinition } from "./definition.ts";
+import { hasExpired, hasMissedStart, type JobDefinition } from "./definition.ts";
 import { type Attempt, type LatestAttempt, type Progress, unfinishedAttempt } from "./progress.ts";
 
 /** How long a run may wait to start, unless its job says otherwise. */
@@ -47,11 +47,21 @@ export function dueWork(job: Job, progress: Progress, situation: Situation): Due
   if (situation.isBusy || work.start !== undefined) return work;
   if (service && latest?.slot !== job.revision) return { ...work, start: firstAttempt(job.revision) };
   if (latest === undefined) {
-    const isDue = schedule === undefined && !hasExpired(job, situation.nowMs);
+    const isDue = schedule === undefined && !isTooLate(job, progress, situation.nowMs);
     return isDue ? { ...work, start: firstAttempt(0) } : work;
   }
   if (!mayResume(job, latest, situation.nowMs)) return work;
   return { ...work, start: { slot: latest.slot, attempt: latest.attempt + 1, failures: latest.failures } };
+}
+
+/** Whether no node may take on a one-off job any more. Once one has, the start deadline no longer applies. */
+export function isTooLate(job: Job, { latest }: Progress, nowMs: number): boolean {
+  return latest === undefined ? hasMissedStart(job, job.spec.startWithinMs, nowMs) : hasExpired(job, nowMs);
+}
+
+/** How long after its submission, or its scheduled time, a job that has started may move to another node. */
+export function rescheduleWithinMs({ startWithinMs = 0 }: Pick<JobSpec, "startWithinMs">): number {
+  return Math.max(startWithinMs, DEFAULT_START_WITHIN_MS);
 }
 
 /** @returns ms until a node has to work on the job: 0 while it is due or running, and Infinity once it is over */
@@ -105,11 +115,11 @@ function firstAttempt(slot: number): Attempt {
 
 /** Whether an attempt that its node has left unfinished is to be repeated. */
 function mayResume(job: Job, { phase, slot }: LatestAttempt, nowMs: number): boolean {
-  const { reschedule, schedule, service, startWithinMs = DEFAULT_START_WITHIN_MS } = job.spec;
+  const { reschedule, schedule, service } = job.spec;
   if (service) return true;
   if (phase === "done" || !reschedule) return false;
   if (schedule === undefined) return !hasExpired(job, nowMs);
-  return slot > job.submittedAtMs && nowMs - slot <= startWithinMs;
+  return slot > job.submittedAtMs && nowMs - slot <= rescheduleWithinMs(job.spec);
 }
 
 /** Of all the times that have come due, at most the last one runs. */

@@ -2,7 +2,7 @@
 import type { NodeId } from "@pi-controller/schema";
 import { hasRunEnded, type Job } from "../contract/views.ts";
 import { nextTime } from "./cron.ts";
-import { hasExpired, type JobSummary } from "./definition.ts";
+import { hasExpired, hasMissedStart, type JobSummary } from "./definition.ts";
 import { type RunRecord, shortened, timestampOf } from "./runs.ts";
 
 export interface JobFacts {
@@ -74,7 +74,9 @@ function outcomeOf(
   const needsNode = isAnywhere
     ? latest.every(({ state }) => state === "lost" && summary.reschedule)
     : silent.length > 0;
-  if (needsNode && !hasExpired(summary, nowMs)) return { state: "waiting", reason: waitingReason };
+  const isTooLate =
+    latest.length === 0 ? hasMissedStart(summary, summary.startWithinMs, nowMs) : hasExpired(summary, nowMs);
+  if (needsNode && !isTooLate) return { state: "waiting", reason: waitingReason };
   const unsuccessful = latest.filter(({ state }) => state !== "succeeded");
   if (!needsNode && unsuccessful.length === 0) return { state: "succeeded", reason: null };
   const reasons = [

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { cancelJob, deleteJob, listJobs, planJob, signalJob, submitJob } from "./contract/index.ts";
 import { MIB, TestMesh } from "./testing/test-mesh.ts";
 import { testCall } from "./testing/test-users.ts";
@@ -361,3 +361,17 @@ it.each([undefined, { cron: "1 * * * *" }])(
     expect(await mesh.job(id)).toMatchObject({ state: "running" });
   },
 );
+
+it("delivers a job again to custodians that missed it, so that it survives its submitter", async () => {
+  const mesh = await TestMesh.start(ABC);
+  const { network } = mesh.node("pi-a").peer ?? expect.unreachable();
+  const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
+  await mesh.submit({ command: ["sleep", "600"] }, "pi-a");
+  await mesh.clock.advance(1_000);
+  outage.mockRestore();
+  await mesh.clock.advance(15_000);
+  expect(mesh.started).toMatchObject([{ node: "pi-a" }]);
+  await mesh.powerOff("pi-a");
+  await mesh.clock.advance(60_000);
+  expect(mesh.started).toHaveLength(2);
+});

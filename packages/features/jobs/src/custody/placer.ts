@@ -6,7 +6,7 @@ import type { Journal } from "../history/journal.ts";
 import type { Loop } from "../job-loops.ts";
 import type { Members } from "../members.ts";
 import type { OfferAnswer } from "../messages.ts";
-import { type AcceptedJob, lockNameOf, runsAnywhere } from "../model/definition.ts";
+import { type AcceptedJob, hasExpired, lockNameOf, runsAnywhere } from "../model/definition.ts";
 import { isTooLate, timeUntilDue } from "../model/due-work.ts";
 import { mismatches, rankNodes } from "../model/placement.ts";
 import { parseNote, unfinishedAttempt } from "../model/progress.ts";
@@ -43,11 +43,15 @@ export class Placer {
   /** When to act next, on the monotonic clock. Undefined while the job is not due. */
   #nextMs: number | undefined;
   #heardMs: number;
+  /** The custodians that have confirmed that they have the job, and when the others were last sent it. */
+  readonly #informed = new Set<NodeId>();
+  #sharedMs: number;
 
   constructor(components: PlacerComponents, loop: Loop) {
     this.#components = components;
     this.#loop = loop;
     this.#heardMs = components.clock.monotonic();
+    this.#sharedMs = this.#heardMs;
   }
 
   /** Resolves when the job is over, or no longer one to place. */
@@ -75,11 +79,24 @@ export class Placer {
       store.setWaitingReason(job.id, null);
       return dueInMs;
     }
+    if (rank === 0) this.#shareCustody(job);
     this.#nextMs ??= clock.monotonic() + rank * STAGGER_MS;
     if (!lines.has(job.id) && clock.monotonic() < this.#nextMs) return this.#nextMs - clock.monotonic();
     const sleepMs = await this.#act(job);
     this.#nextMs = clock.monotonic() + sleepMs;
     return sleepMs;
+  }
+
+  /** Repeats the submitter's delivery to the other custodians of a one-off job. It does not hold up the offers. */
+  #shareCustody(job: AcceptedJob): void {
+    const { clock, now, peers } = this.#components;
+    if (clock.monotonic() - this.#sharedMs < POLL_MS || hasExpired(job, now())) return;
+    this.#sharedMs = clock.monotonic();
+    for (const node of job.custodians.slice(1).filter((each) => !this.#informed.has(each))) {
+      void peers
+        .tryAsk(node, "jobs.deliver", job.signed)
+        .then((status) => status && this.#informed.add(node));
+    }
   }
 
   async #act(job: AcceptedJob): Promise<number> {

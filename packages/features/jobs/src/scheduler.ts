@@ -114,7 +114,7 @@ export class Scheduler implements Service {
 
   /** The schedules and services that have not been deleted. */
   standingJobs(): AcceptedJob[] {
-    return this.#store.standingJobs().filter(({ state }) => state !== "deleted");
+    return this.#store.standingJobs();
   }
 
   /** Whether a job that may still run names this hash, as an input file or as the digest of its secrets. */

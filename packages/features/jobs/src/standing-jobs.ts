@@ -11,7 +11,7 @@ const REPAIR_AFTER_MS = 15_000;
 
 export interface StandingJobsComponents extends Pick<SchedulerContext, "clock" | "documents" | "logger"> {
   readonly admission: Admission;
-  readonly store: Pick<JobStore, "job" | "standingJobs">;
+  readonly store: Pick<JobStore, "job" | "standingTexts">;
 }
 
 /**
@@ -58,7 +58,7 @@ export class StandingJobs {
 
   async #adoptRecords(): Promise<void> {
     const { admission, logger, store } = this.#components;
-    const stored = new Set(store.standingJobs().map(({ signed }) => signed.text));
+    const stored = new Set(store.standingTexts().map(({ text }) => text));
     const refused = new Set<string>();
     for (const record of this.#records.all().filter(({ text }) => !stored.has(text))) {
       try {
@@ -82,15 +82,19 @@ export class StandingJobs {
 
   /** The stored jobs whose record is missing or older. */
   #outdated(): AcceptedJob[] {
-    return this.#components.store.standingJobs().filter((job) => {
-      const record = this.#records.get(job.id);
-      if (record === undefined) return true;
-      try {
-        return record.text !== job.signed.text && supersedes(job, parseJob(record));
-      } catch {
-        // It may come from a newer version.
-        return false;
-      }
-    });
+    const { store } = this.#components;
+    const differing = store.standingTexts().filter(({ id, text }) => this.#records.get(id)?.text !== text);
+    return differing
+      .flatMap(({ id }) => store.job(id) ?? [])
+      .filter((job) => {
+        const record = this.#records.get(job.id);
+        if (record === undefined) return true;
+        try {
+          return supersedes(job, parseJob(record));
+        } catch {
+          // It may come from a newer version.
+          return false;
+        }
+      });
   }
 }

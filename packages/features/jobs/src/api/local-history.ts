@@ -40,7 +40,7 @@ export class LocalHistory {
     const { store } = this.#components;
     const standing = before === undefined ? store.standingJobs() : [];
     const jobs = [
-      ...standing.filter(({ id, state }) => state !== "deleted" && (name === undefined || id === name)),
+      ...standing.filter(({ id }) => name === undefined || id === name),
       ...store.oneOffJobs({ before, limit, name }),
     ];
     return jobs.map((job) => this.#accountOf(job, store.latestRuns(job.id)));

@@ -118,7 +118,7 @@ export class Submissions {
     const spec = { ...given, name: nameOf(given) };
     const targets = this.targetsOf(spec);
     if (jobKindOf(spec) !== "once") {
-      const others = store.standingJobs().filter(({ id, state }) => id !== spec.name && state !== "deleted");
+      const others = store.standingJobs().filter(({ id }) => id !== spec.name);
       requireRoom(others.length, MAX_STANDING_JOBS, "schedules and services");
       const stamp = this.#stamp(spec.name, call);
       return {

@@ -56,9 +56,16 @@ export class JobStore {
     return job;
   }
 
-  /** Includes deleted ones, which are kept so that an old revision cannot bring them back. */
+  /** The schedules and services that have not been deleted. */
   standingJobs(): AcceptedJob[] {
-    return this.#jobs("SELECT id FROM jobs WHERE expires_ms IS NULL ORDER BY id");
+    return this.#jobs("SELECT id FROM jobs WHERE expires_ms IS NULL AND state != 'deleted' ORDER BY id");
+  }
+
+  /** Includes deleted ones, which are kept so that an old revision cannot bring them back. They may be too many to parse. */
+  standingTexts(): { readonly id: string; readonly text: string }[] {
+    return this.#sql.all<{ id: string; text: string }>(
+      "SELECT id, text FROM jobs WHERE expires_ms IS NULL ORDER BY id",
+    );
   }
 
   /** Newest first. */

@@ -17,6 +17,8 @@ type Events = EventsOf<typeof manifest>;
 export const NODE_LOST: Ending = { state: "lost", reason: "its node stopped responding" };
 /** Well below what peers accept from one node, so that jobs cannot crowd out other events. The history has every run. */
 const EVENT_RATE = { perSecond: 4, burst: 60, maxSenders: 2 };
+/** Of one job, from one other node. Retention removes only runs that have ended. */
+const MAX_OPEN_COPIES = 16;
 const ROUTINE_EVENTS: readonly (keyof Events)[] = [
   "jobs.job.submitted",
   "jobs.run.started",
@@ -71,7 +73,11 @@ export class Journal {
   absorb(job: AcceptedJob, from: NodeId, report: { progress: Progress; runs: readonly RunRecord[] }): void {
     const { nodes, retention, store } = this.#components;
     if (from === nodes.self) return;
-    const runs = report.runs.filter((run) => run.node === from && run.job === job.id && this.#isNews(run));
+    const news = report.runs.filter((run) => run.node === from && run.job === job.id && this.#isNews(run));
+    const open = new Set(store.openRuns(job.id, from).map(({ id }) => id));
+    const added = news.filter((run) => run.endedAt === null && !open.has(run.id));
+    const excess = new Set(added.slice(Math.max(MAX_OPEN_COPIES - open.size, 0)));
+    const runs = news.filter((run) => !excess.has(run));
     if (runs.length > 0) {
       store.update(job.id, { runs });
       retention.pruneSoon();

@@ -1,7 +1,8 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { deleteJob } from "../contract/index.ts";
 import { newRun } from "../model/runs.ts";
 import { TestMesh } from "../testing/test-mesh.ts";
+import { RETENTION } from "./retention.ts";
 
 const DAILY = { command: ["true"], schedule: { cron: "@daily" } };
 
@@ -35,4 +36,16 @@ it("does not let deleted jobs push the others out of the cache", async () => {
   for (let index = 0; index < 600; index++) copy?.run(`old-${index}`);
   const first = peer?.scheduler.standingJobs()[0] ?? expect.unreachable();
   expect(peer?.scheduler.standingJobs()[0]).toBe(first);
+});
+
+it("keeps the output of the newest run, even if that alone exceeds the limit", async () => {
+  const mesh = await TestMesh.start(["pi-a"]);
+  const { runner } = mesh.node("pi-a");
+  vi.spyOn(runner, "storedBytes").mockResolvedValue(RETENTION.outputBytes);
+  const remove = vi.spyOn(runner, "remove");
+  for (const name of ["older", "newer"]) {
+    await mesh.submit({ name, command: ["true"] });
+    await mesh.clock.advance(70_000);
+  }
+  expect(remove.mock.calls).toEqual([[mesh.started[0]?.request.id]]);
 });

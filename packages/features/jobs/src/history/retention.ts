@@ -10,7 +10,7 @@ export const RETENTION = {
   oneOffJobs: 2_000,
   /** Of one job on one node. */
   runsPerJob: 200,
-  /** Beyond this the oldest output is removed, and its runs stay. */
+  /** Beyond this the oldest output is removed, and its runs stay. The newest run keeps its output, however large. */
   outputBytes: 256 * 2 ** 20,
 } as const;
 
@@ -115,8 +115,10 @@ export class Retention {
   async #removeExcessOutput(): Promise<void> {
     const { runner, sql } = this.#components;
     const excess = sql.all<{ id: string }>(
-      `SELECT id FROM (SELECT id, sum(output_bytes) OVER (ORDER BY sequence DESC) AS total FROM runs WHERE output_bytes > 0)
-       WHERE total > ?`,
+      `SELECT id FROM (
+         SELECT id, sum(output_bytes) OVER newest AS total, row_number() OVER newest AS place
+         FROM runs WHERE output_bytes > 0 WINDOW newest AS (ORDER BY sequence DESC))
+       WHERE total > ? AND place > 1`,
       RETENTION.outputBytes,
     );
     for (const { id } of excess) {

@@ -2,6 +2,7 @@
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeClock } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 import type { SecretsBinding, SecretValues } from "./contract/attachments.ts";
 import type { JobSpec } from "./contract/spec.ts";
 import type { manifest } from "./manifest.ts";
@@ -19,7 +20,10 @@ export interface SchedulerContext
   readonly documents: { readonly mesh: Pick<Context["documents"]["mesh"], "collection"> };
   readonly evidence: Pick<Context["evidence"], "verifyIntent">;
   readonly roster: Pick<Context["roster"], "all" | "get">;
-  readonly trust: { readonly clock: Pick<NodeClock, "status"> };
+  readonly trust: {
+    readonly clock: Pick<NodeClock, "status">;
+    readonly view: { readonly members: ReadonlyMap<NodeId, { readonly issuedAt: string }> };
+  };
 }
 
 /** One grant of a lock. Plain JSON. */

@@ -232,3 +232,23 @@ describe("a service", () => {
     expect(await mesh.job(id)).toMatchObject({ state: "running" });
   });
 });
+
+it("lets a member that was away catch up on a schedule, but not a node that has just joined", async () => {
+  const mesh = await TestMesh.start(["pi-a", "away", "new"]);
+  await mesh.kill("away");
+  await mesh.kill("new");
+  await mesh.submit({
+    name: id,
+    command: ["true"],
+    placement: { kind: "all" },
+    schedule: { cron: "1,2 * * * *" },
+  });
+  await mesh.kill("pi-a");
+  await mesh.clock.advance(3 * MINUTE_MS);
+  mesh.node("new").joinedAtMs = mesh.clock.now();
+  await mesh.boot("away");
+  await mesh.boot("new");
+  await mesh.clock.advance(1_000);
+  expect(mesh.started).toMatchObject([{ node: "away" }]);
+  expect((await mesh.runs(id)).map(({ nodeName }) => nodeName)).toEqual(["away", "away"]);
+});

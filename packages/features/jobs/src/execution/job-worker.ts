@@ -101,7 +101,7 @@ export class JobWorker {
     const stored = journal.progressOf(job);
     const progress = {
       ...stored,
-      cursorMs: Math.max(stored.cursorMs, job.spec.schedule ? this.#unselectedAtMs : 0),
+      cursorMs: Math.max(stored.cursorMs, job.spec.schedule ? this.#responsibleSinceMs(stored) : 0),
     };
     // A target has accepted its job in time, and may wait longer than that for its turn.
     const timing = this.#lock === undefined ? { ...job, expiresAtMs: null } : job;
@@ -110,6 +110,15 @@ export class JobWorker {
     this.#apply(job, progress, work);
     const cursorMs = work.queuedMs ?? work.cursorMs;
     return Math.min(timeUntilScheduled(job, { ...progress, cursorMs }, now()), RECHECK_MS);
+  }
+
+  /** A target does not catch up on times from before it joined the mesh or was selected. */
+  #responsibleSinceMs({ cursorMs }: Progress): number {
+    const { nodes, now, trust } = this.#components;
+    // A membership can be signed again later, so its date counts only until this node has dealt with a time.
+    if (this.#lock !== undefined || cursorMs > 0) return this.#unselectedAtMs;
+    const joinedAtMs = Date.parse(trust.view.members.get(nodes.self)?.issuedAt ?? "");
+    return Math.max(this.#unselectedAtMs, joinedAtMs <= now() ? joinedAtMs : 0);
   }
 
   #apply(job: AcceptedJob, progress: Progress, { cursorMs, queuedMs, skipped, start }: DueWork): void {

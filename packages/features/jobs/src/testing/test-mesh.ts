@@ -41,6 +41,7 @@ export interface TestNode {
   memoryBytes: number;
   ports: Partial<SchedulerPorts>;
   isCutOff: boolean;
+  joinedAtMs: number;
   database?: DatabaseSync;
   peer?: { dispatcher: Dispatcher; scheduler: Scheduler; network: SchedulerContext["network"] } | undefined;
 }
@@ -222,6 +223,7 @@ export class TestMesh {
       memoryBytes: 1_024 * MIB,
       ports: {},
       isCutOff: false,
+      joinedAtMs: 0,
     };
   }
 
@@ -248,7 +250,12 @@ export class TestMesh {
         get: (id) => ({ value: nodeView(this.node(id)), revision: "1" }),
       },
       documents: { mesh: { collection: () => this.records as never } },
-      trust: { clock: { status: () => ({ basis: this.timeBasis, behindByMs: 0 }) } },
+      trust: {
+        clock: { status: () => ({ basis: this.timeBasis, behindByMs: 0 }) },
+        view: {
+          members: new Map([[self.id, { issuedAt: new Date(self.joinedAtMs).toISOString() }]]),
+        },
+      },
       events: {
         emit: (type, { correlationId, data, node }) =>
           void this.events.push({ type, node: known.nameOf(node), correlationId, data }),

@@ -121,6 +121,8 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
 
     expect(await auditOf(a)).toContain("terminals.open");
     expect(await auditOf(b)).toContain("terminals.start");
+    const events = async () => JSON.stringify((await a.request("/api/v1/events?limit=100")).body);
+    await expect.poll(events, { timeout: PATIENTLY.withinMs }).toContain("jobs.terminal.closed");
     // Without systemd, the screen is in a file until the terminal has been removed.
     expect((await placesWith(typed)).filter((place) => !/terminal-\w+\/output/.test(place))).toEqual([]);
   });

@@ -30,7 +30,7 @@ const CHECK_INTERVAL_MS = 10_000;
 /** The runner kills the shell this long after the last check, in case the peer has crashed or hangs. */
 const LEASE_MS = 90_000;
 
-const LOGIN_SHELL = "if command -v bash >/dev/null; then exec bash --login; fi; exec sh -l";
+const LOGIN_SHELL = "cd; if command -v bash >/dev/null; then exec bash --login; fi; exec sh -l";
 /** Without a history file, the shell stores nothing that was typed. */
 const ENVIRONMENT = { TERM: "xterm-256color", LANG: "C.UTF-8", HISTFILE: "/dev/null" };
 

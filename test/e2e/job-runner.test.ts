@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { GpioView } from "@pi-controller/hardware/schemas";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
+import type { TerminalOutput, TerminalSession } from "@pi-controller/jobs/contract";
 import { jobActions } from "@pi-controller/jobs/root";
 import {
   type Program,
@@ -20,6 +21,7 @@ import {
   runToEnd,
 } from "@pi-controller/jobs/testing/contracts";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
+import type { NodePage } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { claimMesh } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
@@ -61,6 +63,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
   () => {
     let machine: Machine;
     let command: Command;
+    let password: string;
     let runner: Runner;
 
     const root = () =>
@@ -111,7 +114,9 @@ describe.skipIf(skipWithout(capabilities.machines))(
         importTestImage(machine),
       ]);
       const ask = askItself(machine);
-      command = commandOver(ask, await claimMesh(ask, { code, meshName: "garden" }));
+      const access = await claimMesh(ask, { code, meshName: "garden" });
+      password = access.password;
+      command = commandOver(ask, access);
       runner = newRunner();
     }, SYSTEM_WITHIN_MS);
 
@@ -279,6 +284,23 @@ describe.skipIf(skipWithout(capabilities.machines))(
 
       await command("POST", `jobs/${id}/cancel`, {});
       await waitFor("the pin is free", async () => (await reservations()).length === 0, PATIENTLY);
+    });
+
+    it("gives the peer an unprivileged terminal, whose last output outlives the shell but stays off the disk", async () => {
+      const { items } = await command<NodePage>("GET", "nodes");
+      const terminals = `nodes/${items[0]?.id}/terminals`;
+      const { id, key } = await command<TerminalSession>("POST", terminals, {
+        columns: 90,
+        rows: 20,
+        password,
+      });
+      const data = btoa("id -un; stty size; exit 5\r");
+      await command("POST", `${terminals}/${id}/send`, { key, offset: 0, data });
+      await runner.wait(`terminal-${id}`);
+      const output = await command<TerminalOutput>("POST", `${terminals}/${id}/read`, { key, offset: 0 });
+      expect(atob(output.data)).toMatch(/pi-controller-job\r\n20 90\r\n/);
+      const stored = await machine.attempt(["grep", "-rl", "stty size", "/var/lib/pi-controller-jobs"]);
+      expect(stored).toMatchObject({ code: 1, stdout: "" });
     });
 
     it("keeps results and output across a reboot, and reports what was running as lost", async () => {

@@ -167,7 +167,11 @@ function createJobs(
 ): MemberFeature {
   return jobsFeature(
     context(manifests.jobs),
-    { ...ports, signAsUser: member.security.signAsUser, vault: ownVault(member.privateKey, "job secrets") },
+    {
+      ...ports,
+      signAsUser: (...args) => member.security.signAsUser(...args),
+      vault: ownVault(member.privateKey, "job secrets"),
+    },
     { directory: join(member.config.dataDir, JOBS) },
   );
 }

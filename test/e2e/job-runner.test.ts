@@ -1,6 +1,8 @@
 // The runner of jobs on a machine with the Debian package: real systemd, root helper, cgroups and podman.
+
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { GpioView } from "@pi-controller/hardware/schemas";
+import type { RootClientFactory } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import type { TerminalOutput, TerminalSession } from "@pi-controller/jobs/contract";
 import { jobActions } from "@pi-controller/jobs/root";
@@ -66,8 +68,8 @@ describe.skipIf(skipWithout(capabilities.machines))(
     let password: string;
     let runner: Runner;
 
-    const root = () =>
-      helperClient(jobActions, {
+    const rootClient: RootClientFactory = (set) =>
+      helperClient(set, {
         socket: machine.path(HELPER_SOCKET),
         access: {
           async run(program, args) {
@@ -83,7 +85,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
       new SupervisedRunner({
         clock,
         logger: silentLogger,
-        launcher: new SystemdLauncher(root(), machine.path("/")),
+        launcher: new SystemdLauncher(rootClient(jobActions), machine.path("/")),
       });
     const underTest = (shell: RunnerUnderTest["shell"]) => (): RunnerUnderTest => ({
       runner,
@@ -315,7 +317,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
 
     it("ends and deletes all runs when the machine leaves its mesh", async () => {
       await serve({ program: onHost("echo ready; exec sleep 601") });
-      await jobActions.cleanUp(() => root() as never, silentLogger);
+      await jobActions.cleanUp(rootClient, silentLogger);
       expect(await sleepers()).toBe("");
       expect(await runner.list()).toEqual([]);
     });

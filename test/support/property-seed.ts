@@ -1,5 +1,5 @@
 // A setup file for vitest. fast-check draws a new seed in every run by default, so the same commit could pass and then fail.
 // Set SEED to explore other inputs. A failing property prints its seed.
-import fc from "fast-check";
+import { configureGlobal } from "fast-check";
 
-fc.configureGlobal({ seed: Number(process.env["SEED"] ?? 1) });
+configureGlobal({ seed: Number(process.env["SEED"] ?? 1) });

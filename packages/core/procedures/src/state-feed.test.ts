@@ -19,7 +19,7 @@ function counter() {
     listeners,
     poll: (cursor?: string, signal?: AbortSignal) =>
       pollState(feed, pollSchema.parse({ cursor }), { clock, signal }),
-    set(value: number) {
+    set: (value: number) => {
       count = value;
       for (const listener of listeners) listener();
     },

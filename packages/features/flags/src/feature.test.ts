@@ -223,7 +223,7 @@ it("restores flags from a backup, with overrides for nodes that were set up agai
     overrides: [{ node: "old-node-id", value: 2 }],
   };
   const saved = { flags: [{ name, definition }], nodeNames: { "old-node-id": a.id } };
-  const request = { calls: { call: a.call }, context: mesh.as("ada"), origin: { meshId: "", node: a.id } };
+  const request = { calls: a, context: mesh.as("ada"), origin: { meshId: "", node: a.id } };
 
   const [difference] = (await part?.compare?.(part.schema.parse(saved), request))?.differences ?? [];
   if (difference !== undefined && "apply" in difference) await difference.apply();

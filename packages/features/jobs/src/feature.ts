@@ -47,7 +47,7 @@ export function jobsFeature(
       isNeeded: (sha256) => loader.loaded?.needs(sha256) ?? loader.hasJobs,
       matches: (selector, node) => selector === "" || labelMatcher(selector)(context.roster.get(node).value),
       lockHolder: async (name) => (await loader.load()).lockHolder(name),
-      outputFiles: runner.outputFiles,
+      outputFiles: (id) => runner.outputFiles(id),
     },
     directory,
   );

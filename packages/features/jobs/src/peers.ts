@@ -71,11 +71,12 @@ export class Peers {
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED, INVALID_ARGUMENT, or the handler's error */
-  async answer<Name extends Method>(method: Name, { from, payload }: IncomingRequest): Promise<Uint8Array> {
+  async answer(method: Method, { from, payload }: IncomingRequest): Promise<Uint8Array> {
     requireNoWait(this.#rate.take(from, this.#context.clock.monotonic()), "Too many requests about jobs");
     const input = readPayload(requests[method].input as z.ZodType, payload, MAX_MESSAGE_BYTES);
     if (input === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid request ${method}`);
-    return encodeJson(await this.#handlers()[method](input as InputOf<Name>, from));
+    const handler = this.#handlers()[method] as (input: unknown, from: NodeId) => unknown;
+    return encodeJson(await handler(input, from));
   }
 }
 

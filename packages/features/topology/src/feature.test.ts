@@ -49,15 +49,15 @@ function peer() {
     clock,
     listeners,
     state,
-    change(update: Partial<typeof state>): void {
+    change: (update: Partial<typeof state>): void => {
       Object.assign(state, update);
       for (const [listener, source] of listeners) if (source in update) listener();
     },
-    async call<Input extends z.ZodObject, Output extends z.ZodType>(
+    call: async <Input extends z.ZodObject, Output extends z.ZodType>(
       definition: ProcedureDefinition<Input, Output>,
       input: z.input<Input>,
       hidden: readonly string[] = [],
-    ): Promise<z.output<Output>> {
+    ): Promise<z.output<Output>> => {
       const refusal = ({ resource }: Access) => (hidden.includes(resource) ? "No permission" : undefined);
       const implementation = procedures.find((each) => each.definition.name === definition.name);
       const call = { requester: { refusal } } as CallContext;

@@ -159,7 +159,7 @@ export class JobStore {
   }
 
   async #items<T>(path: string, labelSelector: string): Promise<readonly T[]> {
-    const query = new URLSearchParams({ labelSelector });
+    const query = new URLSearchParams({ labelSelector }).toString();
     return (await this.#kube.get<{ readonly items: readonly T[] }>(`${path}?${query}`)).items;
   }
 

@@ -20,7 +20,7 @@ export interface NodeFacts {
   /** From 0 to 1. */
   readonly cpuUsage: number | null;
   readonly freeMemoryBytes: number | null;
-  hasLabels(selector: string): boolean;
+  readonly hasLabels: (selector: string) => boolean;
 }
 
 /** What only the node itself knows. */

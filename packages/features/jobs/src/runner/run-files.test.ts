@@ -3,7 +3,7 @@ import { decodeFrames, parseExit } from "./run-files.ts";
 
 const frame = (stream: number, text: string) => Buffer.from([stream, 0, text.length, ...Buffer.from(text)]);
 const decoded = (segment: Buffer, skipBytes: number) =>
-  decodeFrames(segment, skipBytes).map(({ data, stream }) => `${stream}:${Buffer.from(data)}`);
+  decodeFrames(segment, skipBytes).map(({ data, stream }) => `${stream}:${Buffer.from(data).toString()}`);
 
 describe("decodeFrames", () => {
   const segment = Buffer.concat([frame(1, "ab"), frame(1, "c"), frame(2, "de"), frame(1, "fg")]);

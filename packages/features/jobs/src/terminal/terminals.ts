@@ -92,7 +92,7 @@ export class Terminals implements Service {
       {
         ...this.#components,
         onEnded: ({ reason }) =>
-          void events.emit("jobs.terminal.closed", { node: nodes.self, data: { terminal: id, by, reason } }),
+          events.emit("jobs.terminal.closed", { node: nodes.self, data: { terminal: id, by, reason } }),
         onAbandoned: () => void this.#entries.delete(id),
       },
       { runId: TERMINAL_RUN_PREFIX + id, idleLimitMs: this.#idleLimitMs },

@@ -38,11 +38,22 @@ describe("a job for named nodes", () => {
     expect(mesh.records.all()).toEqual([]);
   });
 
+  it("does not wait for a node that is known to be down", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.kill("pi-c");
+    const { id } = await mesh.submit({ command: ["true"], placement: ALL });
+    await mesh.clock.advance(500);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: unreachable" });
+    await mesh.boot("pi-c");
+    await mesh.clock.advance(60_000);
+    expect(await statesOf(mesh, id)).toEqual(["pi-a succeeded", "pi-b succeeded", "pi-c lost"]);
+  });
+
   it("reaches a node that is back in time, and is reported lost on one that is not", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.kill("pi-b");
     await mesh.kill("pi-c");
-    const { id } = await mesh.submit({ command: ["true"], placement: ALL });
+    const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 30_000 });
     await mesh.clock.advance(10_000);
     expect(await mesh.job(id)).toMatchObject({
       state: "waiting",

@@ -87,7 +87,7 @@ export class Delivery {
   }
 
   #noteFailure(job: AcceptedJob, node: NodeId, error: unknown): void {
-    const { clock, journal, now, store } = this.#components;
+    const { clock, journal, store } = this.#components;
     const run = this.#latestRun(job, node) ?? this.#placeholder(job, node);
     if (run === undefined || hasRunEnded(run)) return;
     const contact = this.#contacts.get(node);
@@ -98,12 +98,19 @@ export class Delivery {
         journal.giveUp(job, run, NODE_LOST);
     } else if (code === "UNIMPLEMENTED" || code === "INVALID_ARGUMENT" || code === "PERMISSION_DENIED") {
       journal.giveUp(job, run, { state: "failed", reason });
-    } else if (job.state !== "active" || hasExpired(job, now())) {
+    } else if (!this.#isWorthRetrying(job, node)) {
       // Not "cancelled": the node may have received the job although its answer never came.
       journal.giveUp(job, run, { state: "lost", reason });
     } else if (run.reason !== reason) {
       store.update(job.id, { runs: [{ ...run, reason }] });
     }
+  }
+
+  /** A node that is known to be down is waited for only on request, or one Pi that is off would hold up every `run --all`. */
+  #isWorthRetrying(job: AcceptedJob, node: NodeId): boolean {
+    const { nodes, now } = this.#components;
+    if (job.state !== "active" || hasExpired(job, now())) return false;
+    return job.spec.startWithinMs !== undefined || nodes.isAlive(node);
   }
 
   #latestRun(job: AcceptedJob, node: NodeId): RunRecord | undefined {

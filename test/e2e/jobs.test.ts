@@ -1,5 +1,11 @@
 // Jobs on five machines with the Debian package, judged by what the jobs themselves have recorded.
-import { hasJobEnded, type Job, type JobSpecInput, type OutputPage } from "@pi-controller/jobs/contract";
+import {
+  hasJobEnded,
+  type Job,
+  type JobSpecInput,
+  type OutputPage,
+  type Run,
+} from "@pi-controller/jobs/contract";
 import type { Voters } from "@pi-controller/locks/contract";
 import type { NodePage } from "@pi-controller/schema";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
@@ -26,10 +32,20 @@ const TEST_WITHIN_MS = 900_000;
 const PATIENTLY = { withinMs: 240_000, everyMs: 500 };
 /** Every rescheduling waits this long, but a shorter lease could expire on a healthy node of an overloaded computer. */
 const LEASE_MS = 20_000;
+const JOBS_PER_ROUND = 100;
+/** These are running when the faults begin. The others of a round are submitted during the faults. */
+const JOBS_BEFORE_FAULTS = 15;
+/** The machine that loses power in each round. */
+const POWERED_OFF: readonly [string, string] = ["pi-b", "pi-d"];
+const FAILURE_CODE = 3;
+
+/** `failing` exits with an error. `unmovable` must not be rescheduled. `pinned` names its node. */
+type Kind = "movable" | "failing" | "unmovable" | "pinned";
 
 interface Submitted {
   readonly id: string;
   readonly name: string;
+  readonly kind: Kind;
 }
 
 const cleanup = new Cleanup();
@@ -62,8 +78,8 @@ describe.skipIf(skipWithout(capabilities.machines))(
       await label(machine, "restarts");
       holdJobs([machine]);
       const jobs = [
-        await submit("restart-pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } }),
-        await submit("restart-movable", { needs: { labels: "restarts" }, leaseMs: 300_000 }),
+        await submit("restart-pinned", "pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } }),
+        await submit("restart-movable", "movable", { needs: { labels: "restarts" }, leaseMs: 300_000 }),
       ];
       await waitUntilHeld(jobs);
 
@@ -86,8 +102,8 @@ describe.skipIf(skipWithout(capabilities.machines))(
       holdJobs([frozen, spare]);
       const needs = { labels: "freezes" };
       const jobs = [
-        await submit("frozen-unit", { needs }),
-        await submit("frozen-container", { needs, image: BUSYBOX_IMAGE }),
+        await submit("frozen-unit", "movable", { needs }),
+        await submit("frozen-container", "movable", { needs, image: BUSYBOX_IMAGE }),
       ];
       await waitUntilHeld(jobs);
       await label(spare, "freezes");
@@ -110,8 +126,70 @@ describe.skipIf(skipWithout(capabilities.machines))(
         "pi-c",
       ]);
     });
+
+    it("each end once, or are reported as failed with their output, while nodes are killed and cut off", async () => {
+      const jobs = [
+        ...(await runRound("first", POWERED_OFF[0], "pi-c")),
+        ...(await runRound("second", POWERED_OFF[1], "pi-e")),
+      ];
+      const reports = await waitUntilEnded(jobs);
+      const runs = runsOf(jobs);
+      expect(exclusionViolations(runs)).toEqual([]);
+
+      for (const [index, job] of jobs.entries()) {
+        const own = runs.filter(({ name }) => name === job.name);
+        await expectAgreement(job, reports[index] as Job, own);
+      }
+    });
   },
 );
+
+/**
+ * Runs 100 jobs while one machine loses power and another its network. Jobs cannot end on those two meanwhile: nobody could
+ * know that such a run had finished, so it would rightly be repeated.
+ */
+async function runRound(round: string, killedName: string, cutOffName: string): Promise<Submitted[]> {
+  await waitUntilWhole();
+  const [killed, cutOff] = [mesh.machine(killedName), mesh.machine(cutOffName)];
+  const healthy = mesh.machines.filter((machine) => machine !== killed && machine !== cutOff);
+  const jobs: Submitted[] = [];
+  const add = async (kind: Kind, spec: JobSpecInput = {}) =>
+    void jobs.push(await submit(`${round}-${jobs.length}`, kind, spec));
+  const pinTo = (machine: Machine) =>
+    add("pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } });
+
+  holdJobs(mesh.machines);
+  for (const victim of [killed, cutOff]) {
+    // The label puts the first run there. Once all nodes have it, the job can move.
+    const key = `${round}-${victim.name}`;
+    await label(victim, key);
+    await add("movable", { needs: { labels: key } });
+    await add("unmovable", { needs: { labels: key } });
+    await pinTo(victim);
+  }
+  while (jobs.length < JOBS_BEFORE_FAULTS) await add("movable");
+  await waitUntilHeld(jobs);
+  for (const machine of healthy) await label(machine, `${round}-${killed.name}`, `${round}-${cutOff.name}`);
+
+  await killed.pullPlug();
+  cutOff.host.cut();
+  releaseJobs(healthy);
+  for (const victim of [killed, cutOff]) await pinTo(victim);
+  while (jobs.length < JOBS_PER_ROUND) await add(jobs.length % 10 === 0 ? "failing" : "movable");
+  const movable = jobs.filter(({ kind }) => kind === "movable" || kind === "failing");
+  const endedRuns = () => runsOf(movable, healthy).filter(({ state }) => state === "end");
+  await waitFor(
+    "the healthy nodes have run all that can move",
+    () => endedRuns().length >= movable.length,
+    PATIENTLY,
+  );
+
+  cutOff.host.plug();
+  await killed.powerOn();
+  releaseJobs([killed, cutOff]);
+  await waitUntilEnded(jobs);
+  return jobs;
+}
 
 /** Waits until all five nodes are working voters, so that locks survive the loss of two. */
 async function waitUntilWhole(): Promise<void> {
@@ -123,15 +201,41 @@ async function waitUntilWhole(): Promise<void> {
   await waitFor("two voters may fail", isWhole, PATIENTLY);
 }
 
-async function submit(name: string, spec: JobSpecInput): Promise<Submitted> {
+/** Compares the mesh's report of an ended job with the job's own records. */
+async function expectAgreement(job: Submitted, report: Job, runs: readonly WitnessedRun[]): Promise<void> {
+  const { kind, name } = job;
+  const context = `${name} (${kind}): ${JSON.stringify(report)}`;
+  const ends = runs.filter(({ state }) => state === "end").length;
+  if (kind === "movable" || kind === "failing") {
+    expect([report.state, ends], context).toEqual([kind === "movable" ? "succeeded" : "failed", 1]);
+  } else {
+    expect(runs.length, context).toBe(1);
+    expect(report.state, context).toBe(ends === 1 ? "succeeded" : "failed");
+  }
+  if (report.state === "succeeded") return;
+
+  const last = runs.at(-1) as WitnessedRun;
+  const { items } = await get<{ items: Run[] }>(`jobs/${job.id}/runs`);
+  const outcome = kind === "failing" ? { state: "failed", exitCode: FAILURE_CODE } : { state: "lost" };
+  expect(
+    items.find(({ id }) => id === last.id),
+    context,
+  ).toMatchObject(outcome);
+  // Output stays in RAM while a run lasts, so a power cut loses it.
+  if (last.state !== "end" && POWERED_OFF.includes(last.machine.name)) return;
+  expect(await outputOf(job, last), context).toContain(`${name} started\n`);
+}
+
+async function submit(name: string, kind: Kind, spec: JobSpecInput): Promise<Submitted> {
   const { id } = await mesh.command<Job>("POST", "jobs", {
     name,
-    command: witnessedCommand(name),
+    command: witnessedCommand(name, kind === "failing" ? FAILURE_CODE : 0),
+    reschedule: kind !== "unmovable",
     leaseMs: LEASE_MS,
     startWithinMs: TEST_WITHIN_MS,
     ...spec,
   });
-  return { id, name };
+  return { id, name, kind };
 }
 
 function runsOf(jobs: readonly Submitted[], machines: readonly Machine[] = mesh.machines): WitnessedRun[] {

@@ -9,9 +9,10 @@ import {
   signFlags,
   watchFlags,
 } from "@pi-controller/flags/contract";
+import { acquireLock } from "@pi-controller/locks/contract";
 import type { Rule } from "@pi-controller/schema";
 import { getTopology, lookUpKey, type TopologyChange, watchTopology } from "@pi-controller/topology/contract";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { nodeOf } from "../support/acts.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
@@ -53,6 +54,9 @@ it("streams flags and topology to watchers on another peer", async () => {
     await clientOf(a).nodes.update(await nodeOf(b), { labels: { room: "garden", "ring-weight": "0" } });
 
     await expect.poll(() => values.at(-1)?.values, PATIENT).toEqual({ "pump.minutes": 25 });
+    const acquire = () => clientOf(a).call(acquireLock, { name: "pump", ttlMs: 300_000 });
+    const { token } = await vi.waitFor(acquire, PATIENT);
+    await expect.poll(() => topology.locks, PATIENT).toMatchObject([{ name: "pump", token }]);
     const agreesWithA = async () => isDeepStrictEqual(await clientOf(a).call(getTopology, {}), topology);
     await expect.poll(agreesWithA, PATIENT).toBe(true);
     expect(await clientOf(b).call(lookUpKey, { key: "sensor" })).toMatchObject({

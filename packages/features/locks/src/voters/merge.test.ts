@@ -30,8 +30,12 @@ it("keeps the lease of a majority renewable, despite a failed attempt with a hig
 
 it("lets a lease without a majority block its lock, but not be renewed", () => {
   expect(merged([promise(1, 500)], [])).toEqual([promise(1, 500, false)]);
-  expect(merged([promise(1, 500)], [promise(2, 100)])).toEqual([promise(1, 500, false)]);
   expect(merged([promise(1, 500)], [promise(1, 500, false)])).toEqual([promise(1, 500, false)]);
+});
+
+it("blocks a lock for several such leases under an id that none of them can release", () => {
+  const [blocker] = merged([promise(1, 500)], [promise(2, 100)]);
+  expect(blocker).toEqual({ ...promise(1, 500, false), id: expect.stringMatching(/^[0-9a-f]{32}$/) });
 });
 
 it("recovers until a majority has forgotten nothing", () => {

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import type { PromiseReport, Snapshot } from "../protocol/messages.ts";
 import { isNewerNote } from "../protocol/notes.ts";
 
@@ -42,5 +43,12 @@ function mergePromises(promises: readonly PromiseReport[], majority: number): Pr
   const longest = promises.reduce((one, other) => (other.remainingMs > one.remainingMs ? other : one));
   const renewable = promises.filter(({ isRenewable }) => isRenewable);
   const current = renewable.find(({ id }) => renewable.filter((other) => other.id === id).length >= majority);
-  return { ...(current ?? longest), remainingMs: longest.remainingMs, isRenewable: current !== undefined };
+  if (current !== undefined) return { ...current, remainingMs: longest.remainingMs };
+  return { ...longest, id: blockerId(promises), isRenewable: false };
+}
+
+/** A promise that stands for several leases gets an id that none of them has, so that releasing one does not free the others. */
+function blockerId(promises: readonly PromiseReport[]): string {
+  const ids = [...new Set(promises.map(({ id }) => id))].sort();
+  return ids.length === 1 ? ids.join() : hash("sha256", ids.join()).slice(0, 32);
 }

@@ -1,24 +1,18 @@
 import { connect } from "node:net";
-import type { MeshOptions } from "@pi-controller/cli-kit";
 import { type Client, createClient } from "@pi-controller/client";
 import type { Connection } from "./contexts.ts";
 import { streamingTransportOf, transportOf } from "./transport.ts";
 
 const TIMEOUT_MS = 30_000;
 
-export interface ConnectOptions extends MeshOptions {
-  /** Whether the command follows a WebSocket. */
-  readonly streams?: boolean;
-}
-
-/** Creates a client for the first node of the mesh that is reachable. */
+/** Creates a client for the first node of the mesh that is reachable. @param options.streams whether it will follow events */
 export async function connectTo(
   { rootCertificate, socketPath, token, urls }: Connection,
-  { keepAlive = false, streams = false }: ConnectOptions = {},
+  { streams = false }: { readonly streams?: boolean } = {},
 ): Promise<Client> {
   const transport = streams
     ? await streamingTransportOf(rootCertificate, socketPath)
-    : transportOf(rootCertificate, socketPath, keepAlive);
+    : transportOf(rootCertificate, socketPath);
   const baseUrl = await reachableUrl(urls);
   const credentials = token === null ? {} : { credentials: { bearer: token } };
   return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS });

@@ -1,11 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  type BackgroundWork,
-  type Caller,
-  interruptible,
-  type Terminal,
-  tolerateOutages,
-} from "@pi-controller/cli-kit";
+import { type BackgroundWork, type Caller, interruptible, type Terminal } from "@pi-controller/cli-kit";
+import { tolerateOutages } from "../tolerate-outages.ts";
 
 const EVERY_MS = 500;
 

@@ -1,1 +1,0 @@
-export { type FlagsFeature, flagsFeature } from "./feature.ts";

@@ -1,1 +1,0 @@
-export { type JobsPorts, jobsFeature } from "./feature.ts";

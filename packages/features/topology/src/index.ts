@@ -1,2 +1,0 @@
-export { topologyFeature } from "./feature.ts";
-export type { TopologyPorts } from "./ports.ts";

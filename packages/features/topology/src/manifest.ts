@@ -1,3 +1,0 @@
-import { defineManifest, readableByAll } from "@pi-controller/schema";
-
-export const manifest = defineManifest({ name: "topology", resources: { topology: readableByAll } });

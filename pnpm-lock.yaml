@@ -72,12 +72,21 @@ importers:
       '@pi-controller/firewall':
         specifier: workspace:*
         version: link:../features/firewall
+      '@pi-controller/flags':
+        specifier: workspace:*
+        version: link:../features/flags
       '@pi-controller/identity':
         specifier: workspace:*
         version: link:../features/identity
+      '@pi-controller/jobs':
+        specifier: workspace:*
+        version: link:../features/jobs
       '@pi-controller/kubernetes':
         specifier: workspace:*
         version: link:../features/kubernetes
+      '@pi-controller/locks':
+        specifier: workspace:*
+        version: link:../features/locks
       '@pi-controller/logs':
         specifier: workspace:*
         version: link:../features/logs
@@ -105,6 +114,9 @@ importers:
       '@pi-controller/roster':
         specifier: workspace:*
         version: link:../core/roster
+      '@pi-controller/topology':
+        specifier: workspace:*
+        version: link:../features/topology
       '@pi-controller/upgrades':
         specifier: workspace:*
         version: link:../features/upgrades
@@ -181,6 +193,12 @@ importers:
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../catalog
+      '@pi-controller/flags':
+        specifier: workspace:*
+        version: link:../features/flags
+      '@pi-controller/jobs':
+        specifier: workspace:*
+        version: link:../features/jobs
       '@pi-controller/nodes':
         specifier: workspace:*
         version: link:../features/nodes
@@ -196,6 +214,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema
+      '@pi-controller/topology':
+        specifier: workspace:*
+        version: link:../features/topology
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -248,6 +269,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
@@ -788,6 +812,33 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/features/flags:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/features/identity:
     dependencies:
       '@pi-controller/cli-kit':
@@ -814,6 +865,57 @@ importers:
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../../core/trust
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
+  packages/features/jobs:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/database':
+        specifier: workspace:*
+        version: link:../../core/database
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/files':
+        specifier: workspace:*
+        version: link:../../core/files
+      '@pi-controller/hardware':
+        specifier: workspace:*
+        version: link:../../core/hardware
+      '@pi-controller/hosts':
+        specifier: workspace:*
+        version: link:../../core/hosts
+      '@pi-controller/kube':
+        specifier: workspace:*
+        version: link:../../core/kube
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -850,6 +952,36 @@ importers:
       protobufjs:
         specifier: 7.6.6
         version: 7.6.6
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
+  packages/features/locks:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/kube':
+        specifier: workspace:*
+        version: link:../../core/kube
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -1052,6 +1184,33 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/features/topology:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/features/upgrades:
     dependencies:
       '@pi-controller/cli-kit':
@@ -1111,6 +1270,9 @@ importers:
       '@pi-controller/firewall':
         specifier: workspace:*
         version: link:../packages/features/firewall
+      '@pi-controller/flags':
+        specifier: workspace:*
+        version: link:../packages/features/flags
       '@pi-controller/hardware':
         specifier: workspace:*
         version: link:../packages/core/hardware
@@ -1123,9 +1285,15 @@ importers:
       '@pi-controller/identity':
         specifier: workspace:*
         version: link:../packages/features/identity
+      '@pi-controller/jobs':
+        specifier: workspace:*
+        version: link:../packages/features/jobs
       '@pi-controller/kubernetes':
         specifier: workspace:*
         version: link:../packages/features/kubernetes
+      '@pi-controller/locks':
+        specifier: workspace:*
+        version: link:../packages/features/locks
       '@pi-controller/logs':
         specifier: workspace:*
         version: link:../packages/features/logs
@@ -1171,6 +1339,9 @@ importers:
       '@pi-controller/telemetry':
         specifier: workspace:*
         version: link:../packages/core/telemetry
+      '@pi-controller/topology':
+        specifier: workspace:*
+        version: link:../packages/features/topology
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../packages/core/trust
@@ -1246,18 +1417,27 @@ importers:
       '@pi-controller/firewall':
         specifier: workspace:*
         version: link:../packages/features/firewall
+      '@pi-controller/flags':
+        specifier: workspace:*
+        version: link:../packages/features/flags
       '@pi-controller/hardware':
         specifier: workspace:*
         version: link:../packages/core/hardware
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../packages/core/hosts
+      '@pi-controller/jobs':
+        specifier: workspace:*
+        version: link:../packages/features/jobs
       '@pi-controller/kube':
         specifier: workspace:*
         version: link:../packages/core/kube
       '@pi-controller/kubernetes':
         specifier: workspace:*
         version: link:../packages/features/kubernetes
+      '@pi-controller/locks':
+        specifier: workspace:*
+        version: link:../packages/features/locks
       '@pi-controller/mesh':
         specifier: workspace:*
         version: link:../packages/core/mesh
@@ -1291,6 +1471,9 @@ importers:
       '@pi-controller/telemetry':
         specifier: workspace:*
         version: link:../packages/core/telemetry
+      '@pi-controller/topology':
+        specifier: workspace:*
+        version: link:../packages/features/topology
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../packages/core/trust
@@ -1346,12 +1529,21 @@ importers:
       '@pi-controller/firewall':
         specifier: workspace:*
         version: link:../packages/features/firewall
+      '@pi-controller/flags':
+        specifier: workspace:*
+        version: link:../packages/features/flags
       '@pi-controller/identity':
         specifier: workspace:*
         version: link:../packages/features/identity
+      '@pi-controller/jobs':
+        specifier: workspace:*
+        version: link:../packages/features/jobs
       '@pi-controller/kubernetes':
         specifier: workspace:*
         version: link:../packages/features/kubernetes
+      '@pi-controller/locks':
+        specifier: workspace:*
+        version: link:../packages/features/locks
       '@pi-controller/logs':
         specifier: workspace:*
         version: link:../packages/features/logs
@@ -1379,12 +1571,21 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../packages/core/schema
+      '@pi-controller/topology':
+        specifier: workspace:*
+        version: link:../packages/features/topology
       '@pi-controller/upgrades':
         specifier: workspace:*
         version: link:../packages/features/upgrades
       '@preact/signals':
         specifier: 2.11.4
         version: 2.11.4(preact@11.2.0)
+      '@xterm/addon-fit':
+        specifier: 0.11.0
+        version: 0.11.0
+      '@xterm/xterm':
+        specifier: 6.0.0
+        version: 6.0.0
       core-js:
         specifier: 3.52.0
         version: 3.52.0
@@ -2365,6 +2566,12 @@ packages:
   '@vitest/spy@5.1.1':
     resolution: {integrity: sha512-6K8C6alQG1/Yc8/ZI22iJS7JEsxPdVzqtqDq+/xM4Z0mGVykemMVjLhqMy/q6/IHYG3kKD8hKSwRen/ZdyI9vQ==}
 
+  '@xterm/addon-fit@0.11.0':
+    resolution: {integrity: sha512-jYcgT6xtVYhnhgxh3QgYDnnNMYTcf8ElbxxFzX0IZo+vabQqSPAjC3c1wJrKB5E19VwQei89QCiZZP86DCPF7g==}
+
+  '@xterm/xterm@6.0.0':
+    resolution: {integrity: sha512-TQwDdQGtwwDt+2cgKDLn0IRaSxYu1tSUjgKarSDkUM0ZNiSRXFpjxEsvc/Zgc5kq5omJ+V0a8/kIM2WD3sMOYg==}
+
   abort-error@1.0.2:
     resolution: {integrity: sha512-lVgvB2NyPLqbXXhVmXcYFTC1x5K7CiVdPgdY7LGgFQWC8506oN01sPN3i9cl9ynuwF4iJ0TS9exnR7cZ9FuX4w==}
 
@@ -2524,6 +2731,10 @@ packages:
   cpu-features@0.0.10:
     resolution: {integrity: sha512-9IkYqtX3YHPCzoVg1Py+o9057a3i0fp7S530UWokCSaFVTc7CwXPRiOjRjBQQ18ZCNafx78YfnG+HALxtVmOGA==}
     engines: {node: '>=10.0.0'}
+
+  croner@11.2.0:
+    resolution: {integrity: sha512-+Aq6/3KuXdJLKVS7sjykUMyqgfIOogCJwcaqhB/6QU/toTrOnEWNhr5EPblhms5Wx+rlOr63N9m7al6lQR0NrQ==}
+    engines: {node: '>=18.0'}
 
   datastore-core@12.0.1:
     resolution: {integrity: sha512-pfgIE5LG0Z5oyc6TxiLaF/0j4Gh1Yrs2+Ck/qssf9Oxw4s4YKC3zpqifuzThnKakAFWONr/vRv+66Koc0yJvyA==}
@@ -4407,6 +4618,10 @@ snapshots:
 
   '@vitest/spy@5.1.1': {}
 
+  '@xterm/addon-fit@0.11.0': {}
+
+  '@xterm/xterm@6.0.0': {}
+
   abort-error@1.0.2: {}
 
   abstract-level@3.1.1:
@@ -4553,6 +4768,8 @@ snapshots:
       buildcheck: 0.0.7
       nan: 2.30.0
     optional: true
+
+  croner@11.2.0: {}
 
   datastore-core@12.0.1:
     dependencies:

@@ -3,7 +3,6 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { findProgram } from "../test/support/find-program.ts";
 import {
   CNI_PLUGINS,
   KINE_MODULE,
@@ -15,10 +14,8 @@ import {
 import { buildOnce, type Succeed } from "./build-once.ts";
 import { packLayer, writeArchive } from "./container/oci-archive.ts";
 import { downloadPackage, downloadPackagesOf, downloadWithDependencies } from "./debian-source.ts";
+import { provideGo } from "./go-toolchain.ts";
 import { ownArchitecture } from "./package/architecture.ts";
-
-/** Older than kine needs, but new enough to fetch the toolchain that kine names. */
-const DEBIAN_GO = "1.24";
 
 await buildOnce({
   what: "directory of Kubernetes tools",
@@ -56,18 +53,10 @@ async function copyDebianPrograms(bin: string, scratch: string, succeed: Succeed
 }
 
 async function buildKine(bin: string, scratch: string, succeed: Succeed): Promise<void> {
-  const go = findProgram("go", "/usr/local/go/bin/go") ?? (await unpackGo(scratch, succeed));
+  const go = await provideGo(scratch, succeed);
   // SQLite is C code.
   const variables = ["GOTOOLCHAIN=auto", "CGO_ENABLED=1", `GOBIN=${bin}`];
   await succeed(scratch, ["env", ...variables, go, "install", KINE_MODULE]);
-}
-
-/** @returns the path of the program `go` */
-async function unpackGo(scratch: string, succeed: Succeed): Promise<string> {
-  const names = [`golang-${DEBIAN_GO}-go`, `golang-${DEBIAN_GO}-src`];
-  const unpacked = folder(scratch, "go");
-  await unpack(downloadPackagesOf(TOOLS_RELEASE, names, folder(scratch, "packages")), unpacked, succeed);
-  return join(unpacked, "usr/lib", `go-${DEBIAN_GO}`, "bin/go");
 }
 
 async function buildTestImage(archive: string, scratch: string, succeed: Succeed): Promise<void> {

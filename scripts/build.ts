@@ -10,7 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { build } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
@@ -91,6 +91,8 @@ export const PEER_SOURCES: readonly string[] = [
   "{package.json,pnpm-lock.yaml}",
 ];
 
+const JOB_SUPERVISOR = "packages/features/jobs/src/runner/job-supervisor.pl";
+
 const stamp = join(bundleDirectory, ".sources");
 
 /** Makes dist/peer.mjs and dist/pictl.mjs with their launchers, and dist/ui, unless they are there for these sources. */
@@ -150,6 +152,7 @@ export async function buildPeer(): Promise<void> {
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
   cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
+  cpSync(join(repositoryRoot, JOB_SUPERVISOR), join(bundleDirectory, basename(JOB_SUPERVISOR)));
   copyAddons(bundleDirectory, repositoryRoot);
   await buildHelper(bundleDirectory);
   await buildCli(bundleDirectory, version);

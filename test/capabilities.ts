@@ -6,6 +6,7 @@ import { findProgram } from "./support/find-program.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
 import { kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
+import { porcupineMissing } from "./support/porcupine-build.ts";
 
 /** Something that a test needs of the machine beyond Node. */
 export interface Capability {
@@ -144,6 +145,7 @@ export const capabilities = {
     name: "NetworkManager",
     missing: mountsMissing() ?? programMissing("nmcli", "network-manager"),
   },
+  pseudoTerminal: { name: "a pseudo-terminal", missing: programMissing("script", "bsdutils") },
   partitions: { name: "partitions", missing: programMissing("sfdisk", "fdisk") },
   fakeTime: {
     name: "fake time",
@@ -172,6 +174,7 @@ export const capabilities = {
   s3Servers: { name: "S3 servers", missing: s3ServersMissing() },
   usbFileSystems: { name: "exFAT and NTFS", missing: usbFileSystemsMissing() },
   pigpiod: { name: "pigpiod", missing: pigpiodMissing() },
+  porcupine: { name: "Porcupine", missing: porcupineMissing() },
   systemd: {
     name: "systemd",
     missing: programMissing("systemd-notify", "systemd") ?? programMissing("python3", "python3"),

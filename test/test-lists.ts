@@ -13,6 +13,7 @@ export const datedTests: readonly string[] = [
 export const slowTests: readonly string[] = [
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
+  "test/e2e/jobs.test.ts",
   "test/e2e/nemesis.test.ts",
   "test/e2e/partition.test.ts",
   "test/integration/backups.test.ts",
@@ -24,6 +25,7 @@ export const slowTests: readonly string[] = [
   "test/integration/gpio-power.test.ts",
   "test/integration/gpio.test.ts",
   "test/integration/hostile-load.test.ts",
+  "test/integration/jobs.test.ts",
   "test/integration/revocation.test.ts",
   "test/integration/secrets.test.ts",
   "test/integration/state.test.ts",
@@ -33,6 +35,7 @@ export const slowTests: readonly string[] = [
 /** Tests that measure how soon something happens. They never run beside a Kubernetes cluster, which loads every core. */
 export const latencyTests: readonly string[] = [
   "test/e2e/gpio-partition.test.ts",
+  "test/e2e/jobs.test.ts",
   "test/e2e/nemesis.test.ts",
   "test/e2e/kernel.test.ts",
   "test/e2e/pigpio.test.ts",

@@ -6,9 +6,12 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallFeature, peerPorts } from "@pi-controller/firewall";
+import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
+import { type JobsPorts, jobsFeature } from "@pi-controller/jobs";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
+import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
@@ -18,17 +21,23 @@ import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { powerFeature } from "@pi-controller/power";
 import { provisioningFeature } from "@pi-controller/provisioning";
+import { topologyFeature } from "@pi-controller/topology";
 import { trustIntroduction } from "@pi-controller/trust";
 import { upgradesFeature } from "@pi-controller/upgrades";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { peerSetup } from "./doctor/peer-setup.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
+import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { ownVault, sealOf } from "./member/own-seal.ts";
+import { AcceptedSignatures, userSignatures } from "./member/user-signatures.ts";
 import {
+  ACCEPTED_FLAGS,
   CLUSTER_DATA,
   CLUSTER_KEYS,
   IDENTITY_CONTEST,
+  JOBS,
+  LOCK_VOTER,
   RESTORED,
   SCHEDULE,
   TARGETS,
@@ -64,6 +73,13 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   });
   const address = meshAddressFeature(context(manifests.meshAddress));
   const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
+  const flags = createFlags(member, context);
+  const clusterLocks = clusterLocksFeature(context(manifests.locks), clusters.access);
+  const locks = locksFeature(context(manifests.locks), {
+    storage: new JournalStorage({ path: join(config.dataDir, LOCK_VOTER) }),
+    confirm: context(manifests.locks).confirm,
+    clusterLocks: clusterLocks.backend,
+  });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -89,7 +105,19 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       watchPackages: watchDpkg,
     }),
     power,
+    clusterLocks,
+    locks,
+    createJobs(member, context, {
+      clusters: clusters.access,
+      locks: locks.locks,
+      pins: jobPinsPorts(member, pins.local),
+    }),
     address,
+    flags,
+    topologyFeature(context(manifests.topology), {
+      flags,
+      locks: locks.locks,
+    }),
     firewallFeature(context(manifests.firewall), {
       ownPorts: () => peerPorts(config, member.ports()),
       clusterPlace: () => clusters.place(),
@@ -123,6 +151,28 @@ function createIdentity(member: Member, context: Context, pins: PinsFeature): Me
       onSettled: member.onIdentitySettled,
     },
     { ...member.node, contestPath: join(member.config.dataDir, IDENTITY_CONTEST) },
+  );
+}
+
+function createFlags({ config, security }: Member, context: Context): FlagsFeature {
+  const flags = context(manifests.flags);
+  const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED_FLAGS), flags.logger);
+  return flagsFeature({ ...flags, signatures: userSignatures(security.useCases, accepted) });
+}
+
+function createJobs(
+  member: Member,
+  context: Context,
+  ports: Pick<JobsPorts, "clusters" | "locks" | "pins">,
+): MemberFeature {
+  return jobsFeature(
+    context(manifests.jobs),
+    {
+      ...ports,
+      signAsUser: (...args) => member.security.signAsUser(...args),
+      vault: ownVault(member.privateKey, "job secrets"),
+    },
+    { directory: join(member.config.dataDir, JOBS) },
   );
 }
 
@@ -172,7 +222,7 @@ function createBackups(
       auditedCalls: member.gateway.callsFor("restore"),
       signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
       trial: new PeerTrial(component("backups"), { directory: pathOf(TRIAL) }),
-      vault: ownVault(member.privateKey),
+      vault: ownVault(member.privateKey, "backup targets"),
     },
     {
       version: productVersion(),

@@ -13,6 +13,7 @@ import { succeeds } from "../support/machines/installed-peer.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { createCluster, importRelease, writeClusterRelease } from "../support/machines/machine-cluster.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
+import { allowRootLogin } from "../support/machines/root-login.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 import { secondsWithAgents } from "./provision/simulated-agents.ts";
@@ -60,11 +61,7 @@ async function bootLaptop({ lan, machines }: MachineMesh, release: string): Prom
   const laptop = await lan.boot("laptop");
   // It has the package like the others, but takes no part in the mesh.
   await laptop.run(["systemctl", "stop", "pi-controller"]);
-  await laptop.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "/root/.ssh/id_ed25519"]);
-  const key = await laptop.run(["cat", "/root/.ssh/id_ed25519.pub"]);
-  for (const machine of machines) {
-    await machine.run(["sh", "-c", "mkdir -p ~/.ssh && cat > ~/.ssh/authorized_keys"], `${key}\n`);
-  }
+  await allowRootLogin(laptop, machines);
   const architecture = ownArchitecture();
   await laptop.copy(join(import.meta.dirname, "provision/quick-start.sh"), "/root/quick-start.sh");
   await laptop.copy(join(release, architecture === "arm64" ? "k3s-arm64" : "k3s"), "/root/k3s");

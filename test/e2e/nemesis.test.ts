@@ -8,6 +8,8 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { differences, sharedViewOf } from "../nemesis/agreement.ts";
 import { DocumentWork, listOf } from "../nemesis/document-work.ts";
 import { contradictions } from "../nemesis/history.ts";
+import { linearizabilityViolations } from "../nemesis/lock-history.ts";
+import { LockWork } from "../nemesis/lock-work.ts";
 import type { Machine } from "../nemesis/machine.ts";
 import { peersOf, startMachines } from "../nemesis/mesh.ts";
 import { Nemesis } from "../nemesis/nemesis.ts";
@@ -34,10 +36,11 @@ const names = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
 const isSkipped =
   skipWithout(capabilities.namespaces) ||
   skipWithout(capabilities.loopDisks) ||
-  skipWithout(capabilities.fakeTime);
+  skipWithout(capabilities.fakeTime) ||
+  skipWithout(capabilities.porcupine);
 
 describe.skipIf(isSkipped)("five peers that everything happens to", () => {
-  it("lose nothing that they acknowledged, and give a pin to one at a time", {
+  it("lose nothing that they acknowledged, and give a pin or a lock to one at a time", {
     timeout: SECONDS * 1_000 + REST_MS,
   }, async () => {
     const startMs = performance.now();
@@ -53,6 +56,7 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     watch = new Watch(machines);
     const documents = new DocumentWork({ machines, random: seededRandom(SEED + 1) });
     const pins = new PinWork({ machines, random: seededRandom(SEED + 2) });
+    const locks = new LockWork({ machines, random: seededRandom(SEED + 3) });
     const nemesis = new Nemesis({
       machines,
       log,
@@ -80,11 +84,13 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     const standing = await Promise.all(
       machines.map(({ client, id }) => reserveOutput(client, id, STANDING_PIN, { ttlMs: null })),
     );
-    for (const each of [watch, documents, pins]) each.begin();
+    // The first use of locks chooses the voters, so that the faults hit a working set.
+    await becomes("locks are granted", () => locks.useAllLocks(machines[0] as Machine));
+    for (const each of [watch, documents, pins, locks]) each.begin();
     await nemesis.carryOut(plan);
     log("all is well again");
     const healedMs = performance.now();
-    await Promise.all([documents.end(), pins.end()]);
+    await Promise.all([documents.end(), pins.end(), locks.end()]);
     fail([...watch.violations, ...contradictions(pins)]);
 
     const leftMs = HEALED_WITHIN_MS - (performance.now() - healedMs);
@@ -114,6 +120,9 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
         }),
       ),
     );
+    for (const through of machines) {
+      await becomes(`${through.name} gets every lock`, () => locks.useAllLocks(through));
+    }
     await becomes("all peers say the same", async () => {
       const views = await Promise.all(machines.map((machine) => sharedViewOf(machine)));
       const [first = [], ...others] = views;
@@ -126,10 +135,11 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
       for (const text of missing) watch.violations.add(`at ${machine.name}: ${text}`);
     }
     await watch.end();
-    fail([...watch.violations, ...contradictions(pins)]);
+    fail([...watch.violations, ...contradictions(pins), ...linearizabilityViolations(locks.grants)]);
     const refused = [...pins.refused].map(([code, count]) => `${count} ${code}`).join(", ");
     console.log(`${plan.length} faults; ${documents.summary}.`);
     console.log(`${pins.grants.length} grants, ${pins.writes.length} writes to pins; ${refused}.`);
+    console.log(`${locks.grants.length} grants of locks, which Porcupine accepts.`);
     console.log(`${watch.summary}.`);
     // Otherwise nothing was put to the test.
     expect(pins.grants.length).toBeGreaterThan(SECONDS / 4);

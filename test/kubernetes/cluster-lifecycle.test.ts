@@ -14,6 +14,7 @@ import {
 import { pinClaimTemplate, pod, podSpec, workload } from "../support/machines/pod-manifests.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
+import { describeClusterJobRuns } from "./describe-cluster-jobs.ts";
 import { describeKubernetes } from "./describe-kubernetes.ts";
 
 const PATIENTLY = { withinMs: 180_000, everyMs: 500 };
@@ -36,6 +37,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
   const reservedPins = async () => (await cluster.command<GpioPage>("GET", "gpio")).items;
 
   describeKubernetes("through its API", () => kubeconfig);
+  describeClusterJobRuns(() => cluster);
 
   it("runs Jobs that claim a pin, and scales a Deployment that another node reaches through a Service", async () => {
     const job = podSpec({ node: "pi-b", claimsPin: true, container: { command: ["true"] } });

@@ -18,6 +18,8 @@ import {
 } from "../support/pin-objects.ts";
 import { simulate } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
+import { describeClusterJobObjects } from "./describe-cluster-jobs.ts";
+import { describeClusterLocks } from "./describe-cluster-locks.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -44,6 +46,10 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
   });
 
   afterEach(() => cluster.deleteAll());
+
+  // These share the cluster, which takes far longer to start than they take to run.
+  describeClusterLocks(() => mesh);
+  describeClusterJobObjects(() => mesh);
 
   /** @returns the file's path */
   function save(...objects: readonly object[]): string {

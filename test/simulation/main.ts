@@ -60,9 +60,10 @@ function tellFailure({ faults, keep, seed, violations }: SeedReport, options: Si
     console.log(`  after ${(atMs / 1_000).toFixed(1)} s, ${invariant}: ${text}`);
   }
   if (violations.length > MAX_SHOWN) console.log(`  and ${violations.length - MAX_SHOWN} more`);
-  const { minutes, mutation, peers } = options;
+  const { minutes, mutation, peers, scenario } = options;
   const planted = mutation === undefined ? "" : ` --mutation ${mutation}`;
-  const command = `npm run simulate -- --seed ${seed} --peers ${peers} --minutes ${minutes}${planted}`;
+  const selected = scenario === "usual" ? "" : ` --scenario ${scenario}`;
+  const command = `npm run simulate --${selected} --seed ${seed} --peers ${peers} --minutes ${minutes}${planted}`;
   console.log(`  again: ${command}`);
   if (keep === undefined) return;
   const kept = keep.length === 0 ? "none" : keep.join(",");

@@ -14,7 +14,7 @@ import { RequestsEnd } from "./invariants/requests-end.ts";
 import { TrustHolds } from "./invariants/trust.ts";
 import { UnenrolledAreOut } from "./invariants/unenrolled.ts";
 import { applyFault } from "./plan/apply-fault.ts";
-import type { Plan } from "./plan/fault.ts";
+import type { Fault, Plan } from "./plan/fault.ts";
 import { DocumentWrites } from "./workload/document-writes.ts";
 import { Enrolments } from "./workload/enrolments.ts";
 import { GpioClients, usualGpioClients } from "./workload/gpio-clients.ts";
@@ -31,8 +31,12 @@ import { type Violation, World } from "./world/world.ts";
 
 /** What goes on in a run, and what is watched in it. */
 export interface Parts {
+  /** Adds features to the members, before any of them starts. */
+  readonly install?: (world: World) => void;
   readonly workloads: readonly Workload[];
   readonly invariants: readonly Invariant[];
+  /** Redirects a fault, as it begins, at the machines that matter at that moment. */
+  readonly aim?: (world: World, fault: Fault) => readonly Fault[];
 }
 
 export interface RunOptions {
@@ -81,6 +85,7 @@ export async function run(plan: Plan, options: RunOptions = {}): Promise<RunResu
         seed: plan.seed,
         members: plan.peers,
         strangers: plan.strangers,
+        startMs: plan.startMs,
         conditions: USUAL_LINKS,
         images: plan.beginning === "grown" ? await grownMesh(plan.peers, determinism) : undefined,
         trace: options.trace,
@@ -152,8 +157,7 @@ class Run {
   readonly #world: World;
   readonly #plan: Plan;
   readonly #options: RunOptions;
-  readonly #workloads: readonly Workload[];
-  readonly #invariants: readonly Invariant[];
+  readonly #parts: Parts;
   /** Ends of the faults that go on. */
   readonly #ends = new Set<() => void>();
 
@@ -161,19 +165,18 @@ class Run {
     this.#world = world;
     this.#plan = plan;
     this.#options = options;
-    const { invariants, workloads } = (options.parts ?? usualParts)(plan);
-    this.#workloads = workloads;
-    this.#invariants = invariants;
+    this.#parts = (options.parts ?? usualParts)(plan);
   }
 
   async through(): Promise<void> {
     const { durationMs } = this.#plan;
-    for (const invariant of this.#invariants) invariant.begin?.(this.#world);
+    this.#parts.install?.(this.#world);
+    for (const invariant of this.#parts.invariants) invariant.begin?.(this.#world);
     this.#switchOn();
     this.#schedule();
-    for (const workload of this.#workloads) workload.begin(this.#world);
+    for (const workload of this.#parts.workloads) workload.begin(this.#world);
     while (this.#world.clock.monotonic() < durationMs && !this.#isOver) await this.#pass();
-    for (const workload of this.#workloads) workload.end();
+    for (const workload of this.#parts.workloads) workload.end();
     const stopping = this.#world.machines.filter(({ state }) => state === "stopping");
     this.#heal();
     const endMs = this.#world.clock.monotonic() + SETTLE_WITHIN_MS;
@@ -194,7 +197,7 @@ class Run {
 
   async #pass(): Promise<void> {
     await this.#world.clock.advance(CHECK_INTERVAL_MS);
-    for (const invariant of this.#invariants) invariant.check?.(this.#world);
+    for (const invariant of this.#parts.invariants) invariant.check?.(this.#world);
   }
 
   #switchOn(): void {
@@ -206,20 +209,24 @@ class Run {
   }
 
   #schedule(): void {
-    const { clock, trace } = this.#world;
-    for (const fault of this.#plan.faults) {
-      clock.setTimer(() => {
-        trace.add(clock.monotonic(), `begins ${JSON.stringify(fault)}`);
-        const end = applyFault(this.#world, fault);
-        const ending = () => {
-          if (!this.#ends.delete(ending)) return;
-          trace.add(clock.monotonic(), `ends ${fault.kind} of ${fault.atMs}`);
-          end();
-        };
-        this.#ends.add(ending);
-        clock.setTimer(ending, fault.durationMs);
-      }, fault.atMs);
+    for (const planned of this.#plan.faults) {
+      this.#world.clock.setTimer(() => {
+        for (const fault of this.#parts.aim?.(this.#world, planned) ?? [planned]) this.#inject(fault);
+      }, planned.atMs);
     }
+  }
+
+  #inject(fault: Fault): void {
+    const { clock, trace } = this.#world;
+    trace.add(clock.monotonic(), `begins ${JSON.stringify(fault)}`);
+    const end = applyFault(this.#world, fault);
+    const ending = () => {
+      if (!this.#ends.delete(ending)) return;
+      trace.add(clock.monotonic(), `ends ${fault.kind} of ${fault.atMs}`);
+      end();
+    };
+    this.#ends.add(ending);
+    clock.setTimer(ending, fault.durationMs);
   }
 
   #heal(): void {
@@ -236,7 +243,7 @@ class Run {
 
   /** What does not hold yet, one after the other: to look at all of it takes longer than to simulate a second. */
   *#open(): Iterable<{ readonly name: string; readonly text: string }> {
-    for (const invariant of this.#invariants) {
+    for (const invariant of this.#parts.invariants) {
       // All that one of them has to say: it may ask peers something on the way, for the next time.
       const texts = [...(invariant.settled?.(this.#world) ?? [])];
       for (const text of texts) yield { name: invariant.name, text };

@@ -3,6 +3,7 @@ import type { Plan } from "./plan/fault.ts";
 import { planOf, usualPlan } from "./plan/plan-of.ts";
 import { regressions } from "./regressions.ts";
 import { type RunResult, run } from "./run.ts";
+import { scenarioPlan, scenarios } from "./scenarios.ts";
 
 /** `npm run simulate` runs as many as there is time for: these are to be quick. */
 const SEEDS = [1, 2, 3];
@@ -33,6 +34,22 @@ describe("A mesh whose machines, disks, clocks and links fail", () => {
     async (_what, { seed, minutes, parts, ...scale }) => {
       const plan = planOf(seed, { ...usualPlan, ...scale, durationMs: minutes * 60_000 });
       expect(found(await run(plan, { parts }))).toEqual({ seed, violations: [] });
+    },
+    TIMEOUT_MS,
+  );
+});
+
+describe("Locks and jobs in a mesh whose voters and workers fail", () => {
+  it(
+    "have one holder and one run at a time, and no job is lost",
+    async () => {
+      const lines: string[] = [];
+      const plan = scenarioPlan("jobs", 1, { peers: 6, minutes: 1, faultsPerPeerMinute: 2 });
+      const result = await run(plan, { parts: scenarios.jobs.parts, trace: (line) => lines.push(line) });
+      expect(found(result)).toEqual({ seed: 1, violations: [] });
+      // The invariants would also hold if nothing had happened.
+      expect(lines.filter((line) => line.includes("is granted")).length).toBeGreaterThan(1);
+      expect(lines.filter((line) => line.includes("starts run")).length).toBeGreaterThan(5);
     },
     TIMEOUT_MS,
   );

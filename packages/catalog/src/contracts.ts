@@ -3,8 +3,11 @@ import * as access from "@pi-controller/access/contract";
 import * as backups from "@pi-controller/backups/contract";
 import * as clusters from "@pi-controller/clusters/contract";
 import * as firewall from "@pi-controller/firewall/contract";
+import * as flags from "@pi-controller/flags/contract";
 import * as identity from "@pi-controller/identity/contract";
+import * as jobs from "@pi-controller/jobs/contract";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
+import * as locks from "@pi-controller/locks/contract";
 import * as logs from "@pi-controller/logs/contract";
 import * as machine from "@pi-controller/machine/contract";
 import * as meshAddress from "@pi-controller/mesh-address/contract";
@@ -13,6 +16,7 @@ import * as operations from "@pi-controller/operations/contract";
 import * as pins from "@pi-controller/pins/contract";
 import * as power from "@pi-controller/power/contract";
 import * as provisioning from "@pi-controller/provisioning/contract";
+import * as topology from "@pi-controller/topology/contract";
 import * as upgrades from "@pi-controller/upgrades/contract";
 
 export const contracts = {
@@ -20,8 +24,11 @@ export const contracts = {
   backups,
   clusters,
   firewall,
+  flags,
   identity,
+  jobs,
   kubernetes,
+  locks,
   logs,
   machine,
   meshAddress,
@@ -30,5 +37,6 @@ export const contracts = {
   pins,
   power,
   provisioning,
+  topology,
   upgrades,
 } as const;

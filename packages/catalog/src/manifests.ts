@@ -2,8 +2,11 @@
 import { manifest as backups } from "@pi-controller/backups/manifest";
 import { manifest as clusters } from "@pi-controller/clusters/manifest";
 import { manifest as firewall } from "@pi-controller/firewall/manifest";
+import { manifest as flags } from "@pi-controller/flags/manifest";
 import { manifest as identity } from "@pi-controller/identity/manifest";
+import { manifest as jobs } from "@pi-controller/jobs/manifest";
 import { manifest as kubernetes } from "@pi-controller/kubernetes/manifest";
+import { manifest as locks } from "@pi-controller/locks/manifest";
 import { manifest as logs } from "@pi-controller/logs/manifest";
 import { manifest as machine } from "@pi-controller/machine/manifest";
 import { manifest as meshAddress } from "@pi-controller/mesh-address/manifest";
@@ -12,14 +15,18 @@ import { manifest as pins } from "@pi-controller/pins/manifest";
 import { manifest as power } from "@pi-controller/power/manifest";
 import { manifest as provisioning } from "@pi-controller/provisioning/manifest";
 import { manifest as roster } from "@pi-controller/roster/manifest";
+import { manifest as topology } from "@pi-controller/topology/manifest";
 import { manifest as upgrades } from "@pi-controller/upgrades/manifest";
 
 export const manifests = {
   backups,
   clusters,
   firewall,
+  flags,
   identity,
+  jobs,
   kubernetes,
+  locks,
   logs,
   machine,
   meshAddress,
@@ -28,5 +35,6 @@ export const manifests = {
   power,
   provisioning,
   roster,
+  topology,
   upgrades,
 } as const;

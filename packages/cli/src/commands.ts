@@ -1,10 +1,10 @@
 import { didYouMean, UsageError } from "@pi-controller/cli-kit";
-import { definitions } from "@pi-controller/client/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
 import { optionsOf } from "./features.ts";
+import { definitions } from "./loaded-features.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
 export type Command = ProcedureDefinition &

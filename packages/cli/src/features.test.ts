@@ -1,11 +1,12 @@
-import { cli } from "@pi-controller/catalog/cli";
+import * as eager from "@pi-controller/catalog/pictl-eager";
+import * as onDemand from "@pi-controller/catalog/pictl-on-demand";
 import type { FeatureCli } from "@pi-controller/cli-kit";
+import { definitionsOf } from "@pi-controller/client/definitions";
 import { expect, it } from "vitest";
 import { commands, nounOf } from "./commands.ts";
 import { catalogs, references } from "./features.ts";
 import { fieldsOf } from "./input/fields.ts";
-
-const features: readonly FeatureCli[] = Object.values(cli);
+import { features, needsOnlyEagerFeatures } from "./loaded-features.ts";
 
 it("every reference names a catalog, and a flag that a command has", () => {
   const flags = commands.flatMap((each) => {
@@ -28,3 +29,22 @@ it.each(["catalogs", "references", "customCommands"] as const)(
     expect(names).toEqual([...new Set(names)]);
   },
 );
+
+it("loads on demand only what the commands of the other features do not need", () => {
+  const lazy = Object.values<FeatureCli>(onDemand.cli);
+  const words = [
+    ...definitionsOf(onDemand.contracts).map(({ name }) => nounOf(name)),
+    ...lazy.flatMap(({ customCommands = {} }) =>
+      Object.keys(customCommands).map((name) => name.split(" ")[0] ?? ""),
+    ),
+  ];
+  expect([...words, "help", "__complete"].filter((word) => needsOnlyEagerFeatures([word]))).toEqual([]);
+  expect([["get", "nodes"], ["pin", "list"], ["doctor"]].every(needsOnlyEagerFeatures)).toBe(true);
+
+  const referenced = Object.values<FeatureCli>(eager.cli).flatMap((each) =>
+    Object.values(each.references ?? {}),
+  );
+  expect(
+    lazy.flatMap((each) => Object.keys(each.catalogs ?? {})).filter((kind) => referenced.includes(kind)),
+  ).toEqual([]);
+});

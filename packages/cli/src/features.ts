@@ -1,4 +1,3 @@
-import { cli } from "@pi-controller/catalog/cli";
 import type {
   CommandOptions,
   CommonCommand,
@@ -6,10 +5,9 @@ import type {
   FeatureCli,
   NameCatalog,
 } from "@pi-controller/cli-kit";
+import { features } from "./loaded-features.ts";
 
 // What the features declare for pictl, merged into one lookup for each kind of declaration.
-const features: readonly FeatureCli[] = Object.values(cli);
-
 export const catalogs: ReadonlyMap<string, NameCatalog> = merged((each) => each.catalogs);
 export const references: ReadonlyMap<string, string | null> = merged((each) => each.references);
 export const featureCommands: ReadonlyMap<string, CustomCommand> = merged((each) => each.customCommands);

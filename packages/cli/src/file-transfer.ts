@@ -1,9 +1,8 @@
 import { openAsBlob } from "node:fs";
 import { basename } from "node:path";
-import { type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { type Terminal, UsageError, unreadableFile } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import type { Command } from "./commands.ts";
-import { unreadableFile } from "./read-text-file.ts";
 
 /** A node may first have to find another one that has the file. */
 const DOWNLOAD_TIMEOUT_MS = 120_000;

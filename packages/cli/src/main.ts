@@ -17,7 +17,7 @@ if (argv.length === 1 && argv[0] === "--version") {
 } else {
   const { XDG_CACHE_HOME: cache = `${process.env["HOME"] ?? ""}/.cache` } = process.env;
   const { startQuickly } = await import("./quick-start.ts");
-  startQuickly(`${cache}/pictl`);
+  startQuickly(argv, `${cache}/pictl`);
   const { run } = await import("./run.ts");
   process.exitCode = await run(argv);
 }

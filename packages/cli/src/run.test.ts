@@ -26,6 +26,10 @@ it("says how a script gives a password", async () => {
   ]);
 });
 
+it("leaves a --help after -- to the command that it belongs to", async () => {
+  expect(await notesOf("doctor kitchen -- --help")).toContain("Name one node");
+});
+
 describe("a mistyped command", () => {
   it.each([
     ["pins write kitchen GPIO17", "VALUE is missing"],

@@ -4,6 +4,7 @@ import {
   exitCodeOf,
   exitCodes,
   plainText,
+  splitCommand,
   type Terminal,
   UsageError,
 } from "@pi-controller/cli-kit";
@@ -32,14 +33,14 @@ export async function run(
       environment.terminal.print(allCommandsHelp());
     } else if (own === undefined) {
       return await routeToProcedure(argv, environment);
-    } else if (argv.includes("--help") || argv.includes("-h")) {
+    } else if (asksForHelp(argv)) {
       environment.terminal.print(builtInHelp(own));
     } else {
       const args = without(without(argv, first), own.name.includes(" ") ? second : undefined);
       return (
         (await own.run(args, {
           ...environment,
-          withMesh: (context, use) => withMesh(environment.env, context, use),
+          withMesh: (context, use, options) => withMesh(environment.env, context, use, options),
         })) ?? exitCodes.done
       );
     }
@@ -47,6 +48,11 @@ export async function run(
   } catch (error) {
     return printError(error, environment.terminal);
   }
+}
+
+/** A `--help` after `--` belongs to the command that pictl runs. */
+function asksForHelp(argv: readonly string[]): boolean {
+  return splitCommand(argv).own.some((word) => word === "--help" || word === "-h");
 }
 
 /** Removes the first occurrence of a word. */
@@ -72,7 +78,7 @@ async function routeToProcedure(argv: readonly string[], { env, terminal }: Envi
     return exitCodes.done;
   }
   const noun = findNoun(first);
-  const wantsHelp = argv.length === 1 || argv.includes("--help") || argv.includes("-h");
+  const wantsHelp = argv.length === 1 || asksForHelp(argv);
   if (noun !== undefined && second === undefined && wantsHelp) {
     terminal.print(nounHelp(noun));
     return exitCodes.done;

@@ -4,9 +4,11 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
+import { openRawTerminal } from "./raw-terminal.ts";
 
 export const processTerminal: Terminal = {
   print: (text) => void process.stdout.write(text),
+  write: (stream, bytes) => new Promise((resolve) => process[stream].write(bytes, () => resolve())),
   printFile: (content) => pipeline(content, process.stdout, { end: false }),
   note: (text) => void process.stderr.write(text),
   isInteractive: process.stdin.isTTY && process.stderr.isTTY,
@@ -22,6 +24,7 @@ export const processTerminal: Terminal = {
     return answer;
   },
   readInput: () => buffer(process.stdin),
+  openRaw: openRawTerminal,
 };
 
 async function ask(question: string, output: NodeJS.WritableStream): Promise<string> {

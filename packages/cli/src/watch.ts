@@ -7,17 +7,18 @@ import {
   isForPeople,
   plainText,
   type Terminal,
+  tolerateOutages,
 } from "@pi-controller/cli-kit";
-import type { Client, EventFilter } from "@pi-controller/client";
+import type { Client, EventFilter, StreamDefinition } from "@pi-controller/client";
 import { listEvents } from "@pi-controller/nodes/contract";
 import { type GpioStreamQuery, watchPins } from "@pi-controller/pins/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { MeshEvent } from "@pi-controller/schema";
+import type * as z from "zod";
 import { optionsOf } from "./features.ts";
 import type { MeshNames } from "./names/mesh-names.ts";
 import { hasIds, withNames } from "./names/show-names.ts";
 import { outputText } from "./output/show.ts";
-import { tolerateOutages } from "./tolerate-outages.ts";
 
 const EVERY_MS = 2_000;
 
@@ -36,7 +37,7 @@ export interface WatchOptions {
  * @returns the exit code
  */
 export function watch(
-  client: Pick<Client, "call" | "events" | "gpio">,
+  client: Pick<Client, "call" | "events" | "follow" | "gpio">,
   options: WatchOptions,
 ): Promise<number> {
   const { call, format, input, names, procedure, terminal } = options;
@@ -44,6 +45,7 @@ export function watch(
   const custom = optionsOf(procedure.name).watch?.(client, input, options);
   if (custom !== undefined) return custom;
   if (procedure.name === watchPins.name) return followPins(client, input, options);
+  if (procedure.yields === true) return followProcedure(client, options);
   const poll = tolerateOutages(call);
   return interruptible(async (signal) => {
     for (let shown = ""; ; await sleep(EVERY_MS, undefined, { signal })) {
@@ -96,6 +98,23 @@ function followPins(
         terminal.note(isInterrupted ? `${reason}\n` : "The node is reachable again\n"),
       onStatus,
     }),
+  );
+}
+
+/** Prints each change as one line of JSON, for scripts to read. */
+function followProcedure(client: Pick<Client, "follow">, options: WatchOptions): Promise<number> {
+  const { input, procedure, terminal } = options;
+  return untilInterrupted(
+    async () => {},
+    (onStatus) =>
+      client.follow(procedure as StreamDefinition<z.ZodObject, unknown>, input, {
+        onChanges(changes) {
+          for (const change of changes) terminal.print(`${JSON.stringify(change)}\n`);
+        },
+        onInterruption: (isInterrupted, reason) =>
+          terminal.note(isInterrupted ? `${plainText(reason)}\n` : "The stream has resumed\n"),
+        onStatus,
+      }),
   );
 }
 

@@ -1,15 +1,23 @@
 import * as contract from "@pi-controller/nodes/contract";
+import { watchPins } from "@pi-controller/pins/contract";
 import { type EventQuery, healthSchema } from "@pi-controller/schema";
+import type * as z from "zod";
 import { enrolmentClient, peopleClient, sessionClient } from "./access-client.ts";
 import type { CallOptions } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import { type EventStream, type EventStreamOptions, eventStream } from "./event-stream.ts";
 import type { ClientFetch } from "./fetch-types.ts";
 import { gpioClient } from "./gpio-client.ts";
-import { gpioStream } from "./gpio-stream.ts";
 import { HttpConnection } from "./http.ts";
 import { nodesClient } from "./nodes-client.ts";
 import { operationsClient, procedureCalls } from "./procedure-client.ts";
+import {
+  type ProcedureStream,
+  type ProcedureStreamHandlers,
+  procedureStream,
+  type StreamDefinition,
+  type StreamQuery,
+} from "./procedure-stream.ts";
 import type { SocketComponents, SocketLink } from "./reconnecting-socket.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
@@ -90,6 +98,15 @@ export function createClient(options: ClientOptions) {
     },
   });
 
+  function follow<Input extends z.ZodObject, Change>(
+    definition: StreamDefinition<Input, Change>,
+    query: StreamQuery<Input>,
+    handlers: ProcedureStreamHandlers<Change>,
+  ): ProcedureStream {
+    const link = linkTo(definition.http?.path ?? "");
+    return openSoon(procedureStream(sockets(), { definition, query }, { ...handlers, ...link }));
+  }
+
   return {
     ...sessionClient(http, procedures),
     ...peopleClient(procedures),
@@ -99,11 +116,10 @@ export function createClient(options: ClientOptions) {
     callWithRevision,
     download,
     upload,
+    /** Follows a procedure that yields, such as `watchFlags`. Connects immediately, and reconnects until it is closed. */
+    follow,
     ...operationsClient(procedures),
-    ...gpioClient(procedures, (query, handlers) => {
-      const link = linkTo("/api/v1/gpio/changes");
-      return openSoon(gpioStream(sockets(), query, { ...handlers, ...link }));
-    }),
+    ...gpioClient(procedures, (query, handlers) => follow(watchPins, query, handlers)),
     ...nodesClient(procedures),
     events: {
       /** Newest first. */

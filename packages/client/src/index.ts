@@ -19,5 +19,12 @@ export type { HeldReservation } from "./lease.ts";
 export type { NodeListQuery, WriteOptions } from "./nodes-client.ts";
 export { errorOfAnswer } from "./problem.ts";
 export type { OperationsClient, ProcedureClient, Revised } from "./procedure-client.ts";
+export type {
+  ProcedureStream,
+  ProcedureStreamHandlers,
+  ProcedureStreamStatus,
+  StreamDefinition,
+  StreamQuery,
+} from "./procedure-stream.ts";
 export type { StreamGap, StreamPosition, StreamStatus } from "./stream-status.ts";
 export type { ClientClock, ClientRandom } from "./time.ts";

@@ -32,9 +32,11 @@ describe("the methods of a mesh", () => {
     expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}`]);
   });
 
-  it("leave out only the stream that the client follows by gpio.follow", () => {
+  it("leave out only the streams, which are for client.follow", () => {
     expect(definitions.filter((each) => !called.includes(each)).map(({ name }) => name)).toEqual([
+      "flags.watch",
       "pins.changes",
+      "topology.watch",
     ]);
     expect(emptyMesh().mesh.pins).not.toHaveProperty("changes");
   });

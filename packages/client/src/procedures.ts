@@ -5,20 +5,30 @@ import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import type * as z from "zod";
 import type { CallOptions, ChangeOptions } from "./call-options.ts";
+import { type Definition, definitionsOf } from "./definitions.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 
-export type Definition = ProcedureDefinition | UploadDefinition | DownloadDefinition;
+// The streams that `client.follow` takes.
+export { watchFlags } from "@pi-controller/flags/contract";
+export {
+  type JobOutput,
+  type JobUpdate,
+  type OutputLine,
+  OutputLines,
+  readOutput,
+  watchJob,
+} from "@pi-controller/jobs/follow";
+export { watchTopology } from "@pi-controller/topology/contract";
+
+export type { Definition };
 
 /** Every procedure, upload and download that is offered over HTTP. */
-export const definitions: readonly Definition[] = Object.values(contracts)
-  .flatMap((contract) => Object.values<unknown>(contract))
-  .filter(isDefinition)
-  .filter(({ http }) => http !== undefined);
+export const definitions: readonly Definition[] = definitionsOf(contracts);
 
 /**
  * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. Those that yield are
- * WebSockets and have none: see `client.gpio.follow`.
+ * WebSockets and have none: see `client.follow`.
  */
 export type MeshMethods = {
   readonly [Noun in NounOf<Exported> as CamelCase<Noun>]: {
@@ -57,10 +67,6 @@ function methodOf({ call, download, upload }: ProcedureClient, definition: Defin
 
 function camelCase(name: string): string {
   return name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-}
-
-function isDefinition(value: unknown): value is Definition {
-  return typeof value === "object" && value !== null && "summary" in value && "right" in value;
 }
 
 type ValuesOf<Contract> = Contract extends unknown ? Contract[keyof Contract] : never;

@@ -1,6 +1,7 @@
 import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallActions } from "@pi-controller/firewall/root";
 import { hostActions, type RootActionSet } from "@pi-controller/hosts";
+import { jobActions } from "@pi-controller/jobs/root";
 import { machineActions } from "@pi-controller/machine/root";
 import { addressActions } from "@pi-controller/mesh-address/root";
 import { powerActions } from "@pi-controller/power/root";
@@ -17,4 +18,5 @@ export const allowList: readonly RootActionSet[] = [
   upgradeActions,
   k3sActions,
   powerActions,
+  jobActions,
 ];

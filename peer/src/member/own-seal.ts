@@ -16,10 +16,12 @@ export function sealOf(privateKey: { readonly raw: Uint8Array }): Seal {
   return { mac: (text) => createHmac("sha256", key).update(text).digest("base64") };
 }
 
-/** Encrypts data that only this node may read, with a separate key that is derived in the same way. */
-export function ownVault(privateKey: { readonly raw: Uint8Array }): Vault {
-  const key = deriveKey(privateKey.raw.subarray(0, SEED_BYTES), "backup targets");
-  const subject = "backup targets";
+/** Encrypts data that only this node may read. Each subject has its own key, which is derived in the same way. */
+export function ownVault(
+  privateKey: { readonly raw: Uint8Array },
+  subject: "backup targets" | "job secrets",
+): Vault {
+  const key = deriveKey(privateKey.raw.subarray(0, SEED_BYTES), subject);
   return {
     seal: (text) => seal(key, Buffer.from(text), subject),
     open: (sealed) => Buffer.from(unseal(key, sealed, subject)).toString(),

@@ -20,6 +20,7 @@ import {
   type NodeNames,
   publishOverdue,
   revocationInquiry,
+  signAsUser,
   unlockUser,
   waitingRequests,
   withAuthority,
@@ -64,6 +65,8 @@ export interface MemberSecurity extends CoreSecurity {
   unknownTo(): readonly string[];
   /** Checks the calling user's password. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
   confirm(password: string, context: CallContext): Promise<void>;
+  /** Signs with the calling user's own key. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
+  signAsUser(bytes: Uint8Array, password: string, context: CallContext): Promise<Uint8Array>;
   /** Signs with the mesh's authority key, for an admin. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
   signAsMesh(bytes: Uint8Array, password: string, context: CallContext): Promise<Uint8Array>;
 }
@@ -132,6 +135,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     enrolment,
     unknownTo: () => inquiry.unknownTo(),
     confirm: (password, call) => unlockUser(keyring, actingUser(call), password),
+    signAsUser: (bytes, password, call) => signAsUser(keyring, actingUser(call), password, bytes),
     signAsMesh: (bytes, password, call) =>
       withAuthority(keyring, actingUser(call), password, async (authority) => authority.sign(bytes)),
     // Finding the machine's names over mDNS takes a second. That comes after the pins, which float until they are driven,

@@ -54,7 +54,11 @@ export class AcceptedSignatures {
   async isGood(digest: string, verify: () => Promise<boolean>): Promise<boolean> {
     this.#accepted ??= this.#read();
     const accepted = await this.#accepted;
-    if (accepted.has(digest)) return true;
+    if (accepted.has(digest)) {
+      // Marks it as recent, so that decisions that were replaced are forgotten first.
+      accepted.set(digest, true);
+      return true;
+    }
     if (!(await verify())) return false;
     accepted.set(digest, true);
     try {

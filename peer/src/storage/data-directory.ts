@@ -21,8 +21,12 @@ export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
 export const DOCUMENT_CLOCKS = "document-clocks";
 /** The expiry times of the leases on this node's pins. */
 export const GPIO_LEASES = "gpio-leases";
+/** What this node has promised as a voter for locks. */
+export const LOCK_VOTER = "lock-voter";
 /** Exists while another machine has this node's identity. */
 export const IDENTITY_CONTEST = "identity-contest";
+/** The jobs that this node knows, its runs, and their secrets and files. */
+export const JOBS = "jobs";
 /** Large files, each under its hash. */
 export const FILES = "files";
 /** What remains to be applied from the backup that this node was restored from. */
@@ -37,6 +41,8 @@ export const CLUSTER_KEYS = "cluster-keys";
 export const CLUSTER_DATA = "cluster-data";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
+/** The same for flags, which can change often enough to push the other decisions out of that file. */
+export const ACCEPTED_FLAGS = "accepted-flag-signatures";
 /** The data directory of the temporary peer that test-restores a backup. */
 export const TRIAL = "backup-trial";
 /** Files that users put there by hand. The peer does not own them. */
@@ -59,14 +65,17 @@ export const KEPT = [
   LEAF,
   TPM_KEY,
   GPIO_LEASES,
+  LOCK_VOTER,
   IDENTITY_CONTEST,
   FILES,
+  JOBS,
   RESTORED,
   TARGETS,
   SCHEDULE,
   CLUSTER_KEYS,
   CLUSTER_DATA,
   ACCEPTED,
+  ACCEPTED_FLAGS,
   TRIAL,
 ];
 /**

@@ -3,7 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { findProgram } from "../../support/find-program.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { kubernetesToolsDirectory } from "../../support/kubernetes-tools.ts";
 import { waitFor } from "../../support/wait.ts";
 
 const MEMBERS = 3;
@@ -23,7 +25,7 @@ export class EtcdCluster {
     const cluster = names.map((name, index) => `${name}=${peerUrl(index)}`).join(",");
     this.#members = names.map((name, index) =>
       spawn(
-        "etcd",
+        findProgram(join(kubernetesToolsDirectory, "etcd")) ?? "etcd",
         [
           ...["--name", name, "--data-dir", join(this.#directory, name), "--initial-cluster", cluster],
           ...["--listen-peer-urls", peerUrl(index), "--initial-advertise-peer-urls", peerUrl(index)],

@@ -24,6 +24,7 @@ describe("the options of npm run simulate", () => {
     [["--minutes=-1"], "--minutes -1: expected a number above 0"],
     [["--keep", "1,,2"], "--keep : expected an integer from 0"],
     [["--seeds", "5", "--trace"], "--trace and --keep are for one seed"],
+    [["--scenario", "pins"], "--scenario pins: expected one of usual, "],
     [["--sedes", "5"], "--sedes"],
   ])("%j are refused, and it is said which and why", (argv, message) => {
     expect(() => parseOptions(argv)).toThrow(message);

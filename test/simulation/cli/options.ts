@@ -1,9 +1,11 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { MeshError } from "@pi-controller/schema";
+import { type ScenarioName, scenarioNames } from "../scenario-names.ts";
 
 /** What `npm run simulate` was asked for. */
 export interface SimulateOptions {
+  readonly scenario: ScenarioName;
   /** The first seed, and how many. */
   readonly seed: number;
   readonly seeds: number;
@@ -30,6 +32,7 @@ export const help = `npm run simulate -- [options]
 Runs meshes of peers on simulated machines, with faults drawn from seeds, and watches whether what
 the product promises holds. Ends with 1 when something did not.
 
+  --scenario S   the workloads and invariants: ${scenarioNames.join(", ")} (usual)
   --seeds N      how many seeds (1)
   --seed N       the first one (1)
   --peers N      members of each mesh (20)
@@ -52,6 +55,7 @@ export function parseOptions(argv: readonly string[]): SimulateOptions | "help" 
       args: [...argv],
       allowPositionals: true,
       options: {
+        scenario: { type: "string", default: "usual" },
         seeds: { type: "string" },
         seed: { type: "string", default: "1" },
         peers: { type: "string", default: "20" },
@@ -71,6 +75,7 @@ export function parseOptions(argv: readonly string[]): SimulateOptions | "help" 
   if (values["help"] === true) return "help";
   const hunt = values["hunt"] === true;
   const options: SimulateOptions = {
+    scenario: scenario(values["scenario"]),
     seed: integer("seed", values["seed"], 0),
     seeds: integer("seeds", values["seeds"] ?? (hunt ? "1000" : "1"), 1),
     peers: integer("peers", values["peers"], 1),
@@ -93,6 +98,15 @@ export function parseOptions(argv: readonly string[]): SimulateOptions | "help" 
     throw new MeshError("INVALID_ARGUMENT", "--trace and --keep are for one seed: leave --seeds out");
   }
   return options;
+}
+
+function scenario(text: unknown): ScenarioName {
+  const name = scenarioNames.find((each) => each === text);
+  if (name !== undefined) return name;
+  throw new MeshError(
+    "INVALID_ARGUMENT",
+    `--scenario ${String(text)}: expected one of ${scenarioNames.join(", ")}`,
+  );
 }
 
 function integer(name: string, text: unknown, minimum: number): number {

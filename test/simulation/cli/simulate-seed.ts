@@ -1,6 +1,6 @@
 import type { Plan } from "../plan/fault.ts";
-import { planOf, usualPlan } from "../plan/plan-of.ts";
 import { type RunResult, run } from "../run.ts";
+import { scenarioPlan, scenarios } from "../scenarios.ts";
 import type { SimulateOptions } from "./options.ts";
 import { shrink, withOnly } from "./shrink.ts";
 
@@ -17,8 +17,8 @@ export interface SeedReport extends Pick<RunResult, "violations" | "digest" | "n
 }
 
 /** The plan of a seed, with the faults alone that are asked for. */
-export function planFor(seed: number, { keep, minutes, peers }: SimulateOptions): Plan {
-  const plan = planOf(seed, { ...usualPlan, peers, durationMs: minutes * 60_000 });
+export function planFor(seed: number, { keep, minutes, peers, scenario }: SimulateOptions): Plan {
+  const plan = scenarioPlan(scenario, seed, { peers, minutes });
   return keep === undefined ? plan : withOnly(plan, keep);
 }
 
@@ -26,11 +26,12 @@ export function planFor(seed: number, { keep, minutes, peers }: SimulateOptions)
 export async function simulateSeed(seed: number, options: SimulateOptions): Promise<SeedReport> {
   const plan = planFor(seed, options);
   const trace = options.trace ? (line: string) => process.stdout.write(`${line}\n`) : undefined;
-  const result = await run(plan, { trace });
+  const { parts } = scenarios[options.scenario];
+  const result = await run(plan, { parts, trace });
   const { violations, digest, nodeSeconds, tookMs } = result;
   const isShrunk = violations.length > 0 && options.shrink && options.keep === undefined && !options.trace;
   const keep = isShrunk
-    ? (await shrink(result, (smaller) => run(smaller, { stopEarly: true }), MAX_SHRINKING_RUNS)).keep
+    ? (await shrink(result, (smaller) => run(smaller, { parts, stopEarly: true }), MAX_SHRINKING_RUNS)).keep
     : undefined;
   return { seed, faults: plan.faults.length, violations, digest, nodeSeconds, tookMs, keep };
 }

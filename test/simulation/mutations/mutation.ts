@@ -1,4 +1,5 @@
 import type { PlanOptions } from "../plan/plan-of.ts";
+import type { ScenarioName } from "../scenario-names.ts";
 
 /** A bug as a programmer could make it, put into the product's code as it is loaded. */
 export interface Mutation {
@@ -20,8 +21,8 @@ export interface Mutation {
 export interface HuntScale extends Partial<Omit<PlanOptions, "peers" | "durationMs">> {
   readonly peers: number;
   readonly minutes: number;
-  /** What people do meanwhile, and what is watched: all there is when left out, or what is about one thing. */
-  readonly parts?: "documents" | "trust";
+  /** Defaults to `usual`. */
+  readonly scenario?: ScenarioName;
   /** One that finds it. Product code that draws other numbers than it did may make that another one. */
   readonly seed: number;
 }

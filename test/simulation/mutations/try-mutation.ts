@@ -22,16 +22,14 @@ const mutation = mutationNamed(positionals[0] ?? "");
 if (!values.clean) applyMutation(mutation);
 
 // Only now: what is imported before the mutation is applied stays as it is.
-const { planOf, usualPlan } = await import("../plan/plan-of.ts");
-const { run, usualParts } = await import("../run.ts");
-const { documentParts } = await import("../document-parts.ts");
-const { trustParts } = await import("../trust-parts.ts");
+const { run } = await import("../run.ts");
+const { scenarioPlan, scenarios } = await import("../scenarios.ts");
 
-const { minutes, parts: wanted, seed: known, ...scale } = mutation.hunt;
-const parts = { all: usualParts, documents: documentParts, trust: trustParts }[wanted ?? "all"];
+const { scenario = "usual", seed: known, ...scale } = mutation.hunt;
+const { parts } = scenarios[scenario];
 const first = Number(values.from ?? known);
 for (let seed = first; seed < first + Number(values.seeds); seed++) {
-  const plan = planOf(seed, { ...usualPlan, ...scale, durationMs: minutes * 60_000 });
+  const plan = scenarioPlan(scenario, seed, scale);
   const { violations, tookMs } = await run(plan, { parts, stopEarly: true });
   const trial: Trial = { seed, violation: violations[0] ?? null, tookMs };
   process.stdout.write(`${JSON.stringify(trial)}\n`);

@@ -48,6 +48,8 @@ export interface Plan {
   readonly strangers: number;
   /** `founded`: nobody knows more than who is a member; `grown`: the power comes back to a mesh that has run before. */
   readonly beginning: "founded" | "grown";
+  /** The true time when the run begins, in ms since 1970. Defaults to `START_MS`. */
+  readonly startMs?: number | undefined;
   /** How long things go wrong; then everything heals, and has to be right within a bound. */
   readonly durationMs: number;
   readonly faults: readonly Fault[];

@@ -9,6 +9,13 @@ export interface PlanOptions {
   readonly faultsPerPeerMinute: number;
   /** Which kinds there are, and how often each next to the others; all of them when left out. */
   readonly weights: Partial<Record<FaultKind, number>>;
+  /** The time before the first fault. By default, all peers have started by then. */
+  readonly quietMs?: number;
+  /** Caps the longest duration of each kind of fault. */
+  readonly maxFaultMs?: number;
+  readonly startMs?: Plan["startMs"];
+  /** Defaults to `founded` for small meshes, and mostly to `grown` for large ones. */
+  readonly beginning?: Plan["beginning"];
 }
 
 /** How often each kind comes next to the others. */
@@ -52,7 +59,7 @@ const FOUNDED_EVERY = 20;
 /** Draws from a seed what goes wrong in a run. */
 export function planOf(seed: number, options: PlanOptions): Plan {
   const random = seededRandom(seed);
-  const { peers, strangers, durationMs, faultsPerPeerMinute } = options;
+  const { peers, strangers, durationMs, faultsPerPeerMinute, beginning = beginningOf(seed, peers) } = options;
   const perMinute =
     peers > SMALL_MESH
       ? Math.min(faultsPerPeerMinute * peers, MOST_FAULTS_PER_MINUTE)
@@ -60,7 +67,7 @@ export function planOf(seed: number, options: PlanOptions): Plan {
   const count = Math.ceil((perMinute * durationMs) / 60_000);
   const faults = Array.from({ length: count }, () => faultOf(random, options));
   faults.sort((one, other) => one.atMs - other.atMs);
-  return { seed, peers, strangers, beginning: beginningOf(seed, peers), durationMs, faults };
+  return { seed, peers, strangers, beginning, startMs: options.startMs, durationMs, faults };
 }
 
 /** To begin from nothing costs as the square of a mesh's size: large ones do so now and then. */
@@ -68,9 +75,15 @@ function beginningOf(seed: number, peers: number): Plan["beginning"] {
   return peers <= SMALL_MESH || seed % FOUNDED_EVERY === 0 ? "founded" : "grown";
 }
 
-function faultOf(random: Random, { peers, durationMs, weights }: PlanOptions): Fault {
-  const atMs = Math.round(QUIET_MS + random.next() * Math.max(0, durationMs - QUIET_MS));
-  const lasting = (maximumMs: number) => ({ atMs, durationMs: Math.round(maximumMs * random.next() ** 2) });
+function faultOf(
+  random: Random,
+  { peers, durationMs, weights, quietMs = QUIET_MS, maxFaultMs = Infinity }: PlanOptions,
+): Fault {
+  const atMs = Math.round(quietMs + random.next() * Math.max(0, durationMs - quietMs));
+  const lasting = (maximumMs: number) => ({
+    atMs,
+    durationMs: Math.round(Math.min(maximumMs, maxFaultMs) * random.next() ** 2),
+  });
   const machine = randomInteger(random, peers);
   const kind = kindOf(random, weights);
   switch (kind) {

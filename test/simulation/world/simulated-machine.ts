@@ -76,6 +76,8 @@ export class SimulatedMachine {
   state: MachineState = "off";
   /** What its peers have beside the features that all simulated ones have. */
   moreFeatures: PeerFeatures = () => [];
+  /** Called when the power is cut, to end whatever outlives the peer. */
+  onPowerOff: () => void = () => {};
   /** Whether the next start sets a damaged store aside, as an operator would have it. */
   recovers = false;
   /**
@@ -230,6 +232,7 @@ export class SimulatedMachine {
     this.#world.hub.powerOff(this.id);
     this.disk.cutPower();
     this.#end();
+    this.onPowerOff();
     this.clock.reboot({ wallMs: this.clock.now() });
   }
 

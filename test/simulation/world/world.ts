@@ -26,7 +26,7 @@ export interface WorldOptions {
   /** What the members' cards hold when it begins; freshly founded without. See `grownMesh`. */
   readonly images?: readonly CardImage[] | undefined;
   /** When it begins, in ms since 1970. */
-  readonly startMs?: number;
+  readonly startMs?: number | undefined;
   /** Told of each line of the trace. */
   readonly trace?: ((line: string) => void) | undefined;
 }

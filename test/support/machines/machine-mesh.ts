@@ -13,7 +13,7 @@ import { MachineLan } from "./machine-lan.ts";
 const SIMULATED_PINS = { "etc/pi-controller/config.yaml": "gpio-driver: simulated\n" };
 const PATIENTLY = { withinMs: 180_000, everyMs: 250 };
 
-/** Machines that can run a kubelet, each with the Debian package and simulated pins, in one mesh. */
+/** Machines, each with the Debian package and simulated pins, in one mesh. */
 export interface MachineMesh {
   readonly lan: MachineLan;
   readonly machines: readonly [Machine, ...Machine[]];
@@ -26,16 +26,27 @@ export interface MachineMesh {
   readonly pictl: (...args: readonly string[]) => Promise<string>;
 }
 
+export interface MachineMeshOptions {
+  /** Whether the machines can run a kubelet, as they can by default. */
+  readonly kubernetes?: boolean;
+  /** Adds to the machines' file system, as `withPodman` does. */
+  readonly withLayers?: (system: string) => string;
+}
+
 /**
  * Builds the package unless it is up to date, and boots a machine for each name.
  *
  * @returns the mesh, once its first node sees all others alive
  */
-export async function startMachineMesh(cleanup: Cleanup, names: readonly string[]): Promise<MachineMesh> {
+export async function startMachineMesh(
+  cleanup: Cleanup,
+  names: readonly string[],
+  { kubernetes = true, withLayers = (system) => system }: MachineMeshOptions = {},
+): Promise<MachineMesh> {
   const [firstName = "pi-a", ...otherNames] = names;
   const [packageFile = ""] = await makePackages([ownArchitecture()]);
-  const system = await installedSystem(cleanup, packageFile);
-  const lan = await MachineLan.start(cleanup, { system, kubernetes: true });
+  const system = withLayers(await installedSystem(cleanup, packageFile));
+  const lan = await MachineLan.start(cleanup, { system, kubernetes });
 
   const first = await lan.boot(firstName, SIMULATED_PINS);
   const ask = askItself(first);

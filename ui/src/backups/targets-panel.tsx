@@ -6,7 +6,7 @@ import { ListTable } from "../components/list-table.tsx";
 import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
-import { Field, PasswordField, PemField, SelectField, useDraft } from "../forms/fields.tsx";
+import { Field, MultilineField, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
@@ -166,7 +166,7 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
           {kind === "ssh" && <SelectField label="Log in with" {...field("login")} choices={logins} />}
           {usesKey && (
             <>
-              <PemField label="Private key" {...field("privateKey")} />
+              <MultilineField label="Private key" {...field("privateKey")} />
               <PasswordField label="Key passphrase (if any)" {...field("passphrase")} kind="new-password" />
             </>
           )}

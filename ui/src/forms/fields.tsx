@@ -170,8 +170,8 @@ export function InlineSelect<Value extends string>(
   );
 }
 
-/** A multi-line field for a key or certificate. */
-export function PemField({ value, onInput, placeholder = "", ...frame }: Properties) {
+/** A multi-line field for a key, a certificate or a script. */
+export function MultilineField({ value, onInput, placeholder = "", ...frame }: Properties) {
   return (
     <FieldFrame {...frame}>
       {(attributes) => (
@@ -181,6 +181,7 @@ export function PemField({ value, onInput, placeholder = "", ...frame }: Propert
           rows={5}
           value={value}
           placeholder={placeholder}
+          autoCapitalize="none"
           autoComplete="off"
           spellcheck={false}
           onInput={(event) => onInput(event.currentTarget.value)}

@@ -1,7 +1,7 @@
 import { type Provisioning, provisionNode } from "@pi-controller/provisioning/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { useClient } from "../context.ts";
-import { Field, PasswordField, PemField, SelectField, useDraft } from "../forms/fields.tsx";
+import { Field, MultilineField, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
 import { HostKeyFields, useHostKeyCheck } from "./host-key.tsx";
@@ -63,7 +63,7 @@ export function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
         />
       ) : (
         <>
-          <PemField
+          <MultilineField
             label="Private key"
             {...field("privateKey")}
             hint="In OpenSSH, PEM, PKCS#8 or PuTTY format. It is only kept in memory, until the installation ends."

@@ -1,8 +1,13 @@
-import { type CustomCommand, type Environment, readArguments, UsageError } from "@pi-controller/cli-kit";
+import {
+  type CustomCommand,
+  type Environment,
+  PASSWORD_VARIABLE,
+  readArguments,
+  readTextFile,
+  UsageError,
+} from "@pi-controller/cli-kit";
 import { createClient } from "@pi-controller/client";
 import { OWN_PEER, urlOf } from "../connection/login.ts";
-import { PASSWORD_VARIABLE } from "../input/read-input.ts";
-import { readTextFile } from "../read-text-file.ts";
 
 const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
 If it is wired like one of them, give it that node's name and reservations: pictl backups replace-node --help

@@ -35,6 +35,7 @@ async function candidatesAfter(
   const last = before.at(-1);
   if (first === undefined)
     return [...nouns(), "get", ...builtInNames().filter((name) => !name.includes(" "))];
+  if (before.includes("--")) return [];
   if (last === "--context") return values.contexts();
   if (last === "--output" || last === "-o") return formats;
   const own = builtIn(first, second);

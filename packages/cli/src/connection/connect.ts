@@ -1,18 +1,24 @@
 import { connect } from "node:net";
+import type { MeshOptions } from "@pi-controller/cli-kit";
 import { type Client, createClient } from "@pi-controller/client";
 import type { Connection } from "./contexts.ts";
 import { streamingTransportOf, transportOf } from "./transport.ts";
 
 const TIMEOUT_MS = 30_000;
 
-/** Creates a client for the first node of the mesh that is reachable. @param options.streams whether it will follow events */
+export interface ConnectOptions extends MeshOptions {
+  /** Whether the command follows a WebSocket. */
+  readonly streams?: boolean;
+}
+
+/** Creates a client for the first node of the mesh that is reachable. */
 export async function connectTo(
   { rootCertificate, socketPath, token, urls }: Connection,
-  { streams = false }: { readonly streams?: boolean } = {},
+  { keepAlive = false, streams = false }: ConnectOptions = {},
 ): Promise<Client> {
   const transport = streams
     ? await streamingTransportOf(rootCertificate, socketPath)
-    : transportOf(rootCertificate, socketPath);
+    : transportOf(rootCertificate, socketPath, keepAlive);
   const baseUrl = await reachableUrl(urls);
   const credentials = token === null ? {} : { credentials: { bearer: token } };
   return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS });

@@ -1,11 +1,10 @@
 import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { UsageError } from "@pi-controller/cli-kit";
+import { UsageError, unreadableFile } from "@pi-controller/cli-kit";
 import { errorCode, makeDirectory } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { unreadableFile } from "../read-text-file.ts";
 
 /** A saved login to a mesh. */
 const contextSchema = z.object({

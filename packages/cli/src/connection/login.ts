@@ -1,9 +1,8 @@
 import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
-import { type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { PASSWORD_VARIABLE, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { type ClientFetch, createClient } from "@pi-controller/client";
 import type { ApiTokenRequest } from "@pi-controller/schema";
-import { PASSWORD_VARIABLE } from "../input/read-input.ts";
 import { type Login, logInByBrowser } from "./browser-login.ts";
 import { type Context, readSettings, settingsFile, writeSettings } from "./contexts.ts";
 import { chooseAddress } from "./discover.ts";

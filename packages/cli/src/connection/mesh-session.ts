@@ -1,11 +1,11 @@
-import { allPages, type Mesh } from "@pi-controller/cli-kit";
+import { allPages, type Mesh, type MeshOptions } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { listNodes } from "@pi-controller/nodes/contract";
 import { MeshError, type NodeView } from "@pi-controller/schema";
 import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
-import { connectTo } from "./connect.ts";
+import { type ConnectOptions, connectTo } from "./connect.ts";
 import { type Connection, connectionOf } from "./contexts.ts";
 
 /** The mesh as one command sees it. It connects at the first request, so that a usage error needs no connection. */
@@ -14,17 +14,15 @@ export class MeshSession implements Mesh {
   readonly client: () => Promise<Client>;
   readonly #connection: () => Promise<Connection>;
 
-  /** @param context the value of `--context` @param options.streams whether the command follows a WebSocket */
-  constructor(
-    env: NodeJS.ProcessEnv,
-    context: string | undefined,
-    options: { readonly streams?: boolean } = {},
-  ) {
+  /** @param context the value of `--context` */
+  constructor(env: NodeJS.ProcessEnv, context: string | undefined, options: ConnectOptions = {}) {
     this.#connection = once(() => connectionOf(env, context));
     this.client = once(async () => connectTo(await this.#connection(), options));
   }
 
-  readonly call: Mesh["call"] = async (definition, input) => (await this.client()).call(definition, input);
+  readonly call: Mesh["call"] = async (...args) => (await this.client()).call(...args);
+  readonly upload: Mesh["upload"] = async (...args) => (await this.client()).upload(...args);
+  readonly download: Mesh["download"] = async (...args) => (await this.client()).download(...args);
 
   async nodes(): Promise<readonly NodeView[]> {
     return (await allPages((page) => this.call(listNodes, page))).items;
@@ -59,8 +57,9 @@ export function withMesh<T>(
   env: NodeJS.ProcessEnv,
   context: string | undefined,
   use: (mesh: MeshSession) => Promise<T>,
+  options?: MeshOptions,
 ): Promise<T> {
-  const mesh = new MeshSession(env, context);
+  const mesh = new MeshSession(env, context, options);
   return mesh.withAdvice(async () => {
     await mesh.client();
     return use(mesh);

@@ -13,9 +13,16 @@ export type Transport = Required<Pick<ClientOptions, "fetch">> & Pick<ClientOpti
  *
  * @param rootCertificate the only root to trust, in PEM; null to use the system's roots
  * @param socketPath a Unix socket to use instead of TCP
+ * @param keepAlive whether to reuse connections
  */
-export function transportOf(rootCertificate: string | null, socketPath?: string): Transport {
-  return { fetch: quickFetch(socketPath === undefined ? trustIn(rootCertificate) : { socketPath }) };
+export function transportOf(
+  rootCertificate: string | null,
+  socketPath?: string,
+  keepAlive = false,
+): Transport {
+  const route = socketPath === undefined ? trustIn(rootCertificate) : { socketPath };
+  // Node's default agent keeps a connection for 5 s, and an idle one does not delay the exit.
+  return { fetch: quickFetch(keepAlive ? { ...route, agent: undefined } : route) };
 }
 
 /** Like `transportOf`, with WebSockets. Loads `ws` on demand, which also works on a Node without built-in WebSockets. */
@@ -47,6 +54,7 @@ export function trustIn(rootCertificate: string | null): { readonly ca?: string 
 interface Route {
   readonly ca?: string;
   readonly socketPath?: string;
+  readonly agent?: undefined;
 }
 
 /**

@@ -126,13 +126,14 @@ export function builtInHelp({
   flags,
   name,
   summary,
+  trailing,
   usage,
 }: CustomCommand & { readonly name: string }): string {
   const rows = Object.entries(flags).map(([flag, { help, short, value }]) => {
     const spelling = `${short === undefined ? "" : `-${short}, `}--${flag} ${value ?? ""}`;
     return [spelling.trimEnd(), help] as const;
   });
-  const words = ["Usage: pictl", name, usage, rows.length === 0 ? undefined : "[--FLAG VALUE ...]"];
+  const words = ["Usage: pictl", name, usage, rows.length === 0 ? undefined : "[--FLAG VALUE ...]", trailing];
   return sections([
     `${summary}.`,
     description,

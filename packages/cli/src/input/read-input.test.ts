@@ -1,14 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { UsageError } from "@pi-controller/cli-kit";
+import { PASSWORD_VARIABLE, UsageError } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
 import { parseCommandLine } from "../command-line.ts";
 import { fieldsOf } from "./fields.ts";
-import { PASSWORD_VARIABLE, readInput } from "./read-input.ts";
+import { readInput } from "./read-input.ts";
 import type { Names } from "./read-value.ts";
 
 const procedure = {

@@ -1,7 +1,7 @@
-import { ArgumentsError, type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { parseEnv } from "node:util";
+import { ArgumentsError, askPassword, readTextFile, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { isPinOfNode } from "@pi-controller/pins/cli";
 import { decodeTyped } from "@pi-controller/runtime";
-import { readTextFile } from "../read-text-file.ts";
 import { type Field, type InputFields, isNeeded } from "./fields.ts";
 import { type Names, readField, readFields, readGiven, readList, readValue } from "./read-value.ts";
 
@@ -22,9 +22,6 @@ export interface InputHelpers {
 }
 
 type Fields = Record<string, unknown>;
-
-/** Holds the user's own password for scripts, which cannot be prompted. */
-export const PASSWORD_VARIABLE = "PICTL_PASSWORD";
 
 /**
  * Builds the input of a procedure from the file, then the command line, then prompts for secrets.
@@ -130,7 +127,10 @@ export function argumentName({ flag, type }: Field): string {
 function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers) {
   const { secret, type } = field;
   const texts = given.map(String);
-  if (secret === "file") return readText(texts[0] ?? "", terminal);
+  if (secret === "file") {
+    const text = readText(texts[0] ?? "", terminal);
+    return type.kind === "entries" ? text.then(parseEnv) : text;
+  }
   if (type.kind === "reservation") return texts.join("/");
   if (type.kind === "list") return readList(texts, type, names);
   if (type.kind === "entries") return readEntries(texts, names);
@@ -144,15 +144,13 @@ async function readEntries(texts: readonly string[], names: Names): Promise<Fiel
 
 /** @throws UsageError without a terminal, explaining how a script passes the secret */
 function askFor({ flag, path }: Field, { env, terminal }: InputHelpers): string | Promise<string> {
-  const known = flag === "password" ? env[PASSWORD_VARIABLE] : undefined;
-  if (known === undefined && !terminal.isInteractive) {
-    const place =
-      flag === "password" ? `the environment variable ${PASSWORD_VARIABLE}` : `${path.join(".")} of a --file`;
+  if (flag === "password") return askPassword({ env, terminal });
+  if (!terminal.isInteractive) {
     throw new UsageError(
-      `There is no terminal to ask for the ${flag.replaceAll("-", " ")}: put it in ${place}`,
+      `There is no terminal to ask for the ${flag.replaceAll("-", " ")}: put it in ${path.join(".")} of a --file`,
     );
   }
-  return known ?? terminal.askSecret(flag === "password" ? "Your password: " : `${capitalised(flag)}: `);
+  return terminal.askSecret(`${capitalised(flag)}: `);
 }
 
 function put(input: Fields, path: readonly string[], value: unknown): void {

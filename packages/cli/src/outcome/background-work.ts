@@ -1,6 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BackgroundWork, type Caller, interruptible, type Terminal } from "@pi-controller/cli-kit";
-import { tolerateOutages } from "../tolerate-outages.ts";
+import {
+  type BackgroundWork,
+  type Caller,
+  interruptible,
+  type Terminal,
+  tolerateOutages,
+} from "@pi-controller/cli-kit";
 
 const EVERY_MS = 500;
 

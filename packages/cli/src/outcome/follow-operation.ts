@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { exitCodes, interruptible, plainText, type Terminal } from "@pi-controller/cli-kit";
+import { exitCodes, interruptible, plainText, type Terminal, tolerateOutages } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
-import { tolerateOutages } from "../tolerate-outages.ts";
 
 const EVERY_MS = 500;
 const BAR_CHARACTERS = 24;

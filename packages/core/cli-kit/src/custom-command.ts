@@ -1,4 +1,4 @@
-import type { Mesh } from "./mesh.ts";
+import type { Mesh, MeshOptions } from "./mesh.ts";
 import { parseWords } from "./parse-words.ts";
 import type { Environment } from "./terminal.ts";
 import { UsageError } from "./usage-error.ts";
@@ -31,7 +31,12 @@ export interface CommandEnvironment extends Environment {
    * @param context the value of `--context`; undefined for the current mesh
    * @throws UsageError without a login; MeshError with advice if the mesh is unreachable or refuses the login
    */
-  withMesh<T>(this: void, context: string | undefined, use: (mesh: Mesh) => Promise<T>): Promise<T>;
+  withMesh<T>(
+    this: void,
+    context: string | undefined,
+    use: (mesh: Mesh) => Promise<T>,
+    options?: MeshOptions,
+  ): Promise<T>;
 }
 
 /** A hand-written command. Its help, completion and parsing all come from this definition. */
@@ -40,6 +45,8 @@ export interface CustomCommand {
   readonly description?: string;
   /** Its arguments, as in the usage line. */
   readonly usage?: string;
+  /** What follows the flags in the usage line, such as `-- COMMAND`. */
+  readonly trailing?: string;
   readonly flags: Flags;
   /** Arguments and flags of a typical call. */
   readonly example: string;
@@ -95,4 +102,13 @@ export function readArguments<const Given extends Flags>(
   const extra = positionals[maxWords];
   if (extra !== undefined) throw new UsageError(`“${extra}” is one argument too many`);
   return { words: positionals, values: values as Arguments<Given>["values"] };
+}
+
+/** Splits a command line at its first `--`, into pictl's own arguments and the command to run, which pictl does not interpret. */
+export function splitCommand(args: readonly string[]): {
+  readonly own: readonly string[];
+  readonly command: readonly string[];
+} {
+  const at = args.indexOf("--");
+  return at < 0 ? { own: args, command: [] } : { own: args.slice(0, at), command: args.slice(at + 1) };
 }

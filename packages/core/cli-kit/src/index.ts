@@ -1,5 +1,5 @@
 export { allPages, type Page } from "./all-pages.ts";
-export type { Caller } from "./caller.ts";
+export type { Caller, CallOptions } from "./caller.ts";
 export { ageText, dataText, marked } from "./cells.ts";
 export {
   type BackgroundWork,
@@ -17,14 +17,22 @@ export {
   outputFlag,
   readArguments,
   selectorFlag,
+  splitCommand,
 } from "./custom-command.ts";
-export { type DurationField, durationField, readDuration, readTime, requireUnit } from "./durations.ts";
+export {
+  type DurationField,
+  durationField,
+  parseDuration,
+  readDuration,
+  readTime,
+  requireUnit,
+} from "./durations.ts";
 export { exitCodeOf, exitCodes } from "./exit-codes.ts";
 export { type CommonCommand, type FeatureCli } from "./feature-cli.ts";
 export { type Format, formatOf, formats, isForPeople, printAs } from "./format.ts";
 export { unconfirmedHostKey } from "./host-key.ts";
 export { interruptible } from "./interruptible.ts";
-export type { Mesh } from "./mesh.ts";
+export type { Mesh, MeshOptions } from "./mesh.ts";
 export {
   ANY_ID_PATTERN,
   type CatalogQuery,
@@ -39,9 +47,19 @@ export {
   SAMPLE_ULID,
 } from "./name-catalog.ts";
 export { parseErrorText, parseWords, switchesOf } from "./parse-words.ts";
+export { askPassword, PASSWORD_VARIABLE } from "./password.ts";
 export { numberedLines, plainText } from "./plain-text.ts";
+export { readTextFile, unreadableFile } from "./read-text-file.ts";
+export { exitCodeOfSignal, type TerminationSignal, trappingSignals } from "./signals.ts";
 export { didYouMean } from "./suggest.ts";
 export { plainSwitches, yesOrNo } from "./switches.ts";
 export { type Column, type Table, table, tableText } from "./table.ts";
-export { type Environment, type Terminal } from "./terminal.ts";
+export {
+  type Environment,
+  type RawListeners,
+  type RawTerminal,
+  type Terminal,
+  type TerminalSize,
+} from "./terminal.ts";
+export { tolerateOutages } from "./tolerate-outages.ts";
 export { ArgumentsError, UsageError } from "./usage-error.ts";

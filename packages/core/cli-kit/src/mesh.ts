@@ -1,5 +1,8 @@
+import type { DownloadDefinition } from "@pi-controller/procedures/download";
+import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import type { NodeView } from "@pi-controller/schema";
-import type { Caller } from "./caller.ts";
+import type * as z from "zod";
+import type { Caller, CallOptions } from "./caller.ts";
 import type { NameLookup } from "./name-catalog.ts";
 
 /** Port: the mesh that the user is logged in to. All methods throw MeshError. */
@@ -9,4 +12,19 @@ export interface Mesh extends Caller {
   /** @returns the ids of the nodes that have all these labels. @throws MeshError NOT_FOUND if there are none */
   selectNodes(selector: readonly string[]): Promise<readonly string[]>;
   userName(): Promise<string | undefined>;
+  upload<Input extends z.ZodObject, Output extends z.ZodType>(
+    definition: UploadDefinition<Input, Output>,
+    input: z.input<Input>,
+    file: Blob,
+    options?: CallOptions,
+  ): Promise<z.output<Output>>;
+  download<Input extends z.ZodObject>(
+    definition: DownloadDefinition<Input>,
+    input: z.input<Input>,
+  ): Promise<{ readonly content: AsyncIterable<Uint8Array> }>;
+}
+
+export interface MeshOptions {
+  /** Reuse connections, which saves a TLS handshake for each request. For commands that send many. */
+  readonly keepAlive?: boolean;
 }

@@ -2,6 +2,8 @@
 export interface Terminal {
   /** Writes the result of a command to standard output. */
   print(text: string): void;
+  /** Writes bytes unchanged. Resolves when the stream can take more. */
+  write(stream: "stdout" | "stderr", bytes: Uint8Array): Promise<void>;
   /** Streams a file to standard output. */
   printFile(content: AsyncIterable<Uint8Array>): Promise<void>;
   /** Writes everything else to standard error: questions, progress and errors. */
@@ -18,6 +20,25 @@ export interface Terminal {
   askSecret(question: string): Promise<string>;
   /** Reads all of standard input. */
   readInput(): Promise<Uint8Array>;
+  /** Switches to raw mode, in which every key is input, including Ctrl-C. @throws UsageError without a terminal */
+  openRaw(listeners: RawListeners): RawTerminal;
+}
+
+/** In characters. */
+export interface TerminalSize {
+  readonly columns: number;
+  readonly rows: number;
+}
+
+export interface RawListeners {
+  readonly onInput: (bytes: Uint8Array) => void;
+  readonly onResize: (size: TerminalSize) => void;
+}
+
+export interface RawTerminal {
+  size(): TerminalSize;
+  /** Restores the previous mode. */
+  close(): void;
 }
 
 export interface Environment {

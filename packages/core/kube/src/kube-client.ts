@@ -26,6 +26,19 @@ export function unlessNotFound(error: unknown): undefined {
   throw error;
 }
 
+/** A `catch` handler that turns a 409 into undefined: the name is taken, or the object has changed. */
+export function unlessConflict(error: unknown): undefined {
+  if (error instanceof KubeError && error.status === 409) return undefined;
+  throw error;
+}
+
+/** The fields of Kubernetes' `DeleteOptions` that we use. */
+export interface DeleteOptions {
+  readonly preconditions?: { readonly resourceVersion: string };
+  /** Without it, the pods of a Job outlive the Job. */
+  readonly propagationPolicy?: "Background";
+}
+
 /** One change to a watched list. A `BOOKMARK` carries only a resource version. */
 export interface KubeEvent<T> {
   readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
@@ -95,9 +108,9 @@ export class KubeClient {
     return this.#ask("PUT", path, asJson(object)) as Promise<T>;
   }
 
-  /** Succeeds if the object is already gone. @throws KubeError */
-  async delete(path: string): Promise<void> {
-    await this.#ask("DELETE", path).catch(unlessNotFound);
+  /** Succeeds if the object is already gone. @throws KubeError, with status 409 if a precondition fails */
+  async delete(path: string, options?: DeleteOptions): Promise<void> {
+    await this.#ask("DELETE", path, options && asJson(options)).catch(unlessNotFound);
   }
 
   /**

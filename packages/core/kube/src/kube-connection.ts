@@ -1,4 +1,4 @@
-import { KubeClient, KubeError, type KubeEvent } from "./kube-client.ts";
+import { type DeleteOptions, KubeClient, KubeError, type KubeEvent } from "./kube-client.ts";
 import { parseKubeAccess } from "./kubeconfig.ts";
 
 const UNAUTHORIZED = 401;
@@ -31,6 +31,10 @@ export class KubeConnection {
 
   replace<T>(path: string, object: object): Promise<T> {
     return this.#use((kube) => kube.replace<T>(path, object));
+  }
+
+  delete(path: string, options?: DeleteOptions): Promise<void> {
+    return this.#use((kube) => kube.delete(path, options));
   }
 
   watch<T>(path: string, onEvent: (event: KubeEvent<T>) => void, signal: AbortSignal): Promise<void> {

@@ -15,4 +15,5 @@ export {
 } from "./mesh/mesh-nodes.ts";
 export * from "./procedure.ts";
 export { accessOf, demand, demandRight } from "./right.ts";
+export { pollState, type StateFeed } from "./state-feed.ts";
 export { within } from "./within.ts";

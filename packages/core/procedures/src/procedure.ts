@@ -211,3 +211,12 @@ export interface Batch<Change> {
   /** Number of earlier changes that were overwritten or lost before they were read. */
   readonly coalesced: number;
 }
+
+/** The schema of a `Batch`. */
+export function batchSchema<Change extends z.ZodType>(change: Change) {
+  return z.object({
+    cursor: z.string().max(128),
+    changes: z.array(change).max(512).readonly(),
+    coalesced: z.int().nonnegative(),
+  });
+}

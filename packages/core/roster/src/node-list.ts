@@ -89,13 +89,22 @@ function nameMatcher(nodes: readonly NodeView[], name: string | undefined): (nod
   return isTaken ? (node) => node.name === name : (node) => node.name.includes(name);
 }
 
-function labelMatcher(selector: string | undefined): (node: NodeView) => boolean {
+export type Labelled = Pick<NodeView, "labels" | "labelTexts">;
+
+/**
+ * Parses a label selector such as `room=garden,pump`, whose terms must all match.
+ *
+ * @param selector undefined matches every node
+ * @param field the name of the request field that holds the selector
+ * @throws MeshError INVALID_ARGUMENT
+ */
+export function labelMatcher(selector: string | undefined, field = "label"): (node: Labelled) => boolean {
   if (selector === undefined) return () => true;
   const terms = selector.split(",").map((term) => {
     const [key = "", ...rest] = term.split("=");
     // Also rejects unsupported Kubernetes syntax such as key!=value, which would silently match nothing.
     if (rest.length > 1 || !typedLabelsSchema.safeParse({ [key]: rest[0] ?? "" }).success)
-      throw invalid("label", "must be key=value or key, separated by commas");
+      throw invalid(field, "must be key=value or key, separated by commas");
     return { key, value: rest[0] };
   });
   return (node) =>

@@ -32,7 +32,14 @@ export { UnclaimedNode } from "./enrolment/pending/unclaimed-node.ts";
 export type * from "./enrolment/use-cases.ts";
 export { protectKeys, TPM_KEY } from "./files/key-protection.ts";
 export { wipePaths } from "./files/secret-files.ts";
-export { type AuthorityKey, type Keyring, type UserKey, unlockUser, withAuthority } from "./keys.ts";
+export {
+  type AuthorityKey,
+  type Keyring,
+  signAsUser,
+  type UserKey,
+  unlockUser,
+  withAuthority,
+} from "./keys.ts";
 export { addressFilter } from "./limits/address.ts";
 export { AddressLimit, type AttemptPolicy } from "./limits/attempts.ts";
 export { LoginLimit, limitedKeyring } from "./limits/password-limits.ts";

@@ -109,6 +109,21 @@ export async function unlockUser(
   await keyring.unlockUser({ id: userOf(acting) }, password);
 }
 
+/**
+ * Signs with the acting user's own key, which proves to other nodes that the user has entered their password.
+ *
+ * @param bytes with domain separation; see `inDomain`
+ * @throws MeshError as `unlockUser`
+ */
+export async function signAsUser(
+  keyring: Pick<Keyring, "unlockUser">,
+  acting: ActingUser,
+  password: string,
+  bytes: Uint8Array,
+): Promise<Uint8Array> {
+  return (await keyring.unlockUser({ id: userOf(acting) }, password)).sign(bytes);
+}
+
 function userOf({ principal: { userId } }: ActingUser): UserId {
   if (userId !== null) return userId;
   throw new MeshError("PERMISSION_DENIED", "Only users with a password in this mesh can do this");

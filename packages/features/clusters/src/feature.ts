@@ -1,9 +1,11 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { ClusterAccess } from "@pi-controller/kube";
 import { backgroundService, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { askServer } from "./ask-server.ts";
 import { clustersBackupPart, isBackupServer } from "./backup-part.ts";
 import { Directory } from "./directory.ts";
+import { ServerAccess } from "./kube/server-access.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
 import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
@@ -38,6 +40,7 @@ export interface Clusters
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
   /** Runs `ask` against any live server of a cluster. @throws MeshError NOT_FOUND; UNAVAILABLE; whatever `ask` throws */
   askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
+  readonly access: ClusterAccess;
   readonly maintenance: ClusterMaintenance;
   /** The cluster that this node has to back up. One server does that for each cluster; all other nodes get undefined. */
   readonly clusterToBackUp: () =>
@@ -55,6 +58,7 @@ export function clustersFeature(
   const peer = { ...context, host: { ...context.host, ...context.rootClient(k3sActions) } };
   const { self } = peer.nodes;
   const directory = new Directory(peer);
+  const access = new ServerAccess({ ...peer, directory });
   const own = ownKubeNode(peer);
   const parts = { ...peer, ...ports, directory, own };
   let reportedProblem: string | undefined;
@@ -64,6 +68,7 @@ export function clustersFeature(
     procedures: clusterProcedures(components, options),
     actions: clusterSteps(components),
     services: [
+      access,
       backgroundService("clusters", (subscriptions) =>
         subscriptions.add(
           ...answerQuestions(components),
@@ -102,6 +107,7 @@ export function clustersFeature(
         .map(({ record }) => record)
         .filter(({ state }) => state === "member"),
     askServer: (id, ask) => askServer(directory, id, ask),
+    access,
     maintenance: new ClusterMaintenance({ ...peer, directory }),
   };
 }

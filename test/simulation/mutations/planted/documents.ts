@@ -111,7 +111,7 @@ export const documentMutations: readonly Mutation[] = [
       strangers: 0,
       minutes: 4,
       seed: 1,
-      parts: "documents",
+      scenario: "documents",
       faultsPerPeerMinute: 4,
       weights: { "disk-slow": 1, kill: 1 },
     },

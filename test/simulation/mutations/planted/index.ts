@@ -2,6 +2,8 @@ import type { Mutation } from "../mutation.ts";
 import { connectorMutations } from "./connector.ts";
 import { documentMutations } from "./documents.ts";
 import { gpioMutations } from "./gpio.ts";
+import { jobMutations } from "./jobs.ts";
+import { lockMutations } from "./locks.ts";
 import { membershipMutations } from "./membership.ts";
 import { nodesMutations } from "./nodes.ts";
 import { operationMutations } from "./operations.ts";
@@ -19,6 +21,8 @@ export const mutations: readonly Mutation[] = [
   ...operationMutations,
   ...connectorMutations,
   ...telemetryMutations,
+  ...lockMutations,
+  ...jobMutations,
 ];
 
 /** @throws RangeError when there is none of this name */

@@ -20,7 +20,7 @@ import { Section } from "../../components/panel.tsx";
 import { FromNow } from "../../components/time.tsx";
 import { OwnOrAllChoice } from "../../components/toolbar.tsx";
 import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../../context.ts";
-import { Field, PemField, SelectField, useDraft } from "../../forms/fields.tsx";
+import { Field, MultilineField, SelectField, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { ownUrl } from "../../route/location.ts";
 import { useLoaded } from "../../session/session-context.ts";
@@ -138,7 +138,7 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
       </p>
       <Field label="Name" {...field("name")} autoFocus placeholder="backup machine" />
       <SelectField label="User" {...field("userId")} choices={users} />
-      <PemField
+      <MultilineField
         label="Certificate request (client.csr)"
         {...field("request")}
         placeholder="-----BEGIN CERTIFICATE REQUEST-----"

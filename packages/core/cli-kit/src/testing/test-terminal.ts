@@ -6,6 +6,9 @@ export function testTerminal(answers: Partial<Terminal> = {}) {
   const notes: string[] = [];
   const terminal: Terminal = {
     print: (text) => void printed.push(text),
+    write: async (stream, bytes) =>
+      void (stream === "stdout" ? printed : notes).push(Buffer.from(bytes).toString()),
+    openRaw: () => ({ size: () => ({ columns: 80, rows: 24 }), close: () => {} }),
     printFile: async (content) => {
       for await (const chunk of content) printed.push(Buffer.from(chunk).toString("latin1"));
     },

@@ -91,9 +91,14 @@ export class SimulatedDisk {
     return this.#content.current.bytes;
   }
 
+  /** How much longer writes are blocked; 0 if they are not. */
+  get stallMs(): number {
+    return Math.max(0, this.#stalledUntilMs - this.#clock.monotonic());
+  }
+
   /** Whether a write that started now would be delayed. */
   get takesTime(): boolean {
-    return this.writeDelay.minimumMs + this.writeDelay.spreadMs > 0 || this.#stallMs() > 0;
+    return this.writeDelay.minimumMs + this.writeDelay.spreadMs > 0 || this.stallMs > 0;
   }
 
   /**
@@ -275,11 +280,7 @@ export class SimulatedDisk {
     const { minimumMs, spreadMs } = this.writeDelay;
     const delayMs = minimumMs + (spreadMs > 0 ? spreadMs * this.#random.next() : 0);
     if (delayMs > 0) await sleep(this.#clock, delayMs);
-    for (let waitMs = this.#stallMs(); waitMs > 0; waitMs = this.#stallMs()) await sleep(this.#clock, waitMs);
-  }
-
-  #stallMs(): number {
-    return this.#stalledUntilMs - this.#clock.monotonic();
+    for (let waitMs = this.stallMs; waitMs > 0; waitMs = this.stallMs) await sleep(this.#clock, waitMs);
   }
 
   #refusal(): MeshError | undefined {

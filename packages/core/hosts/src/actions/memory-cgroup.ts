@@ -10,7 +10,7 @@ const FILE_MODE = 0o755;
 
 /** Whether the running kernel can limit the memory of containers. */
 export async function memoryCgroupState(
-  access: RootAccess,
+  access: Pick<RootAccess, "read">,
 ): Promise<Pick<HostFacts, "memoryCgroup" | "cgroupVersion">> {
   const controllers = await access.read("/sys/fs/cgroup/cgroup.controllers");
   // Lines as `memory 0 105 1`: name, hierarchy, groups, enabled. Kernels without cgroups v1 leave controllers out here.

@@ -14,7 +14,8 @@ export const NO_HELPER =
 
 /** The largest files are K3s' program (70 MB) and its images (200 MB). */
 export const MAX_UPLOAD_BYTES = 2 * 2 ** 30;
-export const MAX_LINE_BYTES = 65_536;
+/** The longest request is a job with its script and secrets. */
+export const MAX_LINE_BYTES = 128 * 1024;
 export const MAX_ANSWER_BYTES = 2 * 1_048_576;
 
 export interface Failure {

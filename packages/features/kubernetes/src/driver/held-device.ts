@@ -102,7 +102,7 @@ export function heldDevice(
 }
 
 function isEnded(name: string): MeshError {
-  return new MeshError("ABORTED", `${name} is not this pod's any more: its reservation has ended`);
+  return new MeshError("ABORTED", `The reservation of ${name} has ended`);
 }
 
 /** @param address such as `0x48` */
@@ -111,7 +111,7 @@ function recordAt(name: string, records: readonly ReservationRecord[], address: 
   if (found.length === 0 || !name.startsWith("i2c-")) return records[0];
   const addresses = found.map((each) => each.address);
   if (address === undefined && found.length === 1) return records[0];
-  const message = `must be one of this pod's devices: ${addresses.join(", ")}`;
+  const message = `must be one of the reserved devices: ${addresses.join(", ")}`;
   const wanted = parseInput(z.object({ address: z.enum(addresses, message) }), { address }, "request");
   return found.find((each) => each.address === wanted.address)?.record;
 }

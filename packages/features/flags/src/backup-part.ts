@@ -1,0 +1,61 @@
+import { isDeepStrictEqual } from "node:util";
+import type { KnownNodes } from "@pi-controller/feature";
+import type { BackupPart, Difference } from "@pi-controller/feature/backup";
+import * as z from "zod";
+import { definitionSchema, flagNameSchema, type Override, setFlag } from "./contract/index.ts";
+import type { FlagStore } from "./flag-store.ts";
+import { existingFlags } from "./views.ts";
+
+const savedSchema = z.object({
+  flags: z.array(z.object({ name: flagNameSchema, definition: definitionSchema })),
+  /** The names of the nodes that have overrides, by id. */
+  nodeNames: z.record(z.string(), z.string()),
+});
+type Saved = z.infer<typeof savedSchema>;
+type Nodes = Pick<KnownNodes, "all" | "nameOf">;
+
+/** Saves the flags without their history. There is no `restore`, because a flag needs the signature of a user who is logged in. */
+export function flagsBackupPart(store: Pick<FlagStore, "read">, nodes: Nodes): BackupPart<Saved> {
+  return {
+    name: "flags",
+    description: "Flags and their overrides",
+    schema: savedSchema,
+
+    async save() {
+      const flags = existingFlags(await store.read()).map(({ name, definition }) => ({ name, definition }));
+      const ids = flags.flatMap(({ definition }) => definition.overrides.flatMap(({ node }) => node ?? []));
+      const nodeNames = Object.fromEntries(ids.map((id) => [id, nodes.nameOf(id)]));
+      return flags.length === 0 ? undefined : { flags, nodeNames };
+    },
+
+    async compare({ flags, nodeNames }, { calls, context }) {
+      const { histories } = await store.read();
+      const differences = flags.flatMap(({ name, definition: saved }): Difference[] => {
+        const overrides = saved.overrides.map((each) =>
+          withCurrentNode(each, saved.overrides, nodeNames, nodes),
+        );
+        const definition = { ...saved, overrides };
+        const current = histories.get(name)?.[0].definition ?? null;
+        if (isDeepStrictEqual(current, definition)) return [];
+        const change = current === null ? "Create the flag" : "Replace its value, description and overrides";
+        return [{ name, change, apply: () => calls.call(setFlag, { name, ...definition }, context) }];
+      });
+      return { names: flags.map(({ name }) => name), differences };
+    },
+  };
+}
+
+/** A node that was set up again has a new id, but usually its old name. It gets the old override, unless it has its own. */
+function withCurrentNode(
+  override: Override,
+  all: readonly Override[],
+  nodeNames: Saved["nodeNames"],
+  nodes: Nodes,
+): Override {
+  const { node } = override;
+  if (node === undefined || nodes.all().includes(node)) return override;
+  const successor = nodes.all().find((id) => nodes.nameOf(id) === nodeNames[node]);
+  return successor === undefined || all.some((each) => each.node === successor)
+    ? override
+    : { ...override, node: successor };
+}

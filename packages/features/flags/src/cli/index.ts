@@ -1,0 +1,112 @@
+import { command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
+import {
+  deleteFlag,
+  type Flag,
+  type FlagDefinition,
+  type FlagValue,
+  getFlag,
+  getFlagHistory,
+  getFlagValue,
+  getFlagValues,
+  listFlags,
+  overrideFlag,
+  removeOverride,
+  setFlag,
+  signFlags,
+  undoFlag,
+  watchFlags,
+} from "../contract/index.ts";
+
+export const cli: FeatureCli = {
+  commands: [
+    command(listFlags, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "Type", of: ({ type }) => type },
+        { title: "Value", of: ({ value }) => JSON.stringify(value) },
+        { title: "Overrides", of: ({ overrides }) => overrides.length },
+        { title: "Revision", of: ({ revision }) => revision },
+        { title: "Changed by", of: ({ changedBy }) => changedBy, isWide: true },
+        { title: "Description", of: ({ description }) => description, isOptional: true },
+      ],
+      note: signatureNote,
+    }),
+    command([getFlag, setFlag, overrideFlag, removeOverride], {
+      rows: valueRows,
+      columns: [
+        { title: "For", of: ({ target }) => target },
+        { title: "Value", of: ({ value }) => JSON.stringify(value) },
+      ],
+      note: ({ changedBy, name, revision, type }) =>
+        `${name} (${type}), revision ${revision} by ${changedBy}`,
+    }),
+    command(getFlag, { example: "watering.minutes" }),
+    command(setFlag, { positional: ["text"], example: "watering.minutes 10" }),
+    command(overrideFlag, { positional: ["text"], example: "watering.minutes 25 -l room=garden" }),
+    command(removeOverride, { example: "watering.minutes -l room=garden" }),
+    command(deleteFlag, { example: "watering.minutes" }),
+    command(getFlagHistory, {
+      example: "watering.minutes",
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Revision", of: ({ revision }) => revision },
+        { title: "Id", of: ({ revisionId }) => revisionId },
+        { title: "State", of: ({ state }) => state },
+        { title: "Changed", of: ({ changedAt }) => changedAt },
+        { title: "By", of: ({ changedBy }) => changedBy },
+        { title: "Value", of: ({ definition }) => summaryOf(definition) },
+      ],
+    }),
+    command(undoFlag, {
+      example: "watering.minutes --to 3",
+      text: async ({ definition, revision }) => `Revision ${revision}: ${plainText(summaryOf(definition))}\n`,
+    }),
+    command(getFlagValue, {
+      example: "watering.minutes --node kitchen",
+      async text({ value }, width) {
+        const text = typeof value === "string" ? value : JSON.stringify(value);
+        // A script gets the exact text, and a terminal no control characters.
+        return `${width === undefined ? text : plainText(text)}\n`;
+      },
+    }),
+    command(getFlagValues, {
+      example: "--node kitchen",
+      rows: ({ values }) => Object.entries(values),
+      columns: [
+        { title: "Name", of: ([name]) => name },
+        { title: "Value", of: ([, value]) => JSON.stringify(value) },
+      ],
+    }),
+    command(watchFlags, { example: "--node kitchen --prefix watering." }),
+    command(signFlags, {
+      text: async ({ signed }) =>
+        signed.length === 0 ? "No flag needs signing.\n" : `Signed ${signed.join(", ")}.\n`,
+    }),
+  ],
+};
+
+/** The overrides in order of precedence, and then the default. */
+function valueRows({ overrides, value }: Flag): { target: string | undefined; value: FlagValue }[] {
+  const rows = overrides.map((each) => ({ target: each.node ?? each.labels, value: each.value }));
+  return [...rows, { target: rows.length === 0 ? "all nodes" : "other nodes", value }];
+}
+
+function summaryOf(definition: FlagDefinition | null): string {
+  if (definition === null) return "deleted";
+  const { length } = definition.overrides;
+  const overrides = length === 0 ? "" : ` and ${length} ${length === 1 ? "override" : "overrides"}`;
+  return JSON.stringify(definition.value) + overrides;
+}
+
+function signatureNote({
+  needSigning,
+  unverified,
+}: Record<"needSigning" | "unverified", string[]>): string | null {
+  const notes = [
+    needSigning.length > 0 && `New nodes would reject ${needSigning.join(", ")}. Run: pictl flags sign`,
+    unverified.length > 0 &&
+      `This node cannot verify the last change of ${unverified.join(", ")}. On an older node, run: pictl flags sign`,
+  ];
+  return notes.filter((note) => note !== false).join(". ") || null;
+}

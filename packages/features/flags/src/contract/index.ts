@@ -1,0 +1,203 @@
+import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import {
+  definitionSchema,
+  flagNameSchema,
+  flagSchema,
+  flagTypeSchema,
+  flagValueSchema,
+  flagValuesSchema,
+  historyEntrySchema,
+  MAX_FLAG_BYTES,
+  overrideSchema,
+  selectorSchema,
+} from "./schemas.ts";
+
+export * from "./schemas.ts";
+
+const path = "/api/v1/flags";
+const valuesPath = "/api/v1/flag-values";
+const name = flagNameSchema.describe("The flag's name");
+const mayRead = { verb: "get", resource: "flags", name: "name" } as const;
+const mayUpdate = { verb: "update", resource: "flags", name: "name" } as const;
+
+/** Programs send `value`, and people type `text`. */
+const valueShape = {
+  text: z.string().max(MAX_FLAG_BYTES).optional().describe("The value as text, read as the flag's type"),
+  value: flagValueSchema.optional().describe("The value as JSON, for programs; use it or text"),
+};
+export type GivenValue = z.infer<z.ZodObject<typeof valueShape>>;
+
+const targetShape = {
+  node: nodeIdSchema.optional().describe("The node that the override is for"),
+  labels: selectorSchema.optional().describe("The labels that it is for, such as room=garden,role=pump"),
+};
+export type OverrideTarget = z.infer<z.ZodObject<typeof targetShape>>;
+
+const forNode = nodeIdSchema
+  .optional()
+  .describe("The node whose values you want; by default the one you ask");
+const valuesQuerySchema = z.strictObject({
+  node: forNode,
+  prefix: z.string().max(100).optional().describe("Only flags whose names start with this"),
+});
+export type ValuesQuery = z.infer<typeof valuesQuerySchema>;
+
+export const listFlags = procedure({
+  name: "flags.list",
+  summary: "List the flags",
+  input: z.strictObject({}),
+  output: z.object({
+    items: z.array(flagSchema),
+    /** Flags that still apply here, but that a new node would reject. `flags.sign` repairs them. */
+    needSigning: z.array(z.string()),
+    /** Flags with a newer revision whose signature this node cannot verify, and so ignores. */
+    unverified: z.array(z.string()),
+  }),
+  right: { verb: "list", resource: "flags" },
+  http: { method: "GET", path },
+});
+
+export const getFlag = procedure({
+  name: "flags.get",
+  summary: "Show a flag with its overrides",
+  input: z.strictObject({ name }),
+  output: flagSchema,
+  right: mayRead,
+  isRevised: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}` },
+});
+
+export const setFlag = procedure({
+  name: "flags.set",
+  summary: "Create a flag, or change its default value",
+  description: "Fields that you leave out keep their values. A new flag takes its type from its first value.",
+  input: z.strictObject({
+    name,
+    ...valueShape,
+    type: flagTypeSchema.optional().describe("The type of all its values; json is an object or an array"),
+    description: definitionSchema.shape.description.optional().describe("What the flag is for"),
+    overrides: definitionSchema.shape.overrides.optional().describe("Replace all of its overrides"),
+  }),
+  output: flagSchema,
+  right: mayUpdate,
+  isRevised: true,
+  errors: ["FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "PUT", path: `${path}/{name}` },
+});
+export type FlagUpdate = Omit<z.infer<typeof setFlag.input>, "name">;
+
+export const overrideFlag = procedure({
+  name: "flags.override",
+  summary: "Give a flag another value on one node, or on the nodes with some labels",
+  description:
+    "An override for a node wins over those for labels. Among those, the one with the most labels wins, and then the one " +
+    "that was added last.",
+  input: z.strictObject({ name, ...valueShape, ...targetShape }),
+  output: flagSchema,
+  right: mayUpdate,
+  isRevised: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "POST", path: `${path}/{name}/overrides` },
+});
+
+export const removeOverride = procedure({
+  name: "flags.remove-override",
+  summary: "Remove an override from a flag",
+  input: z.strictObject({ name, ...targetShape }),
+  output: flagSchema,
+  right: mayUpdate,
+  isRevised: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "DELETE", path: `${path}/{name}/overrides` },
+});
+
+export const deleteFlag = procedure({
+  name: "flags.delete",
+  summary: "Delete a flag",
+  input: z.strictObject({ name }),
+  output: z.null(),
+  right: { verb: "delete", resource: "flags", name: "name" },
+  // It can be undone.
+  effect: "write",
+  isRevised: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "DELETE", path: `${path}/{name}` },
+});
+
+export const getFlagHistory = procedure({
+  name: "flags.history",
+  summary: "List the latest revisions of a flag, newest first",
+  input: z.strictObject({ name }),
+  output: z.object({ items: z.array(historyEntrySchema) }),
+  right: mayRead,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}/history` },
+});
+
+export const undoFlag = procedure({
+  name: "flags.undo",
+  summary: "Undo the last change of a flag, or go back to an earlier revision",
+  description: "The earlier state is stored as a new revision, so a second undo takes back the first.",
+  input: z.strictObject({
+    name,
+    to: z.string().min(1).max(32).optional().describe("The number or id of the revision to go back to"),
+  }),
+  output: historyEntrySchema,
+  returns: "The new revision",
+  right: mayUpdate,
+  isRevised: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "POST", path: `${path}/{name}/undo` },
+});
+
+export const getFlagValue = procedure({
+  name: "flags.value",
+  summary: "Show the value of a flag for a node",
+  input: z.strictObject({ name, node: forNode }),
+  output: z.object({
+    node: nodeIdSchema,
+    value: flagValueSchema,
+    /** The override that applies; null for the default value. */
+    override: overrideSchema.nullable(),
+  }),
+  right: mayRead,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}/value` },
+});
+
+export const getFlagValues = procedure({
+  name: "flags.values",
+  summary: "Show the values of all flags for a node",
+  input: valuesQuerySchema,
+  output: flagValuesSchema,
+  right: { verb: "list", resource: "flags" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: valuesPath },
+});
+
+export const watchFlags = procedure({
+  name: "flags.watch",
+  summary: "Watch the values of flags for a node, over a WebSocket",
+  description: "It sends all values at once, and again whenever one of them changes.",
+  input: valuesQuerySchema.extend(pollSchema.shape),
+  output: batchSchema(flagValuesSchema),
+  right: { verb: "watch", resource: "flags" },
+  yields: true,
+  http: { method: "GET", path: `${valuesPath}/changes` },
+});
+
+export const signFlags = procedure({
+  name: "flags.sign",
+  summary: "Sign again the flags that new nodes would reject",
+  description:
+    "A signature lapses when its user changes their password or loses the right, or when the API token or node that made it " +
+    "is revoked. Nodes that have already accepted the flag keep it.",
+  input: z.strictObject({}),
+  output: z.object({ signed: z.array(z.string()) }),
+  right: { verb: "update", resource: "flags" },
+  isUntimed: true,
+  http: { method: "POST", path: "/api/v1/flag-signatures" },
+});

@@ -1,0 +1,232 @@
+import { describe, expect, it } from "vitest";
+import {
+  deleteFlag,
+  getFlag,
+  getFlagHistory,
+  getFlagValue,
+  getFlagValues,
+  listFlags,
+  MAX_FLAGS,
+  overrideFlag,
+  setFlag,
+  signFlags,
+  undoFlag,
+  watchFlags,
+} from "./contract/index.ts";
+import { HISTORY_LENGTH, keyOf, revisionsCollection, signRevision } from "./revision.ts";
+import { FlagsMesh, type FlagsPeer } from "./testing/flags.fixture.ts";
+
+const name = "watering.minutes";
+const mayWriteFlags = [{ verbs: ["*" as const], resources: ["flags"] }];
+
+const valuesAt = async (peer: FlagsPeer) => (await peer.call(getFlagValues, {})).values;
+const recordsAt = (peer: FlagsPeer) => peer.documents.mesh.collection(revisionsCollection);
+
+async function historyAt(peer: FlagsPeer): Promise<unknown[]> {
+  const { items } = await peer.call(getFlagHistory, { name });
+  return items.map(({ definition, revision, state }) => [revision, definition?.value ?? null, state]);
+}
+
+async function twoPeers(): Promise<{ mesh: FlagsMesh; a: FlagsPeer; b: FlagsPeer }> {
+  const mesh = new FlagsMesh();
+  return { mesh, a: await mesh.add("a"), b: await mesh.add("b", { room: "garden" }) };
+}
+
+describe("changes", () => {
+  it("reach every peer, which resolves them for any node", async () => {
+    const { mesh, a, b } = await twoPeers();
+    await a.call(setFlag, { name, value: 10 });
+    await a.call(overrideFlag, { name, labels: "room=garden", value: 25 });
+    await mesh.connectAll();
+    expect([await valuesAt(a), await valuesAt(b)]).toEqual([{ [name]: 10 }, { [name]: 25 }]);
+    expect(await a.call(getFlagValues, { node: b.id })).toEqual(await b.call(getFlagValues, {}));
+    expect((await b.call(getFlagValue, { name })).override).toEqual({ labels: "room=garden", value: 25 });
+    expect(a.events.at(-1)).toEqual({ type: "flags.flag.changed", data: { name, revision: 2, by: "ada" } });
+    await expect(a.call(overrideFlag, { name, node: "node-unknown", value: 1 })).rejects.toThrow("not found");
+  });
+
+  it("write nothing if they change nothing", async () => {
+    const { a } = await twoPeers();
+    const first = await a.call(setFlag, { name, value: 10 });
+    expect(await a.call(setFlag, { name, text: "10" })).toEqual(first);
+    expect(a.events).toHaveLength(1);
+  });
+
+  it("let only one of two writers with the same If-Match through", async () => {
+    const { mesh, a } = await twoPeers();
+    const { revisionId } = await a.call(setFlag, { name, value: 0 });
+    const writes = [1, 2].map((value) => a.begin(setFlag, { name, value }, { ifMatch: [revisionId] }));
+    expect(await mesh.world.finish(Promise.allSettled(writes))).toMatchObject([
+      { value: { value: 1 } },
+      { reason: { code: "FAILED_PRECONDITION" } },
+    ]);
+  });
+
+  it("cannot create more than the maximum of flags", async () => {
+    const { mesh, a } = await twoPeers();
+    const names = Array.from({ length: MAX_FLAGS }, (_, index) => `flag${index}`);
+    await mesh.world.finish(Promise.all(names.map((each) => a.begin(setFlag, { name: each, value: 0 }))));
+    await expect(a.call(setFlag, { name, value: 0 })).rejects.toThrow("at most 200 flags");
+    await a.call(setFlag, { name: "flag0", value: 1 });
+  });
+});
+
+describe("history", () => {
+  it("is bounded, whichever peers write", async () => {
+    const { mesh, a, b } = await twoPeers();
+    await mesh.connectAll();
+    for (let value = 1; value <= 25; value++) {
+      await (value % 3 === 0 ? a : b).call(setFlag, { name, value });
+      await mesh.world.run(1_000);
+    }
+    expect(recordsAt(a).all()).toHaveLength(HISTORY_LENGTH);
+    expect((await historyAt(a)).at(-1)).toEqual([16, 16, "replaced"]);
+    await expect(a.call(undoFlag, { name, to: "15" })).rejects.toThrow("Revision 15 is not in the history");
+  });
+
+  it("undoes a change, a deletion and a creation", async () => {
+    const { a } = await twoPeers();
+    await a.call(setFlag, { name, value: 1 });
+    expect(await a.call(undoFlag, { name })).toMatchObject({ revision: 2, definition: null });
+    await expect(a.call(getFlag, { name })).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await a.call(setFlag, { name, value: "another type" });
+    await a.call(deleteFlag, { name });
+    await a.call(undoFlag, { name });
+    expect(await valuesAt(a)).toEqual({ [name]: "another type" });
+    await a.call(undoFlag, { name, to: "1" });
+    expect(await valuesAt(a)).toEqual({ [name]: 1 });
+  });
+
+  it("does not let an undo delete a flag without that right", async () => {
+    const { mesh, a } = await twoPeers();
+    mesh.grant("otto", [{ verbs: ["update"], resources: ["flags"] }]);
+    await a.call(setFlag, { name, value: 1 });
+    await expect(a.call(undoFlag, { name }, mesh.as("otto"))).rejects.toMatchObject({
+      code: "PERMISSION_DENIED",
+    });
+  });
+});
+
+describe("after a partition", () => {
+  it("the later of two changes wins everywhere, and the other can be restored", async () => {
+    const { mesh, a, b } = await twoPeers();
+    const lost = await a.call(setFlag, { name, value: 1 });
+    await b.call(setFlag, { name, value: 2 });
+    await a.call(setFlag, { name: "other", value: true });
+    await mesh.connectAll();
+    for (const peer of [a, b]) {
+      expect(await valuesAt(peer)).toEqual({ [name]: 2, other: true });
+      expect(await historyAt(peer)).toEqual([
+        [1, 2, "current"],
+        [1, 1, "overruled"],
+      ]);
+    }
+    const overruled = [a, b].map(({ events }) =>
+      events.filter(({ type }) => type === "flags.change.overruled"),
+    );
+    expect(overruled).toMatchObject([[{ data: { name, revision: 1 } }], []]);
+    await b.call(undoFlag, { name, to: lost.revisionId });
+    expect(await valuesAt(b)).toMatchObject({ [name]: 1 });
+  });
+
+  it("the side with more changes wins", async () => {
+    const { mesh, a, b } = await twoPeers();
+    await a.call(setFlag, { name, value: 1 });
+    await a.call(setFlag, { name, value: 2 });
+    await b.call(setFlag, { name, value: 3 });
+    await mesh.connectAll();
+    await b.call(undoFlag, { name, to: "1" });
+    expect(await historyAt(b)).toEqual([
+      [3, 1, "current"],
+      [2, 2, "replaced"],
+      [1, 3, "overruled"],
+      [1, 1, "replaced"],
+    ]);
+  });
+});
+
+describe("signatures", () => {
+  it("keep out a revision that was altered, or signed without the right", async () => {
+    const { mesh, a } = await twoPeers();
+    await a.call(setFlag, { name, value: 1 });
+    const [record = { text: "", signature: "" }] = recordsAt(a).all();
+    const content = { ...JSON.parse(record.text), number: 2 ** 52, definition: null };
+    const unauthorized = await signRevision(content, mesh.as("nemo"));
+    await mesh.world.finish(
+      Promise.all([
+        recordsAt(a).put(keyOf(content), unauthorized),
+        recordsAt(a).put("altered", { ...record, text: JSON.stringify({ ...content, number: 2 }) }),
+        recordsAt(a).put("malformed", { text: "{", signature: "" }),
+      ]),
+    );
+    expect(await a.call(listFlags, {})).toMatchObject({ items: [{ value: 1 }], unverified: [name] });
+    expect(await a.call(setFlag, { name, value: 2 })).toMatchObject({ revision: 3 });
+  });
+
+  it("count once the peer has learned of their user", async () => {
+    const { mesh, a, b } = await twoPeers();
+    mesh.grant("otto", mayWriteFlags);
+    await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
+    mesh.grant("otto", []);
+    await mesh.connectAll();
+    expect(await valuesAt(b)).toEqual({});
+    mesh.grant("otto", mayWriteFlags);
+    expect(await valuesAt(b)).toEqual({ [name]: 1 });
+  });
+
+  it("that have lapsed still count on old nodes, and can be renewed for new ones", async () => {
+    const { mesh, a, b } = await twoPeers();
+    mesh.grant("otto", mayWriteFlags);
+    await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
+    await a.call(setFlag, { name: "gone", value: 1 });
+    await a.call(deleteFlag, { name: "gone" }, mesh.as("otto"));
+    mesh.grant("otto", []);
+    await mesh.connectAll();
+    expect(await a.call(listFlags, {})).toMatchObject({ items: [{ name }], needSigning: ["gone", name] });
+    expect(await b.call(listFlags, {})).toMatchObject({ needSigning: [], unverified: ["gone", name] });
+    expect(await a.call(signFlags, {})).toEqual({ signed: ["gone", name] });
+    await mesh.world.run(1_000);
+    expect(await b.call(listFlags, {})).toMatchObject({ items: [{ name, value: 1 }], unverified: [] });
+  });
+});
+
+it("tells a watcher on another peer only of changes to its own values", async () => {
+  const { mesh, a, b } = await twoPeers();
+  await mesh.connectAll();
+  await a.call(setFlag, { name, value: 10 });
+  await a.call(overrideFlag, { name, labels: "room=attic", value: 0 });
+  await mesh.world.run(1_000);
+  const query = { prefix: "watering." };
+  const first = await b.call(watchFlags, query);
+  expect(first.changes).toMatchObject([{ node: b.id, values: { [name]: 10 } }]);
+
+  const next = b.begin(watchFlags, { ...query, cursor: first.cursor });
+  await a.call(setFlag, { name: "other", value: 1 });
+  await a.call(overrideFlag, { name, node: a.id, value: 5 });
+  await mesh.label(b, { room: "attic" });
+  const { changes, cursor } = await mesh.world.finish(next);
+  expect(changes.map(({ values }) => values)).toEqual([{ [name]: 0 }]);
+
+  const last = b.begin(watchFlags, { ...query, cursor });
+  await a.call(deleteFlag, { name });
+  expect((await mesh.world.finish(last)).changes.map(({ values }) => values)).toEqual([{}]);
+});
+
+it("restores flags from a backup, with overrides for nodes that were set up again", async () => {
+  const { mesh, a } = await twoPeers();
+  const [part] = a.feature.backupParts ?? [];
+  expect(await part?.save()).toBeUndefined();
+  const definition = {
+    type: "number",
+    value: 1,
+    description: "",
+    overrides: [{ node: "old-node-id", value: 2 }],
+  };
+  const saved = { flags: [{ name, definition }], nodeNames: { "old-node-id": a.id } };
+  const request = { calls: a, context: mesh.as("ada"), origin: { meshId: "", node: a.id } };
+
+  const [difference] = (await part?.compare?.(part.schema.parse(saved), request))?.differences ?? [];
+  if (difference !== undefined && "apply" in difference) await difference.apply();
+  expect(await valuesAt(a)).toEqual({ [name]: 2 });
+  expect(await part?.compare?.(await part.save(), request)).toEqual({ names: [name], differences: [] });
+});

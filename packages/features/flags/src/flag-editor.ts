@@ -1,0 +1,90 @@
+import { isDeepStrictEqual } from "node:util";
+import type { MeshContext } from "@pi-controller/feature";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { SerialQueue } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type FlagDefinition, MAX_FLAGS } from "./contract/index.ts";
+import type { FlagState, FlagStore } from "./flag-store.ts";
+import type { History } from "./history.ts";
+import type { manifest } from "./manifest.ts";
+import { accessFor, type Revision, signRevision } from "./revision.ts";
+import { existingFlags } from "./views.ts";
+
+export interface FlagEditorComponents extends Pick<MeshContext<typeof manifest>, "now"> {
+  readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
+  readonly self: NodeId;
+  readonly store: Pick<FlagStore, "add" | "hasCurrentSignature" | "read">;
+}
+
+/** Computes a flag's next definition, or null to delete it. `history` is undefined for an unknown name. */
+export type Edit = (history: History | undefined) => FlagDefinition | null;
+
+const MAX_WAITING_EDITS = 256;
+/** Higher numbers are ignored unless they are signed, so that a forged one cannot use up the integers. */
+const MAX_UNVERIFIED_NUMBER = 2 ** 32;
+
+/** Turns users' changes into signed revisions, one at a time. */
+export class FlagEditor {
+  readonly #components: FlagEditorComponents;
+  readonly #queue = new SerialQueue({
+    maxWaiting: MAX_WAITING_EDITS,
+    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes of flags are waiting"),
+  });
+
+  constructor(components: FlagEditorComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * Changes one flag. Nothing is written if it stays the same and its signature is still current.
+   *
+   * @returns the revision that is current afterwards
+   * @throws MeshError FAILED_PRECONDITION if `call.ifMatch` names another revision; RESOURCE_EXHAUSTED if there are too many
+   *   flags; PERMISSION_DENIED; what `edit` throws
+   */
+  async change(name: string, edit: Edit, call: CallContext): Promise<Revision> {
+    const revision = await this.#queue.run(() => this.#change(name, edit, call));
+    call.tell?.({ revision: revision.id });
+    return revision;
+  }
+
+  async #change(name: string, edit: Edit, call: CallContext): Promise<Revision> {
+    const { events, now, self, store } = this.#components;
+    const state = await store.read();
+    const history = state.histories.get(name);
+    const current = history?.[0];
+    const definition = edit(history);
+    // An undo can delete the flag, which its own right does not cover.
+    demand(call.requester, accessFor({ name, definition }));
+    if (call.ifMatch !== undefined && !call.ifMatch.some((id) => id === current?.id)) {
+      throw new MeshError("FAILED_PRECONDITION", `The flag ${name} has changed since you read it`);
+    }
+    const number = nextNumber(state, name);
+    const isUnchanged = current?.number === number - 1 && isDeepStrictEqual(definition, current.definition);
+    if (isUnchanged && (await store.hasCurrentSignature(current))) return current;
+    if (definition !== null && !current?.definition && existingFlags(state).length >= MAX_FLAGS) {
+      throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_FLAGS} flags`);
+    }
+
+    const changedBy = call.requester.userName;
+    const changedAt = new Date(now()).toISOString();
+    const parent = current?.id ?? null;
+    const revision = await signRevision(
+      { name, number, parent, definition, changedAt, changedBy, node: self },
+      call,
+    );
+    await store.add(revision);
+    events.emit(definition === null ? "flags.flag.deleted" : "flags.flag.changed", {
+      node: self,
+      data: { name, revision: number, by: changedBy },
+      correlationId: call.correlationId,
+    });
+    return revision;
+  }
+}
+
+/** Also passes the revisions that this node rejects, because older nodes may have accepted them. */
+function nextNumber({ histories, rejected }: FlagState, name: string): number {
+  const unverified = rejected.filter((each) => each.name === name && each.number <= MAX_UNVERIFIED_NUMBER);
+  return Math.max(histories.get(name)?.[0].number ?? 0, ...unverified.map(({ number }) => number)) + 1;
+}

@@ -1,0 +1,1 @@
+export { type FlagsFeature, flagsFeature } from "./feature.ts";

@@ -1,0 +1,130 @@
+import type { MeshContext } from "@pi-controller/feature";
+import { type CallContext, type Implementation, implement, pollState } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import * as contract from "./contract/index.ts";
+import { type FlagNode, overrideFor, withOverride, withoutOverride, withUpdate } from "./definition.ts";
+import type { Edit, FlagEditor } from "./flag-editor.ts";
+import type { FlagStore } from "./flag-store.ts";
+import { type History, undoTarget } from "./history.ts";
+import {
+  existingFlags,
+  flagView,
+  historyEntry,
+  historyView,
+  requireFlag,
+  requireHistory,
+  unverifiedNames,
+  valuesFor,
+} from "./views.ts";
+
+export interface FlagProceduresComponents extends Pick<MeshContext, "clock"> {
+  readonly store: FlagStore;
+  readonly editor: FlagEditor;
+  /** @param id undefined for this node. @throws MeshError NOT_FOUND */
+  readonly nodeOf: (id: NodeId | undefined) => FlagNode;
+  /** Calls back when a node's labels may have changed. */
+  readonly observeLabels: (listener: () => void) => Unsubscribe;
+}
+
+export function readProcedures({
+  clock,
+  nodeOf,
+  observeLabels,
+  store,
+}: FlagProceduresComponents): Implementation[] {
+  const historyOf = async (name: string) => requireHistory(name, (await store.read()).histories.get(name));
+  const valuesOf = async ({ node, prefix }: contract.ValuesQuery) =>
+    valuesFor(await store.read(), nodeOf(node), prefix);
+
+  function observe(listener: () => void): Unsubscribe {
+    const subscriptions = [store.observe(listener), observeLabels(listener)];
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
+  }
+
+  return [
+    implement(contract.listFlags, async () => {
+      const state = await store.read();
+      const items = existingFlags(state).map(flagView);
+      return { items, needSigning: await namesToSign(store), unverified: unverifiedNames(state) };
+    }),
+    implement(contract.getFlag, async ({ name }, call) => {
+      const current = requireFlag(name, (await historyOf(name))[0]);
+      call.tell?.({ revision: current.id });
+      return flagView(current);
+    }),
+    implement(contract.getFlagHistory, async ({ name }) => ({ items: historyView(await historyOf(name)) })),
+    implement(contract.getFlagValue, async ({ name, node: id }) => {
+      const definition = definitionIn(name, await historyOf(name));
+      const node = nodeOf(id);
+      const override = overrideFor(definition, node) ?? null;
+      return { node: node.id, value: (override ?? definition).value, override };
+    }),
+    implement(contract.getFlagValues, valuesOf),
+    implement(contract.watchFlags, (query, { signal }) => {
+      const read = async () => {
+        const change = await valuesOf(query);
+        return { cursor: change.version, change };
+      };
+      return pollState({ read, observe }, query, { clock, signal });
+    }),
+  ];
+}
+
+export function writeProcedures({ editor, nodeOf, store }: FlagProceduresComponents): Implementation[] {
+  const change = async (name: string, call: CallContext, edit: Edit) =>
+    flagView(requireFlag(name, await editor.change(name, edit, call)));
+
+  return [
+    implement(contract.setFlag, ({ name, ...update }, call) =>
+      change(name, call, (history) => withUpdate(history?.[0].definition ?? undefined, update)),
+    ),
+    implement(contract.overrideFlag, ({ name, ...override }, call) => {
+      if (override.node !== undefined) nodeOf(override.node);
+      return change(name, call, (history) => withOverride(definitionIn(name, history), override));
+    }),
+    implement(contract.removeOverride, ({ name, ...target }, call) =>
+      change(name, call, (history) => withoutOverride(definitionIn(name, history), target)),
+    ),
+    implement(contract.deleteFlag, async ({ name }, call) => {
+      const remove: Edit = (history) => {
+        requireFlag(name, history?.[0]);
+        return null;
+      };
+      await editor.change(name, remove, call);
+    }),
+    implement(contract.undoFlag, async ({ name, to }, call) => {
+      const undo: Edit = (history) => undoTarget(requireHistory(name, history), to);
+      return historyEntry(await editor.change(name, undo, call), "current");
+    }),
+    implement(contract.signFlags, async (_input, call) => {
+      const signed = await namesToSign(store);
+      for (const name of signed) {
+        await editor.change(name, (history) => requireHistory(name, history)[0].definition, call);
+      }
+      return { signed };
+    }),
+  ];
+}
+
+function definitionIn(name: string, history: History | undefined): contract.FlagDefinition {
+  return requireFlag(name, history?.[0]).definition;
+}
+
+/**
+ * The flags that a new node would see differently. That includes a deleted flag whose deletion it would reject, if it would
+ * accept an earlier revision. It excludes those with a newer, unverified revision, which signing would overwrite.
+ */
+async function namesToSign(store: FlagStore): Promise<string[]> {
+  const state = await store.read();
+  const unverified = unverifiedNames(state);
+  const names: string[] = [];
+  for (const [name, [current, ...earlier]] of state.histories) {
+    if (unverified.includes(name) || (await store.hasCurrentSignature(current))) continue;
+    const fallbacks = await Promise.all(earlier.map((revision) => store.hasCurrentSignature(revision)));
+    if (current.definition !== null || fallbacks.includes(true)) names.push(name);
+  }
+  return names;
+}

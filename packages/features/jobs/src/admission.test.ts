@@ -1,0 +1,195 @@
+// What a member that does not follow the protocol, or a user without the right, can and cannot make a node do.
+import { describe, expect, it, vi } from "vitest";
+import { cancelJob, deleteJob, followJob, getJob, listJobs, resumeJob, submitJob } from "./contract/index.ts";
+import { digestOf, parseJob, type SignedJob, summaryOf } from "./model/definition.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
+import { testCall } from "./testing/test-users.ts";
+
+const ABC = ["pi-a", "pi-b", "pi-c"];
+
+function storedJob(mesh: TestMesh, node: string, id: string): SignedJob {
+  const row = mesh.node(node).database?.prepare("SELECT text, signature FROM jobs WHERE id = ?").get(id);
+  return { text: String(row?.["text"]), signature: String(row?.["signature"]) };
+}
+
+/** A job for pi-b that has not reached it. */
+async function undelivered(): Promise<{ mesh: TestMesh; signed: SignedJob }> {
+  const mesh = await TestMesh.start([...ABC, "pi-d"]);
+  await mesh.kill("pi-b");
+  const { id } = await mesh.submit({
+    command: ["true"],
+    placement: { kind: "nodes", nodes: [mesh.node("pi-b").id] },
+  });
+  await mesh.kill("pi-a");
+  await mesh.boot("pi-b");
+  return { mesh, signed: storedJob(mesh, "pi-a", id) };
+}
+
+describe("a one-off job from another node", () => {
+  it("runs once, however often it is delivered", async () => {
+    const { mesh, signed } = await undelivered();
+    await mesh.send("pi-c", "pi-b", "jobs.deliver", signed);
+    await mesh.powerOff("pi-b");
+    await mesh.clock.advance(100);
+    await mesh.boot("pi-b");
+    await mesh.send("pi-c", "pi-b", "jobs.deliver", signed);
+    await mesh.clock.advance(1_000);
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it("is refused if it was changed, redirected, signed by an operator, or has expired", async () => {
+    const { mesh, signed } = await undelivered();
+    const codeOf = (node: string, job: SignedJob) =>
+      mesh.send("pi-c", node, "jobs.deliver", job).catch(({ code }: { code: string }) => code);
+    expect(await codeOf("pi-b", { ...signed, text: signed.text.replace('["true"]', '["false"]') })).toBe(
+      "UNAUTHENTICATED",
+    );
+    expect(await codeOf("pi-d", signed)).toBe("PERMISSION_DENIED");
+    await mesh.send("pi-c", "pi-d", "jobs.offer", signed);
+    const text = signed.text.replace('"admin"', '"operator"');
+    const signature = await testCall("operator", () => mesh.clock.now()).signIntent(digestOf(text), 1_000);
+    expect(await codeOf("pi-b", { text, signature })).toBe("PERMISSION_DENIED");
+    await mesh.clock.advance(31_000);
+    expect(await codeOf("pi-b", signed)).toBe("FAILED_PRECONDITION");
+    expect(mesh.started).toEqual([]);
+    expect(mesh.node("pi-b").database).toBeUndefined();
+  });
+
+  it("is not replayed on another node after its note was erased", async () => {
+    const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+    const { id } = await mesh.submit({ command: ["true"] });
+    await mesh.clock.advance(10_000);
+    mesh.locks.notes.clear();
+    for (const { name } of mesh.nodes.slice(1))
+      await mesh.send("pi-a", name, "jobs.offer", storedJob(mesh, "pi-a", id));
+    await mesh.clock.advance(10_000);
+    expect(mesh.started).toHaveLength(1);
+  });
+});
+
+describe("a standing job in the mesh document", () => {
+  const SERVICE = {
+    name: "web",
+    command: ["sleep", "infinity"],
+    service: true,
+    placement: { kind: "all" },
+  } as const;
+  const submit = (mesh: TestMesh) => mesh.submit({ ...SERVICE, command: [...SERVICE.command] });
+
+  it("is not brought back by its old record, which is replaced", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    await submit(mesh);
+    const old = storedJob(mesh, "pi-a", "web");
+    await mesh.call(deleteJob, { id: "web" });
+    await mesh.records.put("web", old);
+    await mesh.clock.advance(60_000);
+    expect(mesh.node("pi-a").runner.running).toEqual([]);
+    expect(mesh.records.get("web")?.text).toContain('"state":"deleted"');
+  });
+
+  it("keeps running when its record is removed, and ignores a forged one", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    await submit(mesh);
+    const signed = storedJob(mesh, "pi-a", "web");
+    await mesh.records.delete("web");
+    await mesh.records.put("other", { ...signed, text: signed.text.replaceAll('"web"', '"other"') });
+    await mesh.clock.advance(60_000);
+    expect(mesh.started).toHaveLength(1);
+    expect(mesh.records.get("web")).toEqual(signed);
+    expect(mesh.problems).toMatchObject([{ message: "Ignoring a job" }]);
+  });
+});
+
+it("shows an operator the state of jobs, but not their commands, environment or output", async () => {
+  const mesh = await TestMesh.start(ABC);
+  const { id } = await mesh.submit({ command: ["echo", "private"], env: { NOTE: "private" } });
+  const context = testCall("operator", () => mesh.clock.now());
+  const seen = [await mesh.call(listJobs, {}, { context }), await mesh.call(getJob, { id }, { context })];
+  expect(seen[1]).toMatchObject({ id, spec: null });
+  expect(JSON.stringify([seen, mesh.events])).not.toContain("private");
+  const denied = { code: "PERMISSION_DENIED" };
+  await expect(mesh.call(followJob, { id }, { context })).rejects.toMatchObject(denied);
+  await expect(mesh.call(cancelJob, { id }, { context })).rejects.toMatchObject(denied);
+  await expect(mesh.call(submitJob, { command: ["true"] }, { context })).rejects.toMatchObject(denied);
+  expect((await mesh.job(id)).spec?.env).toEqual({ NOTE: "private" });
+});
+
+describe("a job that another node hands over to be cancelled", () => {
+  /** Makes pi-b answer every search with this text, described as a one-off job that is waiting. */
+  async function meshAnswering(forge: (genuine: SignedJob) => SignedJob) {
+    const elsewhere = await TestMesh.start(["pi-a"]);
+    const submitted = await elsewhere.submit({ name: "task", command: ["true"] });
+    const genuine = storedJob(elsewhere, "pi-a", submitted.id);
+    const signed = forge(genuine);
+    const { id } = parseJob(signed);
+    const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+    const { history } = mesh.node("pi-b").peer?.scheduler.api ?? expect.unreachable();
+    const summary = { ...summaryOf(parseJob(genuine)), id, custodians: [mesh.node("pi-b").id] };
+    vi.spyOn(history, "find").mockReturnValue([{ summary, signed, waitingReason: null, runs: [] }]);
+    return { id, mesh };
+  }
+
+  function asService({ text }: SignedJob, state: string): SignedJob {
+    const job = JSON.parse(text);
+    const changed = JSON.stringify({
+      ...job,
+      id: "task",
+      state,
+      expiresAtMs: null,
+      spec: { ...job.spec, service: true },
+    });
+    return { text: changed, signature: `admin ${digestOf(changed)} 0` };
+  }
+
+  it.each([
+    ["UNAUTHENTICATED", (job: SignedJob) => ({ ...job, text: job.text.replace('["true"]', '["false"]') })],
+    ["UNAUTHENTICATED", (job: SignedJob) => ({ ...asService(job, "active"), signature: job.signature })],
+    ["UNAVAILABLE", (job: SignedJob) => asService(job, "active")],
+  ])("is not signed if it is forged or a standing job (%#)", async (code, forge) => {
+    const { id, mesh } = await meshAnswering(forge);
+    await expect(mesh.call(cancelJob, { id })).rejects.toMatchObject({ code });
+    await expect(mesh.call(deleteJob, { id })).rejects.toMatchObject({ code });
+    expect(mesh.records.all()).toEqual([]);
+    expect(mesh.node("pi-a").database).toBeUndefined();
+  });
+
+  it("cannot be resumed as a standing job", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ name: "task", command: ["true"] });
+    await mesh.records.put("task", asService(storedJob(mesh, "pi-a", id), "cancelled"));
+    await mesh.clock.advance(1_000);
+    await expect(mesh.call(resumeJob, { id: "task" })).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+});
+
+describe("progress with an invented slot", () => {
+  async function claimStarted(mesh: TestMesh, id: string, slot: number): Promise<void> {
+    const latest = { slot, attempt: 1, failures: 0, node: mesh.node("pi-c").id, phase: "started" };
+    const progress = { revision: 1, cursorMs: 0, latest };
+    mesh.locks.notes.set(`jobs/${id}`, JSON.stringify(progress));
+    for (const node of ["pi-a", "pi-b"]) {
+      await mesh.send("pi-c", node, "jobs.report", { job: id, progress, runs: [] });
+      await mesh.send("pi-c", node, "jobs.offer", storedJob(mesh, "pi-a", id));
+    }
+    await mesh.clock.advance(10_000);
+  }
+
+  it("does not repeat a finished job", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["true"] });
+    await mesh.clock.advance(10_000);
+    await claimStarted(mesh, id, 1);
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it.each(["2026-01-01T00:00:05Z", "2026-01-01T01:00:00Z"])(
+    "does not start a schedule for %s",
+    async (time) => {
+      const mesh = await TestMesh.start(ABC);
+      const { id } = await mesh.submit({ name: "task", command: ["true"], schedule: { cron: "@hourly" } });
+      await mesh.clock.advance(10_000);
+      await claimStarted(mesh, id, Date.parse(time));
+      expect(mesh.started).toEqual([]);
+    },
+  );
+});

@@ -1,0 +1,96 @@
+import { demand } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import { RUN_JOBS } from "./contract/jobs.ts";
+import type { Duty, JobStore } from "./history/job-store.ts";
+import {
+  type AcceptedJob,
+  digestOf,
+  hasExpired,
+  isStanding,
+  parseJob,
+  runsAnywhere,
+  type SignedJob,
+  supersedes,
+} from "./model/definition.ts";
+import type { SchedulerContext } from "./ports.ts";
+
+export interface AdmissionComponents extends Pick<SchedulerContext, "evidence" | "nodes" | "now"> {
+  readonly store: JobStore;
+  /** Called after a new job or revision has been stored. */
+  readonly onAccepted: (job: AcceptedJob, duties: readonly Duty[]) => void;
+}
+
+/** The only way in which a job enters this node's store. It trusts nothing but the user's signature. */
+export class Admission {
+  readonly #components: AdmissionComponents;
+
+  constructor(components: AdmissionComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * @returns the job, or the stored one if that is as new
+   * @throws MeshError INVALID_ARGUMENT; UNAUTHENTICATED or PERMISSION_DENIED for the signature; FAILED_PRECONDITION if it has
+   *   expired or has been here before
+   */
+  async verify(signed: SignedJob): Promise<AcceptedJob> {
+    const { now, store } = this.#components;
+    const job = parseJob(signed);
+    const known = store.job(job.id);
+    if (known !== undefined && !supersedes(job, known)) return known;
+    const startsOnce = !isStanding(job) && job.state === "active";
+    if (store.isSpent(job.id) || (startsOnce && (known !== undefined || hasExpired(job, now())))) {
+      throw new MeshError("FAILED_PRECONDITION", "The job has expired");
+    }
+    // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
+    await this.#checkSignature(job, !startsOnce);
+    return job;
+  }
+
+  /**
+   * Checks that a user once signed a job, which may have expired since. That is enough to end the job, but not to run it.
+   *
+   * @throws MeshError INVALID_ARGUMENT; UNAUTHENTICATED or PERMISSION_DENIED for the signature
+   */
+  async authenticate(signed: SignedJob): Promise<AcceptedJob> {
+    const job = parseJob(signed);
+    const known = this.#components.store.job(job.id);
+    if (known?.signed.text === signed.text) return known;
+    await this.#checkSignature(job, true);
+    return job;
+  }
+
+  /**
+   * Stores a verified job, unless the stored one is as new.
+   *
+   * @param extraDuties besides those that the job gives this node
+   * @returns the job as it is stored
+   */
+  accept(job: AcceptedJob, extraDuties: readonly Duty[] = []): AcceptedJob {
+    const { onAccepted, store } = this.#components;
+    const known = store.job(job.id);
+    if (known !== undefined && !supersedes(job, known)) return known;
+    const duties = [...this.#dutiesFor(job), ...extraDuties];
+    store.saveJob(job, duties);
+    onAccepted(job, duties);
+    return job;
+  }
+
+  async #checkSignature(job: AcceptedJob, isLasting: boolean): Promise<void> {
+    const { signature, text } = job.signed;
+    const signer = await this.#components.evidence.verifyIntent(signature, digestOf(text), { isLasting });
+    demand(signer, RUN_JOBS);
+    if (signer.userName !== job.submittedBy && job.state === "active") {
+      throw new MeshError("PERMISSION_DENIED", "The job names another user than the one who signed it");
+    }
+  }
+
+  #dutiesFor(job: AcceptedJob): Duty[] {
+    const { self } = this.#components.nodes;
+    if (isStanding(job)) return job.state !== "active" ? [] : [runsAnywhere(job) ? "custody" : "execution"];
+    return [
+      ...(job.targets.includes(self) ? (["execution"] as const) : []),
+      ...(job.custodians.includes(self) ? (["custody"] as const) : []),
+    ];
+  }
+}

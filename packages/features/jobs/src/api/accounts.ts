@@ -1,0 +1,94 @@
+// No node knows everything about a job. These functions gather and combine what each one knows.
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { Job, Unreachable } from "../contract/views.ts";
+import type { Members } from "../members.ts";
+import type { Account } from "../messages.ts";
+import type { JobSummary, SignedJob } from "../model/definition.ts";
+import { jobView } from "../model/job-view.ts";
+import { mergeRuns, type RunRecord } from "../model/runs.ts";
+import { failureOf } from "../peers.ts";
+import type { SchedulerContext } from "../ports.ts";
+
+const ANSWER_WITHIN_MS = 3_000;
+
+export interface GatherComponents extends Pick<SchedulerContext, "calls" | "nodes" | "now"> {
+  readonly members: Members;
+}
+
+export interface Answer<Value> {
+  readonly node: NodeId;
+  readonly value: Value;
+}
+
+export interface KnownJob {
+  readonly summary: JobSummary;
+  /** Not verified. */
+  readonly signed: SignedJob | undefined;
+  readonly waitingReason: string | null;
+  /** Newest first. */
+  readonly runs: readonly RunRecord[];
+}
+
+/**
+ * Asks nodes in parallel. Those that run a version without jobs have nothing to say, and are left out.
+ *
+ * @throws what this node's own answer throws
+ */
+export async function gather<Value>(
+  { members, nodes }: GatherComponents,
+  asked: readonly NodeId[],
+  ask: (node: NodeId, call: CallContext) => Promise<Value>,
+  call: CallContext,
+): Promise<{ answers: Answer<Value>[]; unreachable: Unreachable }> {
+  const context = { ...call, timeoutMs: Math.min(call.timeoutMs, ANSWER_WITHIN_MS) };
+  const unreachable: Unreachable = [];
+  const answers = await Promise.all(
+    asked.map(async (node): Promise<Answer<Value>[]> => {
+      try {
+        return [{ node, value: await ask(node, node === nodes.self ? call : context) }];
+      } catch (error) {
+        if (node === nodes.self) throw error;
+        const isTooOld = error instanceof MeshError && error.code === "UNIMPLEMENTED";
+        if (!isTooOld) unreachable.push({ ...members.named(node), reason: failureOf(error) });
+        return [];
+      }
+    }),
+  );
+  return {
+    answers: answers.flat(),
+    unreachable: unreachable.sort((one, other) => one.name.localeCompare(other.name)),
+  };
+}
+
+/** Combines accounts by job, and leaves out deleted jobs. Of equal revisions this node's own wins, since it has verified it. */
+export function combine(
+  answers: readonly Answer<{ readonly accounts: readonly Account[] }>[],
+  self: NodeId,
+): KnownJob[] {
+  const accounts = answers
+    .toSorted((one, other) => Number(other.node === self) - Number(one.node === self))
+    .flatMap(({ node, value }) => value.accounts.map((account) => ({ ...account, node })));
+  return [...Map.groupBy(accounts, ({ summary }) => summary?.id).values()].flatMap((group) => {
+    const [newest] = group.toSorted(
+      (one, other) => (other.summary?.revision ?? 0) - (one.summary?.revision ?? 0),
+    );
+    const summary = newest?.summary;
+    if (summary === undefined || summary.state === "deleted") return [];
+    const waitingReason = group.find((each) => each.waitingReason !== null)?.waitingReason ?? null;
+    const runs = mergeRuns(group).filter(({ job }) => job === summary.id);
+    // A node that was only offered a one-off job may remember it for longer than those that know what became of it.
+    const isOrphan =
+      summary.kind === "once" &&
+      runs.length === 0 &&
+      !group.some(({ node }) => [...summary.custodians, ...summary.targets].includes(node));
+    if (isOrphan) return [];
+    return [{ summary, signed: newest?.signed, waitingReason, runs }];
+  });
+}
+
+export function viewOf({ members, now }: GatherComponents, job: Omit<KnownJob, "signed">): Job {
+  const { kind, placement, targets } = job.summary;
+  const ids = kind === "once" ? targets : members.targetsOf(placement);
+  return jobView({ ...job, targets: ids.map((id) => members.named(id)), nowMs: now() });
+}

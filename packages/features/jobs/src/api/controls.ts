@@ -1,0 +1,151 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { Admission } from "../admission.ts";
+import type { JobSignal } from "../contract/jobs.ts";
+import { hasJobEnded, hasRunEnded, type Job, type Unreachable } from "../contract/views.ts";
+import type { JobStore } from "../history/job-store.ts";
+import { signalAtNode } from "../messages.ts";
+import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
+import type { Peers } from "../peers.ts";
+import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
+import type { Queries } from "./queries.ts";
+import type { Submissions } from "./submissions.ts";
+
+export interface ControlComponents extends GatherComponents {
+  readonly admission: Pick<Admission, "authenticate">;
+  readonly peers: Pick<Peers, "ask">;
+  readonly queries: Pick<Queries, "find">;
+  readonly store: JobStore;
+  readonly submissions: Submissions;
+}
+
+interface Reached {
+  readonly unreachable: Unreachable;
+}
+
+/** What users do to jobs that exist. Every method throws MeshError NOT_FOUND for an unknown one. */
+export class Controls {
+  readonly #components: ControlComponents;
+
+  constructor(components: ControlComponents) {
+    this.#components = components;
+  }
+
+  /** The job as this node knows it, without asking others. */
+  localView(job: AcceptedJob): Job {
+    const { store } = this.#components;
+    const runs = store
+      .latestRuns(job.id)
+      .sort((one, other) => other.slot - one.slot || other.attempt - one.attempt);
+    return viewOf(this.#components, {
+      summary: summaryOf(job),
+      waitingReason: store.waitingReason(job.id),
+      runs,
+    });
+  }
+
+  async cancel(id: string, call: CallContext): Promise<Reached> {
+    const job = await this.#find(id, call);
+    if (job.summary.kind !== "once") return this.#signal(job, "stop", call);
+    // A lost run may still be alive.
+    const isOver =
+      hasJobEnded(viewOf(this.#components, job)) && !job.runs.some(({ state }) => state === "lost");
+    return isOver || job.summary.state !== "active"
+      ? { unreachable: [] }
+      : this.#end(id, job, "cancelled", call);
+  }
+
+  async delete(id: string, call: CallContext): Promise<Reached> {
+    const job = await this.#find(id, call);
+    if (job.summary.kind === "once") return this.#end(id, job, "deleted", call);
+    await this.#components.submissions.revise(this.#standing(id), "deleted", call);
+    return { unreachable: job.unreachable };
+  }
+
+  async signal(id: string, signal: JobSignal, call: CallContext): Promise<Reached & { signalled: number }> {
+    return this.#signal(await this.#find(id, call), signal, call);
+  }
+
+  /** Pauses or resumes a schedule or service. */
+  async setState(id: string, state: "active" | "paused", call: CallContext): Promise<Job> {
+    const job = this.#standing(id);
+    call.tell?.({ target: id });
+    return this.localView(
+      job.state === state ? job : await this.#components.submissions.revise(job, state, call),
+    );
+  }
+
+  async trigger(id: string, call: CallContext): Promise<Job> {
+    const job = this.#standing(id);
+    if (job.spec.schedule === undefined)
+      throw new MeshError("FAILED_PRECONDITION", `${id} is a service, not a schedule`);
+    return this.localView(await this.#components.submissions.trigger(job, call));
+  }
+
+  async #find(id: string, call: CallContext): Promise<KnownJob & Reached> {
+    const job = await this.#components.queries.find(id, call);
+    call.tell?.({ target: job.summary.id });
+    return job;
+  }
+
+  /** Only this node's verified copy is ever signed again in a way that lets it run. */
+  #standing(id: string): AcceptedJob {
+    const job = this.#components.store.job(id);
+    if (job === undefined || job.state === "deleted" || (isStanding(job) && job.state === "cancelled"))
+      throw new MeshError("NOT_FOUND", `No schedule or service is named ${id}`);
+    if (!isStanding(job))
+      throw new MeshError("FAILED_PRECONDITION", "This is a one-off job, not a schedule or service");
+    return job;
+  }
+
+  /** The verified text of the one-off job that a user has named. What other nodes say about it may be forged. */
+  async #oneOff(idOrName: string, { signed, summary }: KnownJob): Promise<AcceptedJob> {
+    const { admission, store } = this.#components;
+    const own = store.job(summary.id);
+    const job = await (signed &&
+      admission.authenticate(signed).catch((error: unknown) => {
+        if (own === undefined) throw error;
+        return own;
+      }));
+    if (job?.id !== summary.id || isStanding(job) || ![job.id, job.spec.name].includes(idOrName))
+      throw new MeshError("UNAVAILABLE", "No node that has the job has handed it over");
+    return job;
+  }
+
+  async #end(
+    idOrName: string,
+    found: KnownJob,
+    state: "cancelled" | "deleted",
+    call: CallContext,
+  ): Promise<Reached> {
+    const { nodes, peers, submissions } = this.#components;
+    const job = await this.#oneOff(idOrName, found);
+    const ended = await submissions.revise(job, state, call);
+    const involved = new Set([...job.targets, ...job.custodians, ...found.runs.map(({ node }) => node)]);
+    const others = nodes.all().filter((node) => involved.has(node));
+    const { unreachable } = await gather(
+      this.#components,
+      others,
+      (node) => peers.ask(node, "jobs.deliver", ended.signed),
+      call,
+    );
+    return { unreachable };
+  }
+
+  async #signal(
+    job: KnownJob & Reached,
+    signal: JobSignal | "stop",
+    call: CallContext,
+  ): Promise<Reached & { signalled: number }> {
+    const { calls } = this.#components;
+    const busy = new Set(job.runs.filter((run) => !hasRunEnded(run)).map(({ node }) => node));
+    const ask = (node: NodeId, context: CallContext) =>
+      calls.call(signalAtNode, { node, job: job.summary.id, signal }, context);
+    const { answers, unreachable } = await gather(this.#components, [...busy], ask, call);
+    const silent = job.unreachable.filter(({ id }) => !busy.has(id) && job.summary.kind !== "once");
+    return {
+      unreachable: [...unreachable, ...silent],
+      signalled: answers.reduce((sum, { value }) => sum + value.runs, 0),
+    };
+  }
+}

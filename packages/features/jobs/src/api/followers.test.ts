@@ -1,0 +1,141 @@
+import { describe, expect, it } from "vitest";
+import { followJob, type JobProgress, type OutputChunk, readRunOutput } from "../contract/index.ts";
+import { TestMesh } from "../testing/test-mesh.ts";
+
+const ABC = ["pi-a", "pi-b", "pi-c"];
+const textOf = (chunks: readonly OutputChunk[]) => chunks.map(({ base64 }) => atob(base64)).join("");
+
+/** Follows a job to its end. @returns what a reader sees of each node, in order */
+async function transcript(mesh: TestMesh, id: string, at: string): Promise<Record<string, string[]>> {
+  const lines: Record<string, string[]> = {};
+  const names = new Map<string, string>();
+  let progress: JobProgress | undefined;
+  while (progress?.isDone !== true) {
+    progress = await mesh.call(followJob, { id, cursor: progress?.cursor, waitMs: 5_000 }, { at });
+    for (const run of progress.runs) names.set(run.id, run.nodeName);
+    const add = (run: string, line: string) => (lines[names.get(run) ?? "unannounced"] ??= []).push(line);
+    for (const chunk of progress.chunks) add(chunk.run, textOf([chunk]));
+    for (const run of progress.runs) if (run.endedAt !== null) add(run.id, `[${run.state}]`);
+  }
+  return { ...lines, job: [progress.job.state] };
+}
+
+describe("following a job", () => {
+  it.each(ABC.slice(0, 2))(
+    "from %s gives each node's output and then its result, without waiting for a timer",
+    async (at) => {
+      const mesh = await TestMesh.start(ABC);
+      const { id } = await mesh.submit({ command: ["echo", "hi"], placement: { kind: "all" } });
+      const lines = ["hi\n", "[succeeded]"];
+      expect(await transcript(mesh, id, at)).toEqual({
+        "pi-a": lines,
+        "pi-b": lines,
+        "pi-c": lines,
+        job: ["succeeded"],
+      });
+      expect(mesh.clock.monotonic()).toBeLessThan(200);
+    },
+  );
+
+  it("finds the node of an “anywhere” job, and goes on through its retries", async () => {
+    const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+    mesh.node("pi-e").labels = { gpu: "" };
+    mesh.behaviourOf = ({ env }) => ({
+      stderr: `try ${env?.["PI_CONTROLLER_ATTEMPT"]}`,
+      exitCode: 3,
+      durationMs: 100,
+    });
+    const { id } = await mesh.submit({ command: ["x"], retries: 1, needs: { labels: "gpu" } });
+    expect(await transcript(mesh, id, "pi-a")).toEqual({
+      "pi-e": ["try 1", "[failed]", "try 2", "[failed]"],
+      job: ["failed"],
+    });
+    expect(mesh.clock.monotonic()).toBeLessThan(1_500);
+  });
+
+  it("passes on output as it is printed, and repeats a response whose cursor is sent again", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({
+      command: ["sleep", "60"],
+      placement: { kind: "nodes", nodes: [mesh.node("pi-b").id] },
+    });
+    await mesh.clock.advance(100);
+    let { cursor } = await mesh.call(followJob, { id, waitMs: 5_000 });
+    ({ cursor } = await mesh.call(followJob, { id, cursor, waitMs: 100 }));
+    mesh.clock.setTimer(
+      () => mesh.node("pi-b").runner.print(mesh.started[0]?.request.id ?? "", "stdout", Buffer.from("now")),
+      500,
+    );
+    const progress = await mesh.call(followJob, { id, cursor, waitMs: 5_000 });
+    expect(textOf(progress.chunks)).toBe("now");
+    expect(mesh.clock.monotonic()).toBeLessThan(1_000);
+    expect(await mesh.call(followJob, { id, cursor })).toEqual(progress);
+    await mesh.clock.advance(61_000);
+    await expect(mesh.call(followJob, { id, cursor: progress.cursor })).rejects.toMatchObject({
+      code: "OUT_OF_RANGE",
+    });
+  });
+
+  it("ends when a node has died, and outlasts one that only restarts", async () => {
+    const mesh = await TestMesh.start(ABC);
+    mesh.behaviourOf = () => ({ stdout: "begun", durationMs: 30_000 });
+    const { id } = await mesh.submit({ command: ["x"], placement: { kind: "all" } });
+    mesh.clock.setTimer(() => void mesh.powerOff("pi-c"), 1_000);
+    mesh.clock.setTimer(() => void mesh.kill("pi-b"), 2_000);
+    mesh.clock.setTimer(() => void mesh.boot("pi-b"), 40_000);
+    expect(await transcript(mesh, id, "pi-a")).toMatchObject({
+      "pi-b": ["begun", "[succeeded]"],
+      "pi-c": ["begun", "[lost]"],
+      job: ["failed"],
+    });
+  });
+});
+
+describe("history and output", () => {
+  const DAY_MS = 86_400_000;
+
+  it("are there after weeks and a restart, and go after thirty days (nomad#25162)", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ command: ["echo", "kept"] });
+    await mesh.clock.advance(29 * DAY_MS);
+    await mesh.kill("pi-a");
+    await mesh.boot("pi-a");
+    await mesh.clock.advance(120_000);
+    const run = (await mesh.runs(id))[0]?.id ?? "";
+    const page = await mesh.call(readRunOutput, { id, run });
+    expect([textOf(page.chunks), page.isDone]).toEqual(["kept\n", true]);
+    await mesh.clock.advance(3 * DAY_MS);
+    await expect(mesh.job(id)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    expect(await mesh.node("pi-a").runner.list()).toEqual([]);
+    expect(mesh.clock.pendingTimers).toBe(0);
+  });
+
+  it("are limited to the newest runs of a job", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    await mesh.submit({
+      name: "often",
+      command: ["true"],
+      placement: { kind: "all" },
+      schedule: { cron: "* * * * *" },
+    });
+    await mesh.clock.advance(210 * 60_000);
+    expect((await mesh.node("pi-a").runner.list()).length).toBeLessThanOrEqual(202);
+    expect((await mesh.runs("often")).at(-1)?.scheduledFor).toBe("2026-01-01T03:30:00.000Z");
+  });
+
+  it("lose the oldest output first when it takes too much room", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { runner } = mesh.node("pi-a");
+    runner.storedBytes = async () => 100 * 2 ** 20;
+    for (let count = 0; count < 4; count++)
+      await mesh.submit({ command: ["true"], placement: { kind: "all" } });
+    await mesh.clock.advance(10);
+    expect(await runner.list()).toEqual(mesh.started.slice(2).map(({ request }) => request.id));
+    const { chunks } = await mesh.call(readRunOutput, {
+      id: "true",
+      run: mesh.started[0]?.request.id ?? "",
+      node: mesh.node("pi-a").id,
+    });
+    expect(textOf(chunks)).toContain("was removed");
+  });
+});

@@ -1,0 +1,99 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { SerialQueue, SingleTimer } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { JobProgress } from "../contract/views.ts";
+import type { JobStore } from "../history/job-store.ts";
+import { summaryOf } from "../model/definition.ts";
+import type { SchedulerContext } from "../ports.ts";
+import { JobFollower, type JobFollowerComponents } from "./job-follower.ts";
+import type { Queries } from "./queries.ts";
+
+const MAX_READERS = 128;
+const IDLE_MS = 60_000;
+/** How long the last response of a finished job is kept, in case the request is repeated. */
+const DONE_MS = 2_000;
+
+export interface FollowersComponents extends JobFollowerComponents, Pick<SchedulerContext, "newId"> {
+  readonly queries: Pick<Queries, "find">;
+  readonly store: Pick<JobStore, "job">;
+}
+
+interface Reader {
+  readonly id: string;
+  readonly userName: string;
+  readonly follower: JobFollower;
+  readonly requests: SerialQueue;
+  readonly expiry: SingleTimer;
+  responses: number;
+  last?: JobProgress;
+}
+
+/** The readers of `jobs.follow`. A cursor names a reader and counts its responses, so a repeated request loses nothing. */
+export class Followers {
+  readonly #components: FollowersComponents;
+  readonly #readers = new Map<string, Reader>();
+
+  constructor(components: FollowersComponents) {
+    this.#components = components;
+  }
+
+  stop(): void {
+    for (const reader of this.#readers.values()) this.#close(reader);
+  }
+
+  /** @throws MeshError NOT_FOUND, RESOURCE_EXHAUSTED; OUT_OF_RANGE for an unknown cursor */
+  async follow(
+    input: { id: string; cursor?: string | undefined; waitMs: number },
+    call: CallContext,
+  ): Promise<JobProgress> {
+    const [readerId = "", count = "0"] = input.cursor?.split(".") ?? [];
+    const reader =
+      input.cursor === undefined ? await this.#open(input.id, call) : this.#readers.get(readerId);
+    if (reader?.userName !== call.requester.userName) throw expired();
+    return reader.requests.run(async () => {
+      if (reader.last !== undefined && Number(count) === reader.responses - 1) return reader.last;
+      if (Number(count) !== reader.responses) throw expired();
+      reader.expiry.set(IDLE_MS);
+      const progress = await reader.follower.next(input.waitMs, call);
+      reader.last = { ...progress, cursor: `${reader.id}.${++reader.responses}` };
+      if (progress.isDone) reader.follower.close();
+      if (this.#readers.has(reader.id)) reader.expiry.set(progress.isDone ? DONE_MS : IDLE_MS);
+      return reader.last;
+    });
+  }
+
+  async #open(jobId: string, call: CallContext): Promise<Reader> {
+    const { clock, newId, nodes, queries, store } = this.#components;
+    const stored = store.job(jobId);
+    // A custodian hears of every run, so following a job that was just submitted needs no search.
+    const isKnown =
+      stored !== undefined && stored.state !== "deleted" && stored.custodians.includes(nodes.self);
+    const { runs, summary } = isKnown
+      ? { summary: summaryOf(stored), runs: [] }
+      : await queries.find(jobId, call);
+    if ([...this.#readers.values()].filter(({ last }) => last?.isDone !== true).length >= MAX_READERS) {
+      throw new MeshError("RESOURCE_EXHAUSTED", `This node already has ${MAX_READERS} readers of jobs`);
+    }
+    const runNodes = runs.map(({ node }) => node);
+    const reader: Reader = {
+      id: newId(),
+      userName: call.requester.userName,
+      follower: new JobFollower(this.#components, summary, runNodes),
+      requests: new SerialQueue({ maxWaiting: 2, refusal: expired }),
+      expiry: new SingleTimer(clock, () => this.#close(reader)),
+      responses: 0,
+    };
+    this.#readers.set(reader.id, reader);
+    return reader;
+  }
+
+  #close(reader: Reader): void {
+    reader.follower.close();
+    reader.expiry.cancel();
+    this.#readers.delete(reader.id);
+  }
+}
+
+function expired(): MeshError {
+  return new MeshError("OUT_OF_RANGE", "The cursor has expired; start again without one");
+}

@@ -1,0 +1,239 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { Admission } from "../admission.ts";
+import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
+import type { submitJob } from "../contract/jobs.ts";
+import { type JobSpec, jobKindOf } from "../contract/spec.ts";
+import type { JobStore } from "../history/job-store.ts";
+import type { Journal } from "../history/journal.ts";
+import type { Members } from "../members.ts";
+import { checkSpec, nameOf } from "../model/check-spec.ts";
+import {
+  type AcceptedJob,
+  digestOf,
+  isStanding,
+  type JobDefinition,
+  lockNameOf,
+  MAX_CUSTODIANS,
+  runsAnywhere,
+} from "../model/definition.ts";
+import { DEFAULT_START_WITHIN_MS, rescheduleWithinMs } from "../model/due-work.ts";
+import { mismatches } from "../model/placement.ts";
+import type { Peers } from "../peers.ts";
+import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
+import type { Audience } from "../secrets/messages.ts";
+import type { StandingJobs } from "../standing-jobs.ts";
+
+export const MAX_STANDING_JOBS = 200;
+/** Unfinished one-off jobs in one node's custody. */
+export const MAX_OPEN_JOBS = 1_000;
+/** How long a target that is away gets by default. Short, because somebody is usually waiting for all of them. */
+const DELIVER_WITHIN_MS = 30_000;
+/** A signature expires on a whole second, which may be too soon even for this node to verify it. */
+const MIN_SIGNED_MS = 10_000;
+/** Irrelevant for a lasting signature, whose expiry is ignored. */
+const LASTING_MS = 1_000;
+
+type Request = z.output<typeof submitJob.input>;
+
+export interface SubmissionComponents extends Pick<SchedulerContext, "newId" | "nodes" | "now"> {
+  readonly admission: Admission;
+  readonly attachments?: AttachmentsPort | undefined;
+  readonly journal: Pick<Journal, "emit">;
+  readonly members: Members;
+  readonly peers: Pick<Peers, "tryAsk">;
+  readonly standing: Pick<StandingJobs, "publish">;
+  readonly store: JobStore;
+  readonly openJobs: () => number;
+}
+
+/** Turns users' requests into signed jobs and revisions. */
+export class Submissions {
+  readonly #components: SubmissionComponents;
+
+  constructor(components: SubmissionComponents) {
+    this.#components = components;
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED; as `CallContext.signIntent` */
+  async submit(
+    { paused = false, secrets: values = {}, ...spec }: Request,
+    call: CallContext,
+  ): Promise<AcceptedJob> {
+    checkSpec(spec, Object.keys(values), this.#components.now());
+    if (paused && jobKindOf(spec) === "once")
+      throw fieldError("Invalid job", "paused", "needs a schedule or a service");
+    const job: JobDefinition = { ...this.#define(spec, call), state: paused ? "paused" : "active" };
+    if (spec.inputs.length > 0)
+      await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
+    const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);
+    return this.#launch({ ...job, ...(secrets && { secrets }) }, call);
+  }
+
+  /** Submits a one-off copy of a schedule. */
+  async trigger(schedule: AcceptedJob, call: CallContext): Promise<AcceptedJob> {
+    const { schedule: _schedule, ...spec } = schedule.spec;
+    const { id: copyOf, secrets } = schedule;
+    const job = { ...this.#define(spec, call), copyOf, ...(secrets && { secrets }) };
+    if (secrets && runsAnywhere(job)) await this.#attachments().secrets.admit(secrets, lockNameOf(job), call);
+    return this.#launch(job, call);
+  }
+
+  /**
+   * Signs and stores the revision that puts a job into another state.
+   *
+   * @param job verified by this node, because the user's signature will vouch for all of it
+   */
+  async revise(job: AcceptedJob, state: JobDefinition["state"], call: CallContext): Promise<AcceptedJob> {
+    const { admission, journal, standing } = this.#components;
+    const { signed: _signed, ...before } = job;
+    const change = isStanding(job) ? this.#stamp(job.id, call) : { revision: job.revision + 1 };
+    const definition = { ...(state === "deleted" ? withoutContents(before) : before), ...change, state };
+    const revised = await this.#sign(definition, LASTING_MS, call);
+    if (isStanding(revised)) await standing.publish(revised);
+    else admission.accept(revised, ["custody"]);
+    const data = { job: job.id, name: job.spec.name, by: call.requester.userName };
+    journal.emit(revised, "jobs.job.changed", { ...data, change: state === "active" ? "resumed" : state });
+    return revised;
+  }
+
+  /** The nodes that a job would be sent to. @throws MeshError NOT_FOUND for a node that is not a member */
+  targetsOf(spec: JobSpec): NodeId[] {
+    const { members, nodes } = this.#components;
+    const { placement } = spec;
+    if (placement.kind === "cluster")
+      throw fieldError("Invalid job", "placement", "this peer has no clusters");
+    const targets = members.targetsOf(placement);
+    const stranger = targets.find((node) => !nodes.all().includes(node));
+    if (stranger !== undefined)
+      throw new MeshError("NOT_FOUND", `${nodes.nameOf(stranger)} is not a member of the mesh`);
+    if (placement.kind === "nodes") return targets;
+    const suitable = members.facts().filter((node) => mismatches(spec, node).length === 0);
+    return targets.filter((node) => suitable.some(({ id }) => id === node));
+  }
+
+  #define(given: JobSpec, call: CallContext): JobDefinition {
+    const { members, newId, nodes, openJobs, store } = this.#components;
+    const spec = { ...given, name: nameOf(given) };
+    const targets = this.targetsOf(spec);
+    if (jobKindOf(spec) !== "once") {
+      const others = store.standingJobs().filter(({ id }) => id !== spec.name);
+      requireRoom(others.length, MAX_STANDING_JOBS, "schedules and services");
+      const stamp = this.#stamp(spec.name, call);
+      return {
+        id: spec.name,
+        state: "active",
+        spec,
+        targets: [],
+        custodians: [],
+        expiresAtMs: null,
+        ...stamp,
+      };
+    }
+    requireRoom(openJobs(), MAX_OPEN_JOBS, "unfinished jobs on this node");
+    const isAnywhere = runsAnywhere({ spec });
+    if (!isAnywhere && targets.length === 0) {
+      throw new MeshError("NOT_FOUND", "No node matches the job's placement and needs; its plan shows why");
+    }
+    const id = newId();
+    const others = isAnywhere ? members.inOrderFor(id).filter((node) => node !== nodes.self) : [];
+    const custodians = [nodes.self, ...others].slice(0, MAX_CUSTODIANS);
+    const stamp = { ...this.#stamp(id, call), revision: 1 };
+    const startWithinMs = spec.startWithinMs ?? (isAnywhere ? DEFAULT_START_WITHIN_MS : DELIVER_WITHIN_MS);
+    const withinMs = isAnywhere && spec.reschedule ? rescheduleWithinMs(spec) : startWithinMs;
+    return {
+      id,
+      state: "active",
+      spec,
+      targets,
+      custodians,
+      expiresAtMs: stamp.submittedAtMs + withinMs,
+      ...stamp,
+    };
+  }
+
+  /** The time serves as revision, so that the later of two concurrent changes wins. */
+  #stamp(
+    id: string,
+    call: CallContext,
+  ): Pick<JobDefinition, "correlationId" | "revision" | "submittedAtMs" | "submittedBy"> {
+    const { now, store } = this.#components;
+    const submittedAtMs = Math.floor(now());
+    const revision = Math.max(submittedAtMs, (store.job(id)?.revision ?? 0) + 1);
+    return {
+      revision,
+      submittedAtMs,
+      submittedBy: call.requester.userName,
+      correlationId: call.correlationId,
+    };
+  }
+
+  async #launch(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
+    const { admission, journal, nodes, peers, standing } = this.#components;
+    const job = await this.#signFirst(definition, call);
+    if (isStanding(job)) await standing.publish(job);
+    else admission.accept(job);
+    call.tell?.({ target: job.id });
+    journal.emit(job, "jobs.job.submitted", { job: job.id, name: job.spec.name, by: job.submittedBy });
+    const others = job.custodians.filter((node) => node !== nodes.self);
+    await Promise.all(others.map((node) => peers.tryAsk(node, "jobs.deliver", job.signed)));
+    return job;
+  }
+
+  /** A signature cannot outlast the login that made it, so the expiry is halved until it fits, down to the start deadline. */
+  async #signFirst(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
+    const { expiresAtMs, spec, submittedAtMs } = definition;
+    if (expiresAtMs === null) return this.#sign(definition, LASTING_MS, call);
+    const withinMs = expiresAtMs - submittedAtMs;
+    try {
+      return await this.#sign(definition, Math.max(withinMs, MIN_SIGNED_MS), call);
+    } catch (error) {
+      const outlastsLogin = error instanceof MeshError && error.code === "FAILED_PRECONDITION";
+      const leastMs = spec.startWithinMs ?? DELIVER_WITHIN_MS;
+      if (!outlastsLogin || withinMs <= leastMs) throw error;
+      const shorterMs = Math.max(Math.floor(withinMs / 2), leastMs);
+      return this.#signFirst({ ...definition, expiresAtMs: submittedAtMs + shorterMs }, call);
+    }
+  }
+
+  async #sign(definition: JobDefinition, validForMs: number, call: CallContext): Promise<AcceptedJob> {
+    const text = JSON.stringify(definition);
+    const signature = await call.signIntent(digestOf(text), validForMs);
+    return this.#components.admission.verify({ text, signature });
+  }
+
+  #distribute(job: JobDefinition, values: SecretValues, call: CallContext): Promise<SecretsBinding> {
+    const keepUntilMs = job.expiresAtMs ?? job.submittedAtMs;
+    return this.#attachments().secrets.distribute(
+      { jobId: job.id, values, audience: audienceOf(job), keepUntilMs },
+      call,
+    );
+  }
+
+  #attachments(): AttachmentsPort {
+    const { attachments } = this.#components;
+    if (attachments === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no secrets or files");
+    return attachments;
+  }
+}
+
+/** The nodes that may see a job's secrets. */
+function audienceOf(job: JobDefinition): Audience {
+  const { needs, placement } = job.spec;
+  if (runsAnywhere(job)) return { kind: "lock", name: lockNameOf(job) };
+  if (!isStanding(job)) return { kind: "nodes", nodes: job.targets };
+  if (placement.kind === "nodes") return { kind: "nodes", nodes: placement.nodes };
+  const selectors = [placement.kind === "selector" ? placement.selector : undefined, needs.labels];
+  return { kind: "selector", selector: selectors.filter((each) => each !== undefined).join(",") };
+}
+
+/** A deleted job is remembered, but its program and environment are not. */
+function withoutContents({ secrets: _secrets, ...job }: JobDefinition): JobDefinition {
+  const { image: _image, script: _script, ...spec } = job.spec;
+  return { ...job, spec: { ...spec, command: [], env: {}, inputs: [], outputs: [] } };
+}
+
+function requireRoom(count: number, maximum: number, what: string): void {
+  if (count >= maximum) throw new MeshError("RESOURCE_EXHAUSTED", `There are already ${maximum} ${what}`);
+}

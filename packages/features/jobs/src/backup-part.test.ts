@@ -1,0 +1,50 @@
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import { expect, it } from "vitest";
+import { jobsBackupPart } from "./backup-part.ts";
+import { pauseJob } from "./contract/index.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
+import { testCall } from "./testing/test-users.ts";
+
+function partOf(mesh: TestMesh) {
+  const nodes = { all: () => mesh.nodes.map(({ id }) => id), nameOf: (id: string) => mesh.node(id).name };
+  return jobsBackupPart(() => mesh.nodes[0]?.peer?.scheduler.standingJobs() ?? [], nodes);
+}
+
+it("restores standing jobs into another mesh by node name, paused ones without starting them", async () => {
+  const before = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
+  expect(await partOf(before).save()).toBeUndefined();
+  const on = (node: string) => ({ kind: "nodes" as const, nodes: [before.node(node).id] });
+  const service = { command: ["sleep", "infinity"], service: true };
+  await before.submit({ ...service, name: "moved", placement: on("pi-b") });
+  await before.submit({ ...service, name: "paused" });
+  await before.call(pauseJob, { id: "paused" });
+  const saved = partOf(before).schema.parse(JSON.parse(JSON.stringify(await partOf(before).save())));
+  const [first] = saved;
+  const orphan = first && {
+    ...first,
+    spec: { ...first.spec, name: "orphan", placement: on("pi-c") },
+    nodeNames: {},
+  };
+  const secret = first && { ...first, spec: { ...first.spec, name: "secret" }, secretNames: ["KEY"] };
+
+  const after = await TestMesh.start(["pi-b"]);
+  const request: PartRestoreRequest = {
+    calls: { call: (definition, input) => after.call(definition, input) },
+    context: testCall("admin", () => after.clock.now()),
+    origin: { meshId: "mesh", node: before.node("pi-a").id },
+  };
+  const compare = async () => {
+    const all = [...saved, orphan, secret].filter((job) => job !== undefined);
+    return (await partOf(after).compare?.(all, request))?.differences ?? [];
+  };
+  for (const difference of await compare()) if ("apply" in difference) await difference.apply();
+  await after.clock.advance(10_000);
+  expect(after.started).toMatchObject([
+    { node: "pi-b", request: { env: { PI_CONTROLLER_JOB_ID: "moved" } } },
+  ]);
+  expect(await after.job("paused")).toMatchObject({ state: "paused" });
+  expect(await compare()).toMatchObject([
+    { name: "orphan", problem: expect.stringContaining("no longer in the mesh") },
+    { name: "secret", problem: expect.stringContaining("submit it again with KEY") },
+  ]);
+});

@@ -1,0 +1,84 @@
+import { type CustomCommand, command, type FeatureCli } from "@pi-controller/cli-kit";
+import {
+  cancelJob,
+  deleteJob,
+  getJob,
+  listJobs,
+  listOutputFiles,
+  listRuns,
+  pauseJob,
+  planJob,
+  resumeJob,
+  signalJob,
+  submitJob,
+  triggerJob,
+} from "../contract/index.ts";
+import { shellCommand } from "../terminal/shell-command.ts";
+import { logsFlags, runFlags } from "./flags.ts";
+import { jobColumns, jobText, previewText, runColumns, unreachableText } from "./texts.ts";
+
+const runCommand: CustomCommand = {
+  summary: "Run a command, script or container on nodes",
+  description:
+    "Prints each line of output after its node's name, and exits with the job's exit code; for several nodes, the highest.\n" +
+    "Ctrl-C interrupts the job. There is no shell unless you ask for one with --shell.",
+  usage: "[NODE...]",
+  trailing: "-- COMMAND [ARGUMENT...]",
+  flags: runFlags,
+  example: "--all -- uptime",
+  complete: (values) => values.names("node"),
+  run: async (args, environment) => (await import("./run.ts")).run(args, environment),
+};
+
+const logsCommand: CustomCommand = {
+  summary: "Print the output of a job",
+  description: "Shows the latest run on each node. Ctrl-C leaves the job running.",
+  usage: "JOB",
+  flags: logsFlags,
+  example: "nightly-backup --follow",
+  complete: (values) => values.names("job"),
+  run: async (args, environment) => (await import("./logs.ts")).logs(args, environment),
+};
+
+export const cli: FeatureCli = {
+  customCommands: { run: runCommand, shell: shellCommand, "jobs logs": logsCommand },
+  commonCommands: [
+    { topic: "Jobs", rank: 35, usage: "run --all -- COMMAND", summary: "Run a command on every node" },
+    { topic: "Jobs", rank: 36, usage: "jobs list", summary: "List jobs, schedules and services" },
+    { topic: "Jobs", rank: 37, usage: "shell NODE", summary: "Open a terminal on a node" },
+  ],
+  catalogs: {
+    // The peer resolves names itself, so this only serves completion.
+    job: { sample: "nightly-backup", list: async (client) => (await client.call(listJobs, {})).items },
+  },
+  references: { "jobs id": "job" },
+  commands: [
+    command(listJobs, {
+      rows: ({ items }) => items,
+      columns: jobColumns,
+      note: unreachableText,
+      newestPageOnly: true,
+    }),
+    command(getJob, { text: jobText, note: unreachableText }),
+    command(listRuns, {
+      rows: ({ items }) => items,
+      columns: runColumns,
+      note: unreachableText,
+      emptyText: "The job has not run yet",
+    }),
+    command([submitJob, pauseJob, resumeJob, triggerJob], { rows: (job) => [job], columns: jobColumns }),
+    command(submitJob, { example: "--placement all --command uptime" }),
+    command(planJob, { example: "--command uptime --needs.architecture arm64", text: previewText }),
+    command([cancelJob, deleteJob], {
+      text: async () => "",
+      problems: ({ unreachable }) =>
+        unreachable.map(({ name }) => `${name} did not answer, and may still run the job`),
+    }),
+    command(signalJob, {
+      example: "nightly-backup SIGHUP",
+      text: async ({ signalled }) => `Sent the signal to ${signalled} ${signalled === 1 ? "run" : "runs"}\n`,
+      note: unreachableText,
+    }),
+    command(listOutputFiles, { verb: "outputs" }),
+  ],
+};

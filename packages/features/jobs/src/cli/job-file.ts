@@ -1,0 +1,92 @@
+import { dirname, isAbsolute, join } from "node:path";
+import { didYouMean, type Flag, plainText, UsageError, yesOrNo } from "@pi-controller/cli-kit";
+import { withoutQuotes } from "@pi-controller/runtime";
+import {
+  isEmpty,
+  matchKey,
+  parseTypedYaml,
+  type TypedEntry,
+  type TypedNode,
+  USE_QUOTES,
+  uncutText,
+} from "@pi-controller/runtime/yaml";
+import { type JobOptions, jobFlags } from "./flags.ts";
+
+const fields: Readonly<Record<string, Flag>> = {
+  ...jobFlags,
+  command: { value: "WORD", multiple: true, help: "What follows --" },
+};
+const keys = Object.keys(fields);
+/** A list reads better under a plural, as in `nodes:`. */
+const plurals = keys.filter((key) => fields[key]?.multiple === true).map((key) => `${key}s`);
+/** YAML takes no notice of the quotes that word processors make. */
+const IN_CURLY_QUOTES = /^[\u2018-\u201e\xab].*[\u2018-\u201e\xbb]$/;
+
+/**
+ * Reads a job file: YAML or JSON whose keys are the flags of `pictl run`, and `command`.
+ *
+ * @param path for messages, and the base of the relative paths in the file
+ * @throws UsageError naming the line of a syntax error, an unknown or repeated key, or an ambiguous value
+ */
+export function parseJobFile(path: string, text: string): JobOptions {
+  const fail = (line: number, message: string): never => {
+    throw new UsageError(`${path}, line ${line}: ${plainText(message)}`);
+  };
+  const { root, problems } = parseTypedYaml(text, [...keys, ...plurals]);
+  for (const { line, message } of problems) fail(line, message);
+  if (root?.kind !== "map") throw new UsageError(`${path} must have fields, as NAME: VALUE`);
+  const values = new Map<string, unknown>();
+  for (const entry of root.entries) {
+    const key =
+      matchKey(entry.key, keys) ??
+      matchKey(entry.key, plurals)?.slice(0, -1) ??
+      fail(entry.line, `a job has no “${entry.key}”.${didYouMean(entry.key, keys)}`);
+    if (values.has(key)) fail(entry.line, `${key} is set twice`);
+    values.set(key, valueOf({ ...entry, key }, fail));
+  }
+  const options: JobOptions = Object.fromEntries(values);
+  const [program = "", ...args] = options.command ?? [];
+  const command = root.entries.find(({ key }) => matchKey(key, ["command", "commands"]));
+  if (command?.value.kind === "scalar" && /\s/.test(program) && args.length === 0 && options.shell !== true) {
+    fail(command.line, "command must be a list, such as [ls, -l], unless the file has shell: true");
+  }
+  return withPathsFrom(dirname(path), options);
+}
+
+type Fail = (line: number, message: string) => never;
+
+function valueOf({ key, line, value }: TypedEntry, fail: Fail): unknown {
+  const textOf = (node: TypedNode): string => {
+    if (node.kind !== "scalar") return fail(node.line, `${key} has a list or fields where a value belongs`);
+    if (node.lostPrefix || uncutText(node) !== undefined) {
+      fail(node.line, `${key} has characters that YAML does not take literally: ${USE_QUOTES}`);
+    }
+    if (isEmpty(node)) fail(node.line, `${key} has no value: give one, or remove the line`);
+    return node.isPlain && IN_CURLY_QUOTES.test(node.text) ? withoutQuotes(node.text) : node.text;
+  };
+  const { multiple, value: placeholder } = fields[key] ?? {};
+  if (placeholder === undefined) return yesOrNo(textOf(value)) ?? fail(line, `${key} must be true or false`);
+  if (multiple === undefined) return textOf(value);
+  if (value.kind === "list") return value.items.map(textOf);
+  if (value.kind === "scalar" || !placeholder.includes("=")) return [textOf(value)];
+  return value.entries.map((entry, index) => {
+    const isRepeated = value.entries.findIndex((other) => other.key === entry.key) < index;
+    if (isRepeated) fail(entry.line, `${key}.${entry.key} is set twice`);
+    return `${entry.key}=${textOf(entry.value)}`;
+  });
+}
+
+function withPathsFrom(directory: string, { script, ...options }: JobOptions): JobOptions {
+  const located = (path: string): string => (isAbsolute(path) ? path : join(directory, path));
+  const locatedEntry = (entry: string): string => {
+    const start = entry.indexOf("=") + 1;
+    return entry.slice(0, start) + located(entry.slice(start));
+  };
+  return {
+    ...options,
+    ...(script !== undefined &&
+      (script.includes("\n") ? { scriptText: script } : { script: located(script) })),
+    "input-file": options["input-file"]?.map(locatedEntry) ?? [],
+    "secret-file": options["secret-file"]?.map(locatedEntry) ?? [],
+  };
+}

@@ -1,0 +1,89 @@
+import { describe, expect, it } from "vitest";
+import type { JobOptions } from "./flags.ts";
+import { parseJobFile } from "./job-file.ts";
+import { mergeOptions, specOf } from "./job-spec.ts";
+
+const surroundings = { env: { LANG: "de" }, nodeIds: [], script: undefined, timeZone: () => "Europe/Berlin" };
+const spec = (options: JobOptions) => specOf({ command: ["true"], ...options }, surroundings);
+
+describe("the flags of a job", () => {
+  it("leave arguments as they are, unless a shell is asked for", () => {
+    const command = ["echo", "a b", "$HOME", "|", "wc"];
+    expect(spec({ command }).command).toEqual(command);
+    expect(spec({ command, shell: true }).command).toEqual(["/bin/sh", "-c", "echo a b $HOME | wc"]);
+  });
+
+  it("take units, lists, and the user's own variables and time zone", () => {
+    expect(
+      spec({
+        memory: "1.5G",
+        pin: ["gpio17,GPIO18=output:low"],
+        "time-limit": "1h30m",
+        env: ["LANG", "A=b=c"],
+        schedule: "@daily",
+      }),
+    ).toMatchObject({
+      needs: {
+        memoryBytes: 1.5 * 1024 ** 3,
+        pins: ["GPIO17", "GPIO18"],
+        pinSettings: { GPIO18: { mode: "output", onExpire: "low" } },
+      },
+      timeLimitMs: 5_400_000,
+      env: { LANG: "de", A: "b=c" },
+      schedule: { cron: "@daily", timeZone: "Europe/Berlin" },
+    });
+  });
+
+  it.each<[JobOptions, string]>([
+    [{ all: true, cluster: "home" }, "Choose either --all or --cluster"],
+    [{ memory: "64" }, "--memory must be a size"],
+    [{ cpu: "0,5" }, "--cpu must be a number"],
+    [{ "time-limit": "30" }, "--time-limit needs a unit"],
+    [{ "max-parallel": "0" }, "--max-parallel: must be a whole number from 1 to 256"],
+    [{ pin: ["17"] }, "--pin: must be a pin such as GPIO17"],
+    [{ env: ["1A=b"] }, "--env 1A: must be a variable name"],
+    [{ env: ["UNSET"] }, "--env: UNSET is not set"],
+    [{ overlap: "queue" }, "--overlap needs a --schedule"],
+    [{ command: [] }, "Say what to run"],
+  ])("refuse %j", (options, message) => {
+    expect(() => spec(options)).toThrow(message);
+  });
+});
+
+describe("a job file", () => {
+  it("keeps values as they are written, and finds files beside itself", () => {
+    const text =
+      "Nodes: [pi-a]\ncommand: [chmod, 0644, 'a,b']\nenv:\n  V: 1.10\n  ON: no\nroot: yes\ninput_files: [a.csv, b=/b]\n";
+    expect(parseJobFile("jobs/x.yaml", text)).toMatchObject({
+      node: ["pi-a"],
+      command: ["chmod", "0644", "a,b"],
+      env: ["V=1.10", "ON=no"],
+      root: true,
+      "input-file": ["jobs/a.csv", "b=/b"],
+    });
+  });
+
+  it("may contain its script", () => {
+    expect(parseJobFile("x.yaml", "script: |\n  date\n").scriptText).toBe("date\n");
+  });
+
+  it("yields to the command line, and shares its variables", () => {
+    const merged = mergeOptions(parseJobFile("x.yaml", "all: true\nenv: {A: 1, B: 1}\n"), {
+      anywhere: true,
+      env: ["B=2"],
+    });
+    expect(spec(merged)).toMatchObject({ placement: { kind: "anywhere" }, env: { A: "1", B: "2" } });
+  });
+
+  it.each([
+    ["name: a\nmemroy: 64M", "line 2: a job has no “memroy”. Did you mean “memory”?"],
+    ["node: a\nnodes: [b]", "line 2: node is set twice"],
+    ["command: ls -l", "line 1: command must be a list"],
+    ["time-limit:", "line 1: time-limit has no value"],
+    ["all: maybe", "line 1: all must be true or false"],
+    ["env:\n  ROOM: Pi #2", "line 2: env has characters that YAML does not take literally"],
+    ["secrets:\n  TOKEN: hunter2", "line 2: secret has a list or fields where a value belongs"],
+  ])("refuses %j", (text, message) => {
+    expect(() => parseJobFile("x.yaml", text)).toThrow(`x.yaml, ${message}`);
+  });
+});

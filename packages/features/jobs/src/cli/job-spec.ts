@@ -1,0 +1,170 @@
+// From the options of `pictl run` to the specification of a job.
+import { parseDuration, plainText, requireUnit, UsageError } from "@pi-controller/cli-kit";
+import { type JobSpec, jobSpecSchema, type Placement } from "../contract/index.ts";
+import type { JobOptions } from "./flags.ts";
+
+const PLACEMENT_FLAGS = ["all", "node", "selector", "anywhere", "cluster"] as const;
+
+/** The flag behind each field whose name differs, for error messages. */
+const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
+  architecture: "arch",
+  cpuCores: "cpu",
+  cron: "schedule",
+  devices: "device",
+  labels: "label",
+  memoryBytes: "memory",
+  nodes: "node",
+  outputs: "output-file",
+  pins: "pin",
+  pinSettings: "pin",
+};
+
+/** Combines a job file with the command line, which wins. Variables, secrets and files add up. */
+export function mergeOptions(file: JobOptions, typed: JobOptions): JobOptions {
+  const merged = { ...file };
+  if (PLACEMENT_FLAGS.some((flag) => typed[flag])) for (const flag of PLACEMENT_FLAGS) delete merged[flag];
+  Object.assign(merged, typed);
+  for (const flag of ["env", "secret", "secret-file", "input-file", "output-file"] as const) {
+    merged[flag] = [...(file[flag] ?? []), ...(typed[flag] ?? [])];
+  }
+  return merged;
+}
+
+/** What the options refer to, but do not contain. */
+export interface Surroundings {
+  readonly nodeIds: readonly string[];
+  readonly script: string | undefined;
+  readonly env: NodeJS.ProcessEnv;
+  readonly timeZone: () => string;
+}
+
+/** The job without its input files, which have yet to be uploaded. @throws UsageError naming the flag that is wrong */
+export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec {
+  const parsed = jobSpecSchema.safeParse({
+    name: options.name,
+    command: commandOf(options),
+    script: surroundings.script,
+    image: options.image,
+    placement: placementOf(options, surroundings.nodeIds),
+    needs: {
+      cpuCores: numberOf("cpu", options.cpu),
+      memoryBytes: options.memory === undefined ? undefined : bytesOf(options.memory),
+      architecture: options.arch,
+      labels: options.label?.join(","),
+      ...(options.pin && pinsOf(listOf(options.pin))),
+      devices: options.device && listOf(options.device).map((device) => device.toLowerCase()),
+    },
+    schedule: scheduleOf(options, surroundings),
+    service: options.service,
+    priority: numberOf("priority", options.priority),
+    timeLimitMs: millisecondsOf("time-limit", options["time-limit"]),
+    startWithinMs: millisecondsOf("start-within", options["start-within"]),
+    retries: numberOf("retries", options.retries),
+    retryDelayMs: millisecondsOf("retry-delay", options["retry-delay"]),
+    maxParallel: numberOf("max-parallel", options["max-parallel"]),
+    reschedule: options.reschedule,
+    leaseMs: millisecondsOf("lease", options.lease),
+    asRoot: options.root,
+    env: Object.fromEntries((options.env ?? []).map((entry) => variableOf(entry, surroundings.env))),
+    outputs: options["output-file"],
+  });
+  if (parsed.success) return parsed.data;
+  const problems = parsed.error.issues.map((issue) => {
+    const message = issue.code === "invalid_key" ? issue.issues[0]?.message : issue.message;
+    return plainText(`${flagOf(issue.path)}: ${message}`);
+  });
+  throw new UsageError(problems.join("\n"));
+}
+
+/** The items of a flag that may be repeated, or hold several separated by commas. */
+export function listOf(texts: readonly string[]): string[] {
+  return texts.flatMap((text) => text.split(",").map((item) => item.trim())).filter((item) => item !== "");
+}
+
+function commandOf({ command = [], image, script, scriptText, shell }: JobOptions): readonly string[] {
+  const hasScript = script !== undefined || scriptText !== undefined;
+  if (command.length === 0 && !hasScript && image === undefined) {
+    throw new UsageError("Say what to run: a command after --, a --script or an --image");
+  }
+  if (shell !== true) return command;
+  if (hasScript || command.length === 0) throw new UsageError("--shell is for a command after --");
+  return ["/bin/sh", "-c", command.join(" ")];
+}
+
+function placementOf(options: JobOptions, nodes: readonly string[]): Placement {
+  const [flag, other] = PLACEMENT_FLAGS.filter(
+    (each) => options[each] !== undefined && options[each] !== false,
+  );
+  if (other !== undefined) throw new UsageError(`Choose either --${flag} or --${other}`);
+  if (flag === "all") return { kind: "all" };
+  if (flag === "node") return { kind: "nodes", nodes: [...new Set(nodes)] };
+  if (options.selector !== undefined) return { kind: "selector", selector: options.selector.join(",") };
+  return options.cluster === undefined ? { kind: "anywhere" } : { kind: "cluster", cluster: options.cluster };
+}
+
+function scheduleOf(options: JobOptions, { timeZone }: Surroundings): object | undefined {
+  const { missed, overlap, schedule: cron } = options;
+  if (cron !== undefined) return { cron, timeZone: options["time-zone"] ?? timeZone(), missed, overlap };
+  const stray = (["time-zone", "missed", "overlap"] as const).find((flag) => options[flag] !== undefined);
+  if (stray !== undefined) throw new UsageError(`--${stray} needs a --schedule`);
+  return undefined;
+}
+
+/** @param entries such as `GPIO4` or `GPIO17=output:low` */
+function pinsOf(entries: readonly string[]): object {
+  const pins = entries.map((entry) => {
+    const [, pin, mode, onExpire] =
+      /^([^=]*)(?:=(input$|output|pwm)(?::(input|low|high))?)?$/.exec(entry) ?? [];
+    if (pin === undefined) {
+      throw new UsageError(
+        `--pin must be like GPIO4, GPIO4=input, GPIO17=output:low or GPIO18=pwm, not “${entry}”`,
+      );
+    }
+    return [pin.toUpperCase(), mode && { mode, ...(onExpire && { onExpire }) }] as const;
+  });
+  const settings = pins.filter(([, setting]) => setting !== undefined);
+  return {
+    pins: pins.map(([pin]) => pin),
+    ...(settings.length > 0 && { pinSettings: Object.fromEntries(settings) }),
+  };
+}
+
+function variableOf(entry: string, env: NodeJS.ProcessEnv): readonly [string, string] {
+  const at = entry.indexOf("=");
+  if (at >= 0) return [entry.slice(0, at), entry.slice(at + 1)];
+  const value = env[entry];
+  if (value === undefined)
+    throw new UsageError(`--env: ${entry} is not set. Give it a value: ${entry}=VALUE`);
+  return [entry, value];
+}
+
+function numberOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (!/^[-+]?\d*\.?\d+$/.test(text)) throw new UsageError(`--${flag} must be a number, not “${text}”`);
+  return Number(text);
+}
+
+function millisecondsOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  requireUnit(`--${flag}`, text);
+  const ms = text === "0" ? 0 : parseDuration(text.replaceAll(" ", ""));
+  if (ms === undefined)
+    throw new UsageError(`--${flag} must be a duration such as 30s or 1h30m, not “${text}”`);
+  return ms;
+}
+
+/** Units are powers of 1024, as in systemd and podman. */
+function bytesOf(text: string): number {
+  const [, amount, unit] = /^(\d+(?:\.\d+)?) ?([kmgt])i?b?$/i.exec(text) ?? [];
+  if (unit === undefined) throw new UsageError(`--memory must be a size such as 64M or 1.5G, not “${text}”`);
+  return Math.round(Number(amount) * 1024 ** ("kmgt".indexOf(unit.toLowerCase()) + 1));
+}
+
+function flagOf(path: readonly PropertyKey[]): string {
+  const [first = "", second = ""] = path.map(String);
+  if (first === "env") return `--env ${second}`.trimEnd();
+  if (first === "command") return "The command";
+  const field = ["needs", "placement", "schedule"].includes(first) ? second : first;
+  const kebab = field.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  return `--${FLAG_OF_FIELD[field] ?? kebab}`;
+}

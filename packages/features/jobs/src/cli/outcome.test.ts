@@ -1,0 +1,42 @@
+import { expect, it } from "vitest";
+import { sampleJob, sampleRun } from "../testing/sample-views.ts";
+import { exitCodeOfJob, summaryOf } from "./outcome.ts";
+import { StatusNotes } from "./status-notes.ts";
+
+const succeeded = sampleRun("pi-a", { state: "succeeded", exitCode: 0 });
+const failed = sampleRun("pi-b", { state: "failed", exitCode: 3 });
+const killed = sampleRun("pi-c", { state: "failed", signal: "SIGKILL", reason: "out of memory" });
+const lost = sampleRun("pi-d", { state: "lost" });
+const stoppedCleanly = sampleRun("pi-e", { state: "failed", exitCode: 0, reason: "time limit" });
+
+it.each([
+  [0, "succeeded", [succeeded]],
+  [3, "failed", [succeeded, failed]],
+  [137, "failed", [failed, killed]],
+  [255, "failed", [succeeded, lost]],
+  [255, "failed", [stoppedCleanly]],
+  [255, "failed", []],
+  [130, "cancelled", [succeeded]],
+] as const)("exits with %i for a job that has %s (%#)", (code, state, runs) => {
+  expect(exitCodeOfJob(sampleJob(runs, { state }))).toBe(code);
+});
+
+it("sums up several nodes, and says nothing about a single success", () => {
+  expect(summaryOf(sampleJob([killed, succeeded, failed], { state: "failed" }))).toEqual([
+    "pi-b: failed (exit code 3)",
+    "pi-c: failed (out of memory)",
+    "Succeeded on 1 of 3 nodes",
+  ]);
+  expect(summaryOf(sampleJob([succeeded], { state: "succeeded" }))).toEqual([]);
+});
+
+it("says why a job waits, once for each reason", () => {
+  const notes = new StatusNotes();
+  const waitingFor = (reason: string) =>
+    notes.of({ job: sampleJob([], { state: "waiting", reason }), runs: [], output: [], unreachable: [] });
+  expect(["pi-a: no memory", "pi-a: no memory", "pi-a: \x1b[2Jbusy"].map(waitingFor)).toEqual([
+    ["Waiting: pi-a: no memory"],
+    [],
+    ["Waiting: pi-a:  [2Jbusy"],
+  ]);
+});

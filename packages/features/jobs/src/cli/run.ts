@@ -1,0 +1,149 @@
+import {
+  type CommandEnvironment,
+  type Environment,
+  exitCodeOfSignal,
+  exitCodes,
+  formatOf,
+  type Mesh,
+  printAs,
+  readArguments,
+  readTextFile,
+  splitCommand,
+  type Terminal,
+  trappingSignals,
+  UsageError,
+} from "@pi-controller/cli-kit";
+import { decodeTyped } from "@pi-controller/runtime";
+import { type Job, type JobSpec, jobKindOf, planJob, submitJob } from "../contract/index.ts";
+import { downloadOutputFiles, openInputFiles, readSecrets, uploadInputFiles } from "./attachments.ts";
+import { type JobOptions, runFlags } from "./flags.ts";
+import { Interruption } from "./interruption.ts";
+import { listOf, mergeOptions, specOf } from "./job-spec.ts";
+import { exitCodeOfJob, summaryOf } from "./outcome.ts";
+import { OutputPrinter } from "./output-printer.ts";
+import { printJob } from "./print-job.ts";
+import { previewProblem, previewText, submittedText } from "./texts.ts";
+
+type RunOptions = ReturnType<typeof readArguments<typeof runFlags>>["values"] & JobOptions;
+
+interface Session extends Environment {
+  readonly mesh: Mesh;
+}
+
+/** `pictl run`. @returns the job's exit code. @throws UsageError, MeshError */
+export async function run(args: readonly string[], environment: CommandEnvironment): Promise<number> {
+  const { env, terminal, withMesh } = environment;
+  const options = await readOptions(args, terminal);
+  const script = options.script === undefined ? options.scriptText : await readText(options.script, terminal);
+  const submit = async (mesh: Mesh): Promise<number> => {
+    const nodeIds: string[] = [];
+    for (const name of listOf(options.node ?? [])) nodeIds.push(await mesh.names.id("node", name));
+    const spec = specOf(options, {
+      env,
+      nodeIds,
+      // With Windows line ends, the first line would name an interpreter that does not exist.
+      script: script?.replaceAll("\r\n", "\n"),
+      timeZone: () => Intl.DateTimeFormat().resolvedOptions().timeZone,
+    });
+    return (options["dry-run"] === true ? preview : start)({ env, mesh, terminal }, spec, options);
+  };
+  return withMesh(options.context, submit, { keepAlive: true });
+}
+
+async function readOptions(args: readonly string[], terminal: Terminal): Promise<RunOptions> {
+  const { command, own } = splitCommand(args);
+  const { values, words } = readArguments(own, runFlags, Number.POSITIVE_INFINITY);
+  formatOf(values.output);
+  if (
+    command.length === 0 &&
+    [values.file, values.script, values.image].every((each) => each === undefined)
+  ) {
+    throw new UsageError("Put the command after --, as in: pictl run --all -- uptime");
+  }
+  const nodes = [...words, ...(values.node ?? [])];
+  const typed = {
+    ...values,
+    ...(nodes.length > 0 && { node: nodes }),
+    ...(command.length > 0 && { command }),
+  };
+  if (values.file === undefined) return typed;
+  // Most jobs have no file, and start faster without the YAML parser.
+  const { parseJobFile } = await import("./job-file.ts");
+  return mergeOptions(parseJobFile(values.file, await readText(values.file, terminal)), typed);
+}
+
+async function readText(path: string, terminal: Terminal): Promise<string> {
+  return path === "-" ? decodeTyped(await terminal.readInput()) : readTextFile(path);
+}
+
+async function preview({ mesh, terminal }: Session, spec: JobSpec, options: RunOptions): Promise<number> {
+  await openInputFiles(options);
+  const plan = await mesh.call(planJob, spec);
+  await printAs(options.output, { data: plan, text: await previewText(plan, terminal.columns) }, terminal);
+  const problem = spec.placement.kind === "cluster" ? null : previewProblem(plan);
+  if (problem === null) return exitCodes.done;
+  terminal.note(`${problem}\n`);
+  return exitCodes.failed;
+}
+
+async function start(session: Session, spec: JobSpec, options: RunOptions): Promise<number> {
+  const { mesh, terminal } = session;
+  const waits = options.detach !== true && jobKindOf(spec) === "once";
+  if (waits && options.output !== undefined) throw new UsageError("-o needs --detach or --dry-run");
+  if (options.raw === true && hasSeveralNodes(spec)) throw new UsageError("--raw is for a job on one node");
+  const files = await openInputFiles(options);
+  const secrets = await readSecrets(options, session);
+  const inputs = await uploadInputFiles(mesh, files);
+  const submitted = mesh.call(submitJob, {
+    ...spec,
+    inputs,
+    ...(Object.keys(secrets).length > 0 && { secrets }),
+  });
+  if (waits) return attend(session, submitted, { ...options, spec });
+  const job = await submitted;
+  await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
+  if (options.output === undefined) terminal.note(submittedText(job));
+  return exitCodes.done;
+}
+
+/** Follows a one-off job to its end, and passes signals on to it. */
+async function attend(
+  session: Session,
+  submitted: Promise<Job>,
+  { spec, ...options }: RunOptions & { readonly spec: JobSpec },
+): Promise<number> {
+  const { terminal } = session;
+  const interruption = new Interruption(session, submitted, spec);
+  const { detached } = interruption;
+  const printer = new OutputPrinter(terminal, { isRaw: options.raw === true });
+  const ended = await trappingSignals(
+    (signal) => void interruption.handle(signal),
+    async () => {
+      const job = await submitted;
+      try {
+        return await printJob(session, job, { printer, signal: detached });
+      } catch (error) {
+        terminal.note(`The job may still be running. To follow it: pictl jobs logs ${job.id} --follow\n`);
+        if (detached.aborted) return undefined;
+        throw error;
+      }
+    },
+  );
+  if (ended === undefined) return exitCodeOfSignal(String(detached.reason));
+  const destination = {
+    names: spec.outputs,
+    directory: options["output-dir"] ?? ".",
+    isPerNode: hasSeveralNodes(spec),
+  };
+  const hasAllFiles =
+    spec.outputs.length === 0 || (await downloadOutputFiles(session, ended.latestRuns, destination));
+  for (const line of summaryOf(ended)) terminal.note(`${line}\n`);
+  return exitCodeOfJob(ended) || (hasAllFiles && !printer.hasGap ? exitCodes.done : exitCodes.failed);
+}
+
+/** Decided by the placement and not by today's nodes, so that a script always finds its files in the same place. */
+function hasSeveralNodes({ placement }: JobSpec): boolean {
+  return placement.kind === "nodes"
+    ? placement.nodes.length > 1
+    : ["all", "selector"].includes(placement.kind);
+}

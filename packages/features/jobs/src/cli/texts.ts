@@ -1,0 +1,98 @@
+// Tables and messages about jobs.
+import { ageText, type Column, plainText, tableText } from "@pi-controller/cli-kit";
+import type { Job, JobDetails, PlacementPreview, Run, Unreachable } from "../contract/index.ts";
+import { commandText, exitText, placementText, scheduleText, verdictText } from "../follow/describe.ts";
+
+export const jobColumns: readonly Column<Job>[] = [
+  { title: "Name", of: ({ name }) => name },
+  { title: "State", of: ({ state }) => state },
+  { title: "Where", of: placementText },
+  { title: "When", of: scheduleText },
+  { title: "Next run", isWide: true, of: ({ nextRunAt }) => nextRunAt && timeText(nextRunAt) },
+  { title: "Age", of: ({ submittedAt }) => ageText(submittedAt) },
+  { title: "By", isWide: true, of: ({ submittedBy }) => submittedBy },
+  { title: "Id", of: ({ id }) => id },
+  { title: "Details", isOptional: true, of: ({ reason }) => reason },
+];
+
+export const runColumns: readonly Column<Run>[] = [
+  { title: "Node", of: ({ nodeName }) => nodeName },
+  { title: "State", of: ({ state }) => state },
+  { title: "Due", isOptional: true, of: ({ scheduledFor }) => scheduledFor && timeText(scheduledFor) },
+  { title: "Started", of: ({ startedAt }) => startedAt && `${ageText(startedAt)} ago` },
+  {
+    title: "Took",
+    of: ({ endedAt, startedAt }) => startedAt && endedAt && ageText(startedAt, Date.parse(endedAt)),
+  },
+  { title: "Attempt", isWide: true, of: ({ attempt }) => attempt },
+  { title: "Token", isWide: true, of: ({ fencingToken }) => fencingToken },
+  { title: "Id", of: ({ id }) => id },
+  { title: "Details", isOptional: true, of: exitText },
+];
+
+/** In this computer's time zone, such as `2026-03-29 03:00 CEST`. */
+function timeText(timestamp: string): string {
+  const date = new Date(timestamp);
+  const time = date.toLocaleTimeString("en-GB", {
+    hour: "2-digit",
+    minute: "2-digit",
+    timeZoneName: "short",
+  });
+  // Swedish dates follow ISO 8601.
+  return `${date.toLocaleDateString("sv")} ${time}`;
+}
+
+export function unreachableText({ unreachable }: { readonly unreachable: Unreachable }): string | null {
+  if (unreachable.length === 0) return null;
+  return `No answer from ${unreachable.map(({ name }) => name).join(", ")}, so this may be incomplete`;
+}
+
+export async function jobText(job: JobDetails, width: number | undefined): Promise<string> {
+  const { latestRuns, nextRunAt, reason, secretNames, spec } = job;
+  const facts = Object.entries({
+    Name: job.name,
+    Id: job.id,
+    State: reason === null ? job.state : `${job.state} (${reason})`,
+    Image: spec?.image,
+    Script: spec?.script && "shown with -o yaml",
+    Command: spec && commandText(spec.command),
+    Secrets: secretNames.join(", "),
+    Where: placementText(job),
+    When: scheduleText(job),
+    "Next run": nextRunAt && timeText(nextRunAt),
+    Submitted: `${timeText(job.submittedAt)} by ${job.submittedBy}`,
+  }).flatMap(([name, value]) => (value ? [`${`${name}:`.padEnd(11)}${plainText(value)}\n`] : []));
+  if (latestRuns.length === 0) return facts.join("");
+  const columns = runColumns.filter(
+    ({ isOptional, isWide, of }) => isWide === undefined && (isOptional === undefined || latestRuns.some(of)),
+  );
+  return `${facts.join("")}\n${await tableText(latestRuns, columns, width)}`;
+}
+
+export async function previewText(
+  { nextRuns, nodes }: PlacementPreview,
+  width: number | undefined,
+): Promise<string> {
+  const columns: readonly Column<(typeof nodes)[number]>[] = [
+    { title: "Node", of: ({ name }) => name },
+    {
+      title: "Limits",
+      of: ({ enforcesLimits }) =>
+        enforcesLimits === null ? null : enforcesLimits ? "enforced" : "not enforced",
+    },
+    { title: "Runs the job", of: verdictText },
+  ];
+  const table = await tableText(nodes, columns, width);
+  const times = nextRuns.map((time) => `  ${timeText(time)}\n`).join("");
+  return [nodes.length === 0 ? "" : table, times && `Next runs:\n${times}`].filter(Boolean).join("\n");
+}
+
+export function previewProblem({ nodes }: PlacementPreview): string | null {
+  return nodes.some(({ reasons }) => reasons.length === 0) ? null : "No node can start the job now";
+}
+
+/** What to know after submitting a job that pictl does not wait for. */
+export function submittedText({ id, nextRunAt }: Job): string {
+  const next = nextRunAt === null ? "" : `It first runs at ${timeText(nextRunAt)}. `;
+  return `${next}To see its output: pictl jobs logs ${id} --follow\n`;
+}

@@ -1,0 +1,176 @@
+import type { ClusterAccess } from "@pi-controller/kube";
+import { type Answer, type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  cancelJob,
+  deleteJob,
+  followJob,
+  getJob,
+  type Job,
+  type JobSpec,
+  jobKindOf,
+  listJobs,
+  listRuns,
+  pauseJob,
+  planJob,
+  readRunOutput,
+  resumeJob,
+  signalJob,
+  submitJob,
+  triggerJob,
+} from "../contract/index.ts";
+import { checkSpec } from "../model/check-spec.ts";
+import { timesBetween } from "../model/cron.ts";
+import type { ClusterJob, ClusterJobComponents } from "./cluster-job.ts";
+import { findInClusters, listInClusters } from "./cluster-search.ts";
+import { CURSOR_PREFIX } from "./follow.ts";
+import { mergePage } from "./merge-pages.ts";
+import { type JobAction, submitOnServer } from "./procedures.ts";
+import { firstFound, route } from "./route.ts";
+import { serverProcedures } from "./server.ts";
+import { checkClusterSpec } from "./unsupported.ts";
+
+const PREVIEWED_RUNS = 5;
+
+export interface ClusterJobsComponents extends ClusterJobComponents {
+  readonly clusters: ClusterAccess;
+  /** Creates a ULID. */
+  readonly newId: () => string;
+  /** Unix time in ms. */
+  readonly now: () => number;
+}
+
+/** Runs the mesh's own implementation of a procedure. */
+type InMesh = <Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: ProcedureDefinition<Input, Output>,
+  input: z.output<Input>,
+  call: CallContext,
+) => Promise<z.output<Output>>;
+
+export function implementClusterJobs(
+  mesh: readonly Implementation[],
+  components: ClusterJobsComponents,
+): Implementation[] {
+  const inMesh: InMesh = async (definition, input, call) => {
+    const implementation = mesh.find((each) => each.definition.name === definition.name);
+    if (implementation === undefined) throw new Error(`${definition.name} is not implemented`);
+    return definition.output.parse(await implementation.run(input, call));
+  };
+  return [
+    ...submitProcedures(components, inMesh),
+    ...existingJobProcedures(components, inMesh),
+    implement(listJobs, async (query, call) => {
+      const [page, { found, unreachable }] = await Promise.all([
+        inMesh(listJobs, query, call),
+        listInClusters(components, call),
+      ]);
+      return { ...mergePage(page, found, query), unreachable: [...page.unreachable, ...unreachable] };
+    }),
+    ...serverProcedures(components),
+  ];
+}
+
+function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Implementation[] {
+  const { calls, clusters, newId, now } = components;
+  const check = (spec: JobSpec, cluster: string, secretNames: readonly string[]) => {
+    checkClusterSpec(spec);
+    checkSpec(spec, secretNames, now());
+    if (!clusters.names().includes(cluster)) throw new MeshError("NOT_FOUND", `Cluster ${cluster} not found`);
+  };
+  /** A standing job replaces the one of the same name, which is impossible if that is stored elsewhere. */
+  const refuseMove = async (id: string, cluster: string | undefined, call: CallContext) => {
+    const { found } = await findInClusters(components, id, call);
+    const others: (Job | undefined)[] = found
+      .filter((job) => job.cluster !== cluster)
+      .map(({ details }) => details);
+    if (cluster !== undefined) others.push(await inMesh(getJob, { id }, call).catch(unlessUnknown));
+    if (others.some((job) => job?.id === id)) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `Job ${id} cannot move into or out of a cluster; delete it first`,
+      );
+    }
+  };
+  return [
+    implement(submitJob, async (input, call) => {
+      const { paused, secrets = {}, ...spec } = input;
+      const cluster = spec.placement.kind === "cluster" ? spec.placement.cluster : undefined;
+      const standingName = jobKindOf(spec) === "once" ? undefined : spec.name;
+      if (cluster !== undefined) check(spec, cluster, Object.keys(secrets));
+      if (standingName !== undefined) await refuseMove(standingName, cluster, call);
+      if (cluster === undefined) return inMesh(submitJob, input, call);
+      if (paused === true) {
+        throw fieldError(
+          "Invalid job: paused",
+          "paused",
+          "is not supported in a cluster; pause it afterwards",
+        );
+      }
+      const id = standingName ?? newId();
+      return clusters.askServer(cluster, (node) =>
+        calls.call(submitOnServer, { node, cluster, id, spec, secrets }, call),
+      );
+    }),
+    implement(planJob, (spec, call) => {
+      if (spec.placement.kind !== "cluster") return inMesh(planJob, spec, call);
+      check(spec, spec.placement.cluster, []);
+      const times = spec.schedule
+        ? timesBetween(spec.schedule, now(), Number.POSITIVE_INFINITY, PREVIEWED_RUNS)
+        : [];
+      return { nodes: [], nextRuns: times.map((ms) => new Date(ms).toISOString()) };
+    }),
+  ];
+}
+
+function existingJobProcedures(components: ClusterJobsComponents, inMesh: InMesh): Implementation[] {
+  const routed = <Input extends z.ZodObject & z.ZodType<{ readonly id: string }>, Output extends z.ZodType>(
+    definition: ProcedureDefinition<Input, Output>,
+    inCluster: (job: ClusterJob, input: z.output<Input>) => Answer<Output> | Promise<Answer<Output>>,
+  ): Implementation =>
+    implement(definition, (input, call) =>
+      route<Answer<Output>>(input.id, {
+        find: () => findInClusters(components, input.id, call),
+        inMesh: () => inMesh(definition, input, call) as Promise<Answer<Output>>,
+        inCluster: (job) => inCluster(job, input),
+      }),
+    );
+  const change = (action: JobAction) => async (job: ClusterJob) => {
+    await job.change(action);
+    return { unreachable: [] };
+  };
+  const changeAndShow = (action: JobAction) => async (job: ClusterJob) => {
+    await job.change(action);
+    return job.refresh();
+  };
+  return [
+    routed(getJob, (job) => job.details),
+    routed(listRuns, (job, { limit, node }) => ({
+      items: node === undefined ? job.runs.slice(0, limit) : [],
+      unreachable: [],
+    })),
+    routed(readRunOutput, (job, input) => job.readOutput(input.run, input)),
+    routed(cancelJob, change("cancel")),
+    routed(deleteJob, change("delete")),
+    routed(pauseJob, changeAndShow("pause")),
+    routed(resumeJob, changeAndShow("resume")),
+    routed(signalJob, async (job, { signal }) => ({ signalled: await job.signal(signal), unreachable: [] })),
+    routed(triggerJob, (job) => job.trigger(components.newId())),
+    implement(followJob, async (input, call) => {
+      const { cursor, id } = input;
+      const find = () => findInClusters(components, id, call);
+      const followInMesh = () => inMesh(followJob, input, call);
+      if (cursor === undefined)
+        return route(id, { find, inMesh: followInMesh, inCluster: (job) => job.follow(input) });
+      // The cursor says where the job is, which saves a search on every poll.
+      if (!cursor.startsWith(CURSOR_PREFIX)) return followInMesh();
+      return firstFound(await find(), new MeshError("NOT_FOUND", `Job ${id} not found`)).follow(input);
+    }),
+  ];
+}
+
+function unlessUnknown(error: unknown): undefined {
+  if (error instanceof MeshError && error.code === "NOT_FOUND") return undefined;
+  throw error;
+}

@@ -1,0 +1,124 @@
+// Where jobs are stored in a cluster, and the fields of Kubernetes' objects that we read.
+import { correlationIdSchema, parseJson, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { jobIdSchema, jobSpecSchema } from "../contract/index.ts";
+
+/** Pod Security Admission keeps privileged pods out, whatever is submitted. */
+export const NAMESPACE = {
+  name: "pi-controller-jobs",
+  labels: { "pod-security.kubernetes.io/enforce": "restricted" },
+} as const;
+
+export const JOBS_PATH = `/apis/batch/v1/namespaces/${NAMESPACE.name}/jobs`;
+export const CRON_JOBS_PATH = `/apis/batch/v1/namespaces/${NAMESPACE.name}/cronjobs`;
+export const PODS_PATH = `/api/v1/namespaces/${NAMESPACE.name}/pods`;
+export const SECRETS_PATH = `/api/v1/namespaces/${NAMESPACE.name}/secrets`;
+
+/** Labels with the id and name of our job, on all of its objects. */
+export const ID_LABEL = "pi-controller.io/job";
+export const NAME_LABEL = "pi-controller.io/job-name";
+/** On the Job of a one-off job or the CronJob of a schedule, but not on the Jobs that a CronJob creates. */
+export const SUBMISSION_ANNOTATION = "pi-controller.io/submission";
+/** On a Job or pod that a user has stopped. */
+export const CANCELLED_ANNOTATION = "pi-controller.io/cancelled";
+/** The name of the only container. */
+export const CONTAINER = "job";
+
+/** All that the mesh knows about a job in a cluster. It is stored there and nowhere else. */
+export const submissionSchema = z.object({
+  id: jobIdSchema,
+  spec: jobSpecSchema,
+  secretNames: z.array(z.string()),
+  submittedBy: z.string(),
+  submittedAt: timestampSchema,
+  correlationId: correlationIdSchema,
+});
+export type Submission = z.infer<typeof submissionSchema>;
+
+export interface Metadata {
+  readonly name: string;
+  readonly uid: string;
+  readonly creationTimestamp: string;
+  readonly deletionTimestamp?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly { readonly uid: string }[];
+}
+
+export interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly message?: string;
+}
+
+export interface KubeJob {
+  readonly metadata: Metadata;
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
+export interface CronJob {
+  readonly metadata: Metadata;
+  readonly spec: { readonly suspend?: boolean };
+}
+
+export interface ContainerState {
+  readonly waiting?: { readonly reason?: string; readonly message?: string };
+  readonly running?: { readonly startedAt?: string };
+  readonly terminated?: {
+    readonly exitCode: number;
+    readonly reason?: string;
+    readonly message?: string;
+    readonly startedAt?: string | null;
+    readonly finishedAt?: string | null;
+  };
+}
+
+export interface Pod {
+  readonly metadata: Metadata;
+  readonly spec: { readonly nodeName?: string };
+  readonly status: {
+    readonly phase: string;
+    readonly reason?: string;
+    readonly message?: string;
+    readonly conditions?: readonly Condition[];
+    readonly containerStatuses?: readonly { readonly state: ContainerState }[];
+  };
+}
+
+/** One of our jobs with its objects. */
+export interface StoredJob {
+  readonly submission: Submission;
+  /** Undefined for a one-off job. */
+  readonly cronJob: CronJob | undefined;
+  /** The one Job of a one-off job, or those that the CronJob has created. */
+  readonly jobs: readonly KubeJob[];
+  readonly pods: readonly Pod[];
+}
+
+/** @returns undefined for an object that is not ours, or that somebody has edited beyond recognition */
+export function submissionOf({ annotations }: Metadata): Submission | undefined {
+  return submissionSchema.safeParse(parseJson(annotations?.[SUBMISSION_ANNOTATION] ?? "")).data;
+}
+
+/** The name of the Job or CronJob, and of its Secret. */
+export function objectNameOf({ id, spec }: Pick<Submission, "id" | "spec">): string {
+  return spec.schedule === undefined ? `job-${id.toLowerCase()}` : id;
+}
+
+export function isOwnedBy(
+  child: { readonly metadata: Metadata },
+  owner: { readonly metadata: Metadata },
+): boolean {
+  return child.metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) === true;
+}
+
+export function isCancelled({ metadata }: { readonly metadata: Metadata }): boolean {
+  return metadata.annotations?.[CANCELLED_ANNOTATION] !== undefined;
+}
+
+/** @returns the condition that says how a Job has ended; undefined while it is active */
+export function outcomeOf({ status }: KubeJob): Condition | undefined {
+  return status?.conditions?.find(
+    ({ status, type }) => status === "True" && (type === "Complete" || type === "Failed"),
+  );
+}

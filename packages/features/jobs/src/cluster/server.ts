@@ -1,0 +1,155 @@
+import type { ClusterAccess } from "@pi-controller/kube";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import {
+  hasRunEnded,
+  type Job,
+  type JobSpec,
+  type OutputPage,
+  READ_JOB_CONTENTS,
+  type SecretValues,
+} from "../contract/index.ts";
+import { checkSpec } from "../model/check-spec.ts";
+import { JobStore } from "./job-store.ts";
+import type { CronJob, StoredJob } from "./kube-objects.ts";
+import { formatPosition, LOG_START, parsePosition } from "./log-pages.ts";
+import {
+  changeOnServer,
+  findOnServer,
+  type JobAction,
+  listOnServer,
+  readOutputOnServer,
+  type Snapshot,
+  submitOnServer,
+  triggerOnServer,
+} from "./procedures.ts";
+import { checkClusterSpec } from "./unsupported.ts";
+import { jobViewOf, runsOf } from "./views.ts";
+
+const MAX_RUNS = 200;
+
+export function serverProcedures({
+  clusters,
+  now,
+}: {
+  readonly clusters: Pick<ClusterAccess, "withApi">;
+  readonly now: () => number;
+}): Implementation[] {
+  const withServer = <T>(
+    { cluster }: { readonly cluster: string },
+    work: (server: ClusterJobServer) => Promise<T>,
+  ) => clusters.withApi(cluster, (kube) => work(new ClusterJobServer(new JobStore(kube), cluster, now())));
+  return [
+    implement(submitOnServer, (input, call) => withServer(input, (server) => server.submit(input, call))),
+    implement(triggerOnServer, (input, call) =>
+      withServer(input, (server) => server.trigger(input.id, input.copyId, call)),
+    ),
+    implement(listOnServer, (input) => withServer(input, (server) => server.list())),
+    implement(findOnServer, (input, call) => withServer(input, (server) => server.find(input.id, call))),
+    implement(readOutputOnServer, (input) =>
+      withServer(input, (server) => server.readOutput(input.id, input.run, input.cursor)),
+    ),
+    implement(changeOnServer, (input) =>
+      withServer(input, (server) => server.change(input.id, input.action)),
+    ),
+  ];
+}
+
+/** Answers requests about the jobs of a cluster, on one of its servers. Methods throw NOT_FOUND for an unknown job. */
+class ClusterJobServer {
+  readonly #store: JobStore;
+  readonly #cluster: string;
+  readonly #nowMs: number;
+
+  /** @param nowMs Unix time of the request */
+  constructor(store: JobStore, cluster: string, nowMs: number) {
+    this.#store = store;
+    this.#cluster = cluster;
+    this.#nowMs = nowMs;
+  }
+
+  async submit(
+    { id, secrets, spec }: { readonly id: string; readonly spec: JobSpec; readonly secrets: SecretValues },
+    { correlationId, requester }: CallContext,
+  ): Promise<Job> {
+    checkClusterSpec(spec);
+    checkSpec(spec, Object.keys(secrets), this.#nowMs);
+    const submission = {
+      id,
+      spec,
+      secretNames: Object.keys(secrets),
+      submittedBy: requester.userName,
+      submittedAt: new Date(this.#nowMs).toISOString(),
+      correlationId,
+    };
+    await this.#store.submit(submission, secrets);
+    return this.#viewOf(await this.#get(id));
+  }
+
+  async trigger(id: string, copyId: string, call: CallContext): Promise<Job> {
+    const stored = await this.#get(id);
+    cronJobOf(stored);
+    const { schedule: _schedule, ...spec } = stored.submission.spec;
+    return this.submit({ id: copyId, spec, secrets: await this.#store.secretsOf(stored) }, call);
+  }
+
+  async list(): Promise<Job[]> {
+    return (await this.#store.list()).map((stored) => this.#viewOf(stored));
+  }
+
+  async find(id: string, { requester }: CallContext): Promise<Snapshot | null> {
+    const stored = await this.#store.find(id);
+    if (stored === undefined) return null;
+    const { secretNames, spec } = stored.submission;
+    const mayRead = requester.refusal(READ_JOB_CONTENTS) === undefined;
+    return {
+      job: { ...this.#viewOf(stored), spec: mayRead ? spec : null, secretNames, unreachable: [] },
+      runs: runsOf(stored, this.#cluster).slice(-MAX_RUNS),
+    };
+  }
+
+  /** Kubernetes merges a container's stderr into its stdout. @throws MeshError OUT_OF_RANGE for a malformed cursor */
+  async readOutput(id: string, runId: string, cursor: string | undefined): Promise<OutputPage> {
+    const position = cursor === undefined ? LOG_START : parsePosition(cursor);
+    if (position === undefined) throw new MeshError("OUT_OF_RANGE", "The cursor is not from this run");
+    const run = runsOf(await this.#get(id), this.#cluster).find((each) => each.id === runId);
+    if (run === undefined) throw new MeshError("NOT_FOUND", `Job ${id} has no run ${runId}`);
+    const page = run.startedAt === null ? undefined : await this.#store.readLog(runId, position);
+    const base64 = page?.bytes.toString("base64") ?? "";
+    return {
+      chunks: base64 === "" ? [] : [{ run: runId, stream: "stdout", base64 }],
+      cursor: formatPosition(page?.next ?? position),
+      isDone: hasRunEnded(run) && page?.hasMore !== true,
+    };
+  }
+
+  async change(id: string, action: JobAction): Promise<void> {
+    const stored = await this.#get(id);
+    switch (action) {
+      case "cancel":
+        return this.#store.cancel(stored);
+      case "pause":
+        return this.#store.pause(cronJobOf(stored));
+      case "resume":
+        return this.#store.resume(cronJobOf(stored), new Date(this.#nowMs).toISOString());
+      case "delete":
+        return this.#store.delete(stored);
+    }
+  }
+
+  async #get(id: string): Promise<StoredJob> {
+    const stored = await this.#store.find(id);
+    if (stored === undefined) throw new MeshError("NOT_FOUND", `Job ${id} not found`);
+    return stored;
+  }
+
+  #viewOf(stored: StoredJob): Job {
+    return jobViewOf(stored, this.#cluster, this.#nowMs);
+  }
+}
+
+function cronJobOf({ cronJob, submission }: StoredJob): CronJob {
+  if (cronJob === undefined)
+    throw new MeshError("FAILED_PRECONDITION", `Job ${submission.id} has no schedule`);
+  return cronJob;
+}

@@ -1,0 +1,55 @@
+import { type FieldProblem, MeshError, problemText } from "@pi-controller/schema";
+import { type JobSpec, jobSpecSchema } from "../contract/index.ts";
+
+/** Kubernetes appends 11 characters to the name of a CronJob to name its Jobs. */
+const MAX_CRON_JOB_NAME_LENGTH = 52;
+
+const defaults = jobSpecSchema.parse({});
+
+/**
+ * Refuses a job that Kubernetes cannot honour, rather than running it differently.
+ *
+ * @throws MeshError INVALID_ARGUMENT naming each such field
+ */
+export function checkClusterSpec(spec: JobSpec): void {
+  const fields = unsupportedFields(spec);
+  if (fields.length > 0)
+    throw new MeshError("INVALID_ARGUMENT", `Invalid job: ${problemText(fields)}`, { fields });
+}
+
+function unsupportedFields(spec: JobSpec): FieldProblem[] {
+  const { needs, schedule } = spec;
+  const claimInstead = "is not supported in a cluster; write a pod with a ResourceClaim";
+  const rules: readonly (readonly [field: string, isBroken: boolean, message?: string])[] = [
+    ["image", spec.image === undefined, "is required in a cluster"],
+    ["script", spec.script !== undefined],
+    ["service", spec.service, "is not supported in a cluster; use a Deployment"],
+    ["asRoot", spec.asRoot],
+    ["priority", spec.priority !== defaults.priority],
+    ["maxParallel", spec.maxParallel !== undefined],
+    ["startWithinMs", spec.startWithinMs !== undefined],
+    [
+      "retryDelayMs",
+      spec.retryDelayMs !== defaults.retryDelayMs,
+      "cannot be set in a cluster, which waits 10 s and then doubles that",
+    ],
+    ["leaseMs", spec.leaseMs !== defaults.leaseMs],
+    ["inputs", spec.inputs.length > 0],
+    ["outputs", spec.outputs.length > 0],
+    ["needs.pins", (needs.pins ?? []).length > 0, claimInstead],
+    ["needs.devices", (needs.devices ?? []).length > 0, claimInstead],
+    [
+      "name",
+      schedule !== undefined && (spec.name ?? "").length > MAX_CRON_JOB_NAME_LENGTH,
+      `must be at most ${MAX_CRON_JOB_NAME_LENGTH} characters for a schedule in a cluster`,
+    ],
+    [
+      "schedule.overlap",
+      schedule?.overlap === "queue" && schedule.missed === "skip",
+      "cannot be queue in a cluster while missed runs are skipped",
+    ],
+  ];
+  return rules
+    .filter(([, isBroken]) => isBroken)
+    .map(([field, , message = "is not supported in a cluster"]) => ({ field, message }));
+}

@@ -1,0 +1,5 @@
+export * from "./attachments.ts";
+export * from "./jobs.ts";
+export * from "./spec.ts";
+export * from "./terminal.ts";
+export * from "./views.ts";

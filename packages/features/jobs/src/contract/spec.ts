@@ -1,0 +1,192 @@
+// What a user asks for: the specification of a job.
+import { dnsLabelSchema, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { inputFilesSchema, outputNamesSchema } from "./attachments.ts";
+
+const SECOND_MS = 1_000;
+const DAY_MS = 86_400_000;
+
+/** Variables with this prefix are set by the peer. */
+export const RESERVED_ENV_PREFIX = "PI_CONTROLLER_";
+/** The size of a specification as JSON. It has to fit into one record of the mesh document. */
+export const MAX_SPEC_BYTES = 48 * 1024;
+
+export const jobNameSchema = dnsLabelSchema;
+
+function text(maxLength: number): z.ZodString {
+  return z
+    .string()
+    .max(maxLength)
+    .refine((value) => !value.includes("\0"), "must not contain a NUL character");
+}
+
+function integer(min: number, max: number, unit = ""): z.ZodInt {
+  const message = `must be a whole number${unit} from ${min} to ${max}`;
+  return z.int(message).min(min, message).max(max, message);
+}
+
+const duration = (minMs: number, maxMs: number): z.ZodInt => integer(minMs, maxMs, " of milliseconds");
+
+function isSelectorTerm(term: string): boolean {
+  const [key = "", value = "", ...rest] = term.split("=");
+  return rest.length === 0 && typedLabelsSchema.safeParse({ [key]: value }).success;
+}
+
+export const selectorSchema = z
+  .string()
+  .max(1_024)
+  .refine(
+    (selector) => selector.split(",").every(isSelectorTerm),
+    "must be key=value or key, separated by commas",
+  );
+
+export const placementSchema = z.discriminatedUnion("kind", [
+  z.strictObject({ kind: z.literal("anywhere") }),
+  z.strictObject({ kind: z.literal("all") }),
+  z.strictObject({
+    kind: z.literal("nodes"),
+    nodes: z.array(nodeIdSchema).min(1).max(256).describe("The nodes to run on, in this order"),
+  }),
+  z.strictObject({
+    kind: z.literal("selector"),
+    selector: selectorSchema.describe("Run on every node with these labels, such as room=garden"),
+  }),
+  z.strictObject({
+    kind: z.literal("cluster"),
+    cluster: dnsLabelSchema.describe("Run in this Kubernetes cluster, as a Job or CronJob"),
+  }),
+]);
+export type Placement = z.infer<typeof placementSchema>;
+
+const pinSchema = z.string().regex(/^GPIO(0|[1-9]\d?)$/, "must be a pin such as GPIO17");
+const onExpire = z
+  .enum(["input", "low", "high"])
+  .optional()
+  .describe("The pin's state once the run has ended");
+const activeLow = z.boolean().optional().describe("Invert the pin's level");
+
+const pinSettingsSchema = z.discriminatedUnion("mode", [
+  z.strictObject({ mode: z.literal("input"), activeLow, pull: z.enum(["none", "up", "down"]).optional() }),
+  z.strictObject({
+    mode: z.literal("output"),
+    activeLow,
+    initial: z.enum(["low", "high"]).optional(),
+    onExpire,
+  }),
+  z.strictObject({ mode: z.literal("pwm"), onExpire }),
+]);
+
+export const needsSchema = z.strictObject({
+  cpuCores: z
+    .number()
+    .min(0.01)
+    .max(256)
+    .optional()
+    .describe("CPU cores to reserve, such as 0.5; also the job's limit"),
+  memoryBytes: integer(4 * 1024 ** 2, 1024 ** 4, " of bytes")
+    .optional()
+    .describe("Memory to reserve; also the job's limit"),
+  architecture: z.enum(["arm", "arm64", "x64"]).optional().describe("The node's CPU architecture"),
+  labels: selectorSchema.optional().describe("Labels that the node must have, such as room=garden"),
+  pins: z.array(pinSchema).max(32).optional().describe("Pins that must be free, such as GPIO17"),
+  pinSettings: z
+    .record(pinSchema, pinSettingsSchema)
+    .optional()
+    .describe("How the run uses each of its pins; as an input by default"),
+  devices: z
+    .array(
+      z
+        .string()
+        .regex(
+          /^(i2c-\d{1,2}:0x[0-7][0-9a-f]|spi-\d{1,2}\.\d)$/,
+          "must be a device such as i2c-1:0x48 or spi-0.0",
+        ),
+    )
+    .max(16)
+    .optional()
+    .describe("Devices that must be free, such as i2c-1:0x48 or spi-0.0"),
+});
+export type Needs = z.infer<typeof needsSchema>;
+
+export const scheduleSchema = z.strictObject({
+  cron: z.string().trim().min(1).max(200).describe("Five cron fields such as “30 2 * * *”, or @daily"),
+  timeZone: z.string().min(1).max(64).default("UTC").describe("An IANA time zone, such as Europe/Berlin"),
+  missed: z
+    .enum(["run-once", "skip"])
+    .default("run-once")
+    .describe("After runs were missed: catch up with one run, or wait for the next"),
+  overlap: z
+    .enum(["skip", "queue", "replace", "allow"])
+    .default("skip")
+    .describe("What happens to a run that is due while the previous one has not ended"),
+});
+export type Schedule = z.infer<typeof scheduleSchema>;
+
+const envSchema = z
+  .record(
+    z
+      .string()
+      .regex(/^[A-Za-z_]\w{0,127}$/, "must be a variable name such as LOG_LEVEL")
+      .refine((name) => !name.startsWith(RESERVED_ENV_PREFIX), `must not start with ${RESERVED_ENV_PREFIX}`),
+    text(8_192),
+  )
+  .refine((env) => Object.keys(env).length <= 128, "must have at most 128 variables");
+
+/** The fields of a job. The peer also checks how they combine, and the cron expression. */
+export const jobSpecSchema = z.strictObject({
+  name: jobNameSchema
+    .optional()
+    .describe("Required for a schedule or service, which replaces the job of the same name"),
+  command: z
+    .array(text(8_192))
+    .max(256)
+    .default([])
+    .describe("The program and its arguments; with a script, its arguments; with an image, its command"),
+  script: text(32_768)
+    .min(1)
+    .optional()
+    .describe("The text of a script; /bin/sh runs it unless it starts with #!"),
+  image: z
+    .string()
+    .regex(/^[a-z0-9][\w.:/@-]{0,254}$/, "must be a container image such as docker.io/library/alpine:3")
+    .optional()
+    .describe("A container image"),
+  placement: placementSchema.default({ kind: "anywhere" }).describe("Where the job runs"),
+  needs: needsSchema.default({}),
+  schedule: scheduleSchema.optional(),
+  service: z.boolean().default(false).describe("Keep the job running: restart it whenever it ends"),
+  priority: integer(-100, 100).default(0).describe("Order among waiting jobs; higher goes first"),
+  timeLimitMs: duration(SECOND_MS, 365 * DAY_MS)
+    .optional()
+    .describe("Stop a run that takes longer"),
+  startWithinMs: duration(SECOND_MS, 7 * DAY_MS)
+    .optional()
+    .describe("Give up on a run that cannot start within this time"),
+  retries: integer(0, 100).default(0).describe("How often to repeat a run that fails"),
+  retryDelayMs: duration(0, DAY_MS)
+    .default(SECOND_MS)
+    .describe("The wait before the first retry or restart; it doubles with each failure"),
+  maxParallel: integer(1, 256).optional().describe("Run on at most this many nodes at a time"),
+  reschedule: z
+    .boolean()
+    .default(true)
+    .describe("Start an “anywhere” job again on another node if its own is lost"),
+  leaseMs: duration(5 * SECOND_MS, 300 * SECOND_MS)
+    .default(30 * SECOND_MS)
+    .describe("How long an “anywhere” job keeps running on a node that is cut off"),
+  asRoot: z.boolean().default(false).describe("Run as root, on nodes that allow it"),
+  env: envSchema.default({}).describe("Environment variables"),
+  inputs: inputFilesSchema.default([]).describe("Uploaded files to put into the working directory"),
+  outputs: outputNamesSchema.default([]).describe("Files to keep from the working directory"),
+});
+export type JobSpec = z.output<typeof jobSpecSchema>;
+export type JobSpecInput = z.input<typeof jobSpecSchema>;
+
+/** `once` is a one-off job. The other two are standing jobs, which last until they are deleted. */
+export const jobKindSchema = z.enum(["once", "schedule", "service"]);
+export type JobKind = z.infer<typeof jobKindSchema>;
+
+export function jobKindOf({ schedule, service }: Pick<JobSpec, "schedule" | "service">): JobKind {
+  if (service) return "service";
+  return schedule === undefined ? "once" : "schedule";
+}

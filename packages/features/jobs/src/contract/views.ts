@@ -1,0 +1,161 @@
+// What the mesh reports about jobs and their runs.
+import { correlationIdSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { jobKindSchema, jobSpecSchema, placementSchema, scheduleSchema } from "./spec.ts";
+
+/** A ULID for a one-off job, and the name for a standing one. */
+export const jobIdSchema = z
+  .string()
+  .regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, "must be the id of a job, or the name of a schedule or service");
+
+export const runIdSchema = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,79}$/, "must be the id of a run");
+
+export const MAX_REASON_LENGTH = 1_000;
+const reasonSchema = z.string().max(MAX_REASON_LENGTH);
+
+/** `lost`: its node died, was cut off or was never reached. `skipped`: it was missed, or overlapped another run. */
+export const runStateSchema = z.enum([
+  "waiting",
+  "running",
+  "succeeded",
+  "failed",
+  "cancelled",
+  "lost",
+  "skipped",
+]);
+export type RunState = z.infer<typeof runStateSchema>;
+
+/** One execution of a job on one node. A retry is a new run. */
+export const runSchema = z.object({
+  id: runIdSchema,
+  job: jobIdSchema,
+  /** Null for a run in a cluster. */
+  node: nodeIdSchema.nullable(),
+  nodeName: z.string().max(253),
+  cluster: z.string().max(63).optional(),
+  /** Counts from 1, for each node and scheduled time. An “anywhere” job counts across nodes. */
+  attempt: z.int().positive(),
+  state: runStateSchema,
+  /** Why it waits, or why it did not succeed. */
+  reason: reasonSchema.nullable(),
+  exitCode: z.int().nullable(),
+  /** The signal that ended it, such as `SIGKILL`. */
+  signal: z.string().max(16).nullable(),
+  /** Null unless the job has a schedule. */
+  scheduledFor: timestampSchema.nullable(),
+  createdAt: timestampSchema,
+  startedAt: timestampSchema.nullable(),
+  endedAt: timestampSchema.nullable(),
+  /** Null unless it is a run of an “anywhere” job. */
+  fencingToken: z.string().max(40).nullable(),
+  /** Whether its node enforces CPU and memory limits. Null until it starts. */
+  enforcesLimits: z.boolean().nullable(),
+});
+export type Run = z.infer<typeof runSchema>;
+
+export function hasRunEnded({ state }: Pick<Run, "state">): boolean {
+  return state !== "waiting" && state !== "running";
+}
+
+/** Only one-off jobs end. `scheduled`: it has a schedule, and no run is due. */
+export const jobStateSchema = z.enum([
+  "waiting",
+  "running",
+  "scheduled",
+  "paused",
+  "succeeded",
+  "failed",
+  "cancelled",
+]);
+export type JobState = z.infer<typeof jobStateSchema>;
+
+export function hasJobEnded({ state }: { readonly state: JobState }): boolean {
+  return state === "succeeded" || state === "failed" || state === "cancelled";
+}
+
+/** A job without its command and environment, which need a right of their own. */
+export const jobSchema = z.object({
+  id: jobIdSchema,
+  name: z.string().max(63),
+  kind: jobKindSchema,
+  state: jobStateSchema,
+  /** Why it waits or has failed, such as `pi-c: not enough memory`. */
+  reason: reasonSchema.nullable(),
+  placement: placementSchema,
+  /** The nodes that each run it. Empty if it runs anywhere or in a cluster. */
+  targets: z.array(z.object({ id: nodeIdSchema, name: z.string() })),
+  schedule: scheduleSchema.nullable(),
+  nextRunAt: timestampSchema.nullable(),
+  priority: z.int(),
+  submittedBy: z.string().max(256),
+  submittedAt: timestampSchema,
+  /** The events of its runs carry this id, on every node. */
+  correlationId: correlationIdSchema,
+  /** The latest run on each node; for an “anywhere” job, the latest of all. */
+  latestRuns: z.array(runSchema),
+});
+export type Job = z.infer<typeof jobSchema>;
+
+/** Nodes that did not answer, so their jobs, runs or output may be missing. */
+export const unreachableSchema = z.array(
+  z.object({ id: nodeIdSchema, name: z.string(), reason: z.string() }),
+);
+export type Unreachable = z.infer<typeof unreachableSchema>;
+
+export const jobDetailsSchema = jobSchema.extend({
+  /** Null unless the caller may `get` the resource `job-execution`. */
+  spec: jobSpecSchema.nullable(),
+  secretNames: z.array(z.string()),
+  unreachable: unreachableSchema,
+});
+export type JobDetails = z.infer<typeof jobDetailsSchema>;
+
+export const placementPreviewSchema = z.object({
+  /** The nodes that the placement covers, best first. */
+  nodes: z.array(
+    z.object({
+      id: nodeIdSchema,
+      name: z.string(),
+      /** Whether the job would be sent to this node. */
+      isChosen: z.boolean(),
+      /** Why it cannot start there now, such as `not enough memory`. Empty if it can. */
+      reasons: z.array(z.string()),
+      /** Null if the node did not answer. */
+      enforcesLimits: z.boolean().nullable(),
+    }),
+  ),
+  /** The next five times of a schedule. */
+  nextRuns: z.array(timestampSchema),
+});
+export type PlacementPreview = z.infer<typeof placementPreviewSchema>;
+
+export const outputChunkSchema = z.object({
+  run: runIdSchema,
+  /** `system` is a notice from the peer, for example that output was discarded. */
+  stream: z.enum(["stdout", "stderr", "system"]),
+  /** The bytes as the job wrote them. A chunk may end within a line or a character. */
+  base64: z.base64(),
+});
+export type OutputChunk = z.infer<typeof outputChunkSchema>;
+
+export const outputPageSchema = z.object({
+  chunks: z.array(outputChunkSchema),
+  /** Send it with the next request to continue from here. */
+  cursor: z.string().max(256),
+  /** Whether the run has ended and this is the last of its output. */
+  isDone: z.boolean(),
+});
+export type OutputPage = z.infer<typeof outputPageSchema>;
+
+export const jobProgressSchema = z.object({
+  job: jobSchema,
+  /** Runs that are new or have changed. A run is listed no later than its first chunk, and ends no earlier than its last. */
+  runs: z.array(runSchema),
+  chunks: z.array(outputChunkSchema),
+  unreachable: unreachableSchema,
+  /** Send it with the next request to the same node, within a minute. */
+  cursor: z.string(),
+  /** Whether the job has ended and all output within reach has been sent. */
+  isDone: z.boolean(),
+});
+export type JobProgress = z.infer<typeof jobProgressSchema>;

@@ -1,0 +1,96 @@
+import type { NodeId } from "@pi-controller/schema";
+import { hasRunEnded } from "../contract/views.ts";
+import { JobLoops, type Loop } from "../job-loops.ts";
+import type { InputOf } from "../messages.ts";
+import { isStanding } from "../model/definition.ts";
+import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
+import { Delivery, type DeliveryComponents } from "./delivery.ts";
+import { Placer, type PlacerComponents } from "./placer.ts";
+import { WaitingLines } from "./waiting-lines.ts";
+
+export interface CustodianComponents
+  extends Omit<DeliveryComponents, "peers">,
+    Omit<PlacerComponents, "lines" | "placed">,
+    Pick<SchedulerContext, "logger"> {
+  readonly attachments?: Pick<AttachmentsPort, "inputs"> | undefined;
+}
+
+/** Sees to it that the jobs in this node's custody run somewhere, or are reported as lost. */
+export class Custodian {
+  readonly #components: CustodianComponents;
+  readonly #loops: JobLoops;
+  readonly #lines: WaitingLines;
+  readonly #placed = new Map<string, NodeId>();
+
+  constructor(components: CustodianComponents) {
+    this.#components = components;
+    this.#loops = new JobLoops(components, (loop) => this.#keep(loop));
+    this.#lines = new WaitingLines((id) => this.#loops.wake(id));
+  }
+
+  /** The number of jobs in custody. */
+  get jobs(): number {
+    return this.#loops.size;
+  }
+
+  /** The number of jobs that fit on no node at the moment. */
+  get unplacedJobs(): number {
+    return this.#lines.size;
+  }
+
+  start(): void {
+    for (const { id } of this.#components.store.jobsWithDuty("custody")) this.#loops.ensure(id);
+  }
+
+  stop(): Promise<void> {
+    return this.#loops.stop();
+  }
+
+  /** Takes a stored job into custody. */
+  attend(id: string): void {
+    this.#loops.ensure(id);
+  }
+
+  wake(id: string): void {
+    this.#loops.wake(id);
+  }
+
+  wakeAll(): void {
+    this.#loops.wakeAll();
+  }
+
+  /** Call it when a node may have room. */
+  offerWaitingJobs(): void {
+    this.#lines.advance();
+  }
+
+  /** Takes in what a node says about its runs. */
+  receive(report: InputOf<"jobs.report">, from: NodeId): void {
+    const { journal, members, nodes, store } = this.#components;
+    const job = store.job(report.job);
+    if (job === undefined || job.state === "deleted" || !members.custodiansOf(job).includes(nodes.self))
+      return;
+    if (job.targets.length > 0 && !job.targets.includes(from)) return;
+    journal.absorb(job, from, report);
+    if (job.targets.length === 0) this.#loops.wake(job.id);
+    if (report.runs.some(hasRunEnded)) this.offerWaitingJobs();
+  }
+
+  async #keep(loop: Loop): Promise<void> {
+    const { attachments, logger, store } = this.#components;
+    const { id, signal } = loop;
+    const inputs = store.job(id)?.spec.inputs ?? [];
+    if (inputs.length > 0 && store.job(id)?.state === "active") {
+      // A copy here lets the job start even if the node that took the upload is gone.
+      attachments?.inputs.fetch(inputs, signal).catch((error: unknown) => {
+        logger.info({ error, job: id }, "Could not copy a job's input files");
+      });
+    }
+    await new Placer({ ...this.#components, lines: this.#lines, placed: this.#placed }, loop).run();
+    const job = store.job(id);
+    if (job !== undefined && !isStanding(job) && (job.targets.length > 0 || job.state !== "active")) {
+      await new Delivery(this.#components, loop).run();
+    }
+    store.setDuty(id, "custody", false);
+  }
+}

@@ -1,0 +1,191 @@
+import { unlessLate } from "@pi-controller/runtime";
+import type { JobStore } from "../history/job-store.ts";
+import type { Loop } from "../job-loops.ts";
+import { type AcceptedJob, isStanding, runsAnywhere } from "../model/definition.ts";
+import { type DueWork, dueWork, timeUntilScheduled } from "../model/due-work.ts";
+import { mismatches } from "../model/placement.ts";
+import { type Progress, unfinishedAttempt } from "../model/progress.ts";
+import { type Ending, endRun, type RunRecord } from "../model/runs.ts";
+import type { SchedulerContext } from "../ports.ts";
+import type { JobLock } from "./job-lock.ts";
+import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";
+
+/** Timers follow the monotonic clock, so this is how soon a jump of the wall clock, or a new label, is noticed. */
+const RECHECK_MS = 30_000;
+/** Enough for the runner to say that a run has ended. */
+const SETTLE_MS = 2_000;
+
+export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
+  readonly store: JobStore;
+}
+
+const cancelled = (reason: string): Ending => ({ state: "cancelled", reason });
+
+/** Does this node's part of one job: starts a task for each slot that is due, and stops those that are no longer wanted. */
+export class JobWorker {
+  readonly #components: JobWorkerComponents;
+  readonly #loop: Loop;
+  readonly #lock: JobLock | undefined;
+  readonly #tasks = new Map<Task, Promise<void>>();
+  /** Aborts with the error of a task, so that the loop starts over from the store. */
+  readonly #failure = new AbortController();
+  readonly #signal: AbortSignal;
+  #queuedMs: number | undefined;
+  /** When the job was last seen not to select this node. Earlier times were not this node's to run. */
+  #unselectedAtMs = 0;
+
+  /** @param lock the job's, if it runs anywhere. The worker then ends as soon as it has no task */
+  constructor(components: JobWorkerComponents, loop: Loop, lock: JobLock | undefined) {
+    this.#components = components;
+    this.#loop = loop;
+    this.#lock = lock;
+    this.#signal = AbortSignal.any([loop.signal, this.#failure.signal]);
+  }
+
+  /** Resolves when this node has nothing more to do for the job. */
+  async run(): Promise<void> {
+    const { clock, nodes, store } = this.#components;
+    const { id, wakeup } = this.#loop;
+    try {
+      for (const run of store.openRuns(id, nodes.self)) this.#launch(this.#job(), run);
+      // Runs that ended while the peer was away must not count as overlapping a time that is due.
+      const settled = Promise.all(this.#tasks.values());
+      if (this.#tasks.size > 0 && this.#job().spec.schedule !== undefined) {
+        await unlessLate<unknown>(clock, SETTLE_MS, settled, async () => undefined);
+      }
+      for (;;) {
+        this.#signal.throwIfAborted();
+        const job = this.#job();
+        const sleepMs = this.#step(job);
+        if (this.#tasks.size === 0 && !this.#expectsWork(job)) return;
+        await wakeup.sleep(sleepMs, this.#signal);
+      }
+    } finally {
+      this.#failure.abort();
+      await Promise.all(this.#tasks.values());
+    }
+  }
+
+  /** @returns the number of runs that are being stopped */
+  stopRuns(ending: Ending): number {
+    for (const task of this.#tasks.keys()) task.stop(ending);
+    return this.#tasks.size;
+  }
+
+  #job(): AcceptedJob {
+    const job = this.#components.store.job(this.#loop.id);
+    if (job === undefined) throw new Error(`The job ${this.#loop.id} is not in the store`);
+    return job;
+  }
+
+  #expectsWork(job: AcceptedJob): boolean {
+    if (job.state !== "active") return false;
+    if (this.#lock !== undefined) return !this.#lock.isHeld && !this.#lock.isLost;
+    return isStanding(job) && !runsAnywhere(job);
+  }
+
+  /** @returns how long nothing needs doing, in ms */
+  #step(job: AcceptedJob): number {
+    const { journal, now, trust } = this.#components;
+    const isSelected = this.#isSelected(job);
+    for (const task of this.#tasks.keys()) {
+      const ending = this.#reasonToStop(job, task, isSelected);
+      if (ending === undefined) task.wakeup.wake();
+      else task.stop(ending);
+    }
+    if (!isSelected && this.#lock === undefined) this.#unselectedAtMs = now();
+    const isClockUnknown = job.spec.schedule !== undefined && trust.clock.status().basis === "unknown";
+    if (job.state !== "active" || !isSelected || isClockUnknown || this.#lock?.isHeld === false)
+      return RECHECK_MS;
+
+    const stored = journal.progressOf(job);
+    const progress = {
+      ...stored,
+      cursorMs: Math.max(stored.cursorMs, job.spec.schedule ? this.#responsibleSinceMs(stored) : 0),
+    };
+    // A target has accepted its job in time, and may wait longer than that for its turn.
+    const timing = this.#lock === undefined ? { ...job, expiresAtMs: null } : job;
+    const situation = { nowMs: now(), isBusy: this.#tasks.size > 0, queuedUntilMs: this.#queuedMs };
+    const work = dueWork(timing, progress, situation);
+    this.#apply(job, progress, work);
+    const cursorMs = work.queuedMs ?? work.cursorMs;
+    return Math.min(timeUntilScheduled(job, { ...progress, cursorMs }, now()), RECHECK_MS);
+  }
+
+  /** A target does not catch up on times from before it joined the mesh or was selected. */
+  #responsibleSinceMs({ cursorMs }: Progress): number {
+    const { nodes, now, trust } = this.#components;
+    // A membership can be signed again later, so its date counts only until this node has dealt with a time.
+    if (this.#lock !== undefined || cursorMs > 0) return this.#unselectedAtMs;
+    const joinedAtMs = Date.parse(trust.view.members.get(nodes.self)?.issuedAt ?? "");
+    return Math.max(this.#unselectedAtMs, joinedAtMs <= now() ? joinedAtMs : 0);
+  }
+
+  #apply(job: AcceptedJob, progress: Progress, { cursorMs, queuedMs, skipped, start }: DueWork): void {
+    const { journal, nodes, now, store } = this.#components;
+    if (queuedMs !== undefined) this.#queuedMs = queuedMs;
+    if (queuedMs !== undefined && job.spec.schedule?.overlap === "replace") {
+      this.stopRuns(cancelled("replaced by the next scheduled run"));
+    }
+    // After the clock was corrected, times can come due that have been dealt with.
+    const isNew = ({ id }: RunRecord): boolean => store.run(id) === undefined;
+    const skips = skipped
+      .map(({ reason, slot }) =>
+        endRun(journal.newRun(job, { slot, attempt: 1, failures: 0 }), { state: "skipped", reason }, now()),
+      )
+      .filter(isNew);
+    const runs = (start === undefined ? [] : [journal.newRun(job, start)]).filter(isNew);
+    const abandoned = this.#tasks.size === 0 ? unfinishedAttempt(progress) : undefined;
+    let latest: Progress["latest"];
+    if (start !== undefined && runs.length > 0) latest = { ...start, node: nodes.self, phase: "pending" };
+    else if (abandoned !== undefined && (job.spec.schedule !== undefined || !job.spec.reschedule)) {
+      latest = { ...abandoned, phase: "done", outcome: { state: "lost", exitCode: null } };
+    }
+    if (latest === undefined && cursorMs === progress.cursorMs) return;
+    journal.record(job, {
+      runs: [...skips, ...runs],
+      progress: { revision: job.revision, cursorMs, ...(latest && { latest }) },
+    });
+    for (const run of runs) this.#launch(job, run);
+  }
+
+  #launch(job: AcceptedJob, run: RunRecord): void {
+    const task = new Task(this.#components, job, run, this.#lock);
+    const ended = task
+      .run(this.#signal)
+      .catch((error: unknown) => this.#failure.abort(error))
+      .finally(() => {
+        this.#tasks.delete(task);
+        this.#loop.wakeup.wake();
+      });
+    this.#tasks.set(task, ended);
+  }
+
+  #isSelected(job: AcceptedJob): boolean {
+    const { members, nodes } = this.#components;
+    const { placement } = job.spec;
+    if (this.#lock !== undefined) {
+      // A new revision may need another node, so it is offered afresh.
+      return runsAnywhere(job) && job.revision === this.#lock.revision;
+    }
+    if (!isStanding(job)) return job.targets.includes(nodes.self);
+    if (placement.kind === "nodes") return placement.nodes.includes(nodes.self);
+    if (placement.kind !== "all" && placement.kind !== "selector") return false;
+    const facts = members.ownFacts();
+    return (
+      (placement.kind === "all" || facts.hasLabels(placement.selector)) &&
+      mismatches(job.spec, facts).length === 0
+    );
+  }
+
+  /** A scheduled run may finish after its job was paused or changed. */
+  #reasonToStop(job: AcceptedJob, task: Task, isSelected: boolean): Ending | undefined {
+    if (job.state === "cancelled" || job.state === "deleted") return cancelled(`the job was ${job.state}`);
+    if (this.#lock?.isLost) return LOCK_LOST;
+    if (runsAnywhere(job) !== (this.#lock !== undefined)) return cancelled("the job's placement has changed");
+    if (!task.job.spec.service && !job.spec.service) return undefined;
+    if (task.slot !== job.revision)
+      return cancelled(`the job was ${job.state === "paused" ? "paused" : "changed"}`);
+    return isSelected ? undefined : cancelled("the job no longer selects this node");
+  }
+}

@@ -1,0 +1,41 @@
+import type { JobSpec } from "../contract/spec.ts";
+import type { AcceptedJob } from "../model/definition.ts";
+import type { RunRecord } from "../model/runs.ts";
+import type { Program, RunRequest } from "../runner/runner.ts";
+import type { Supplies } from "./supplies.ts";
+
+/** What the runner is asked to do for a run, apart from its deadline. */
+export function runRequestOf(
+  { correlationId, id, spec }: AcceptedJob,
+  run: RunRecord,
+  supplies: Supplies,
+): RunRequest {
+  const { asRoot, env, name, needs, outputs, timeLimitMs } = spec;
+  return {
+    ...supplies,
+    id: run.id,
+    program: programOf(spec),
+    env: {
+      ...env,
+      ...supplies.env,
+      PI_CONTROLLER_JOB_ID: id,
+      PI_CONTROLLER_JOB_NAME: name,
+      PI_CONTROLLER_RUN_ID: run.id,
+      PI_CONTROLLER_ATTEMPT: String(run.attempt),
+      PI_CONTROLLER_NODE_ID: run.node,
+      PI_CONTROLLER_NODE_NAME: run.nodeName,
+      PI_CONTROLLER_CORRELATION_ID: correlationId,
+      ...(run.scheduledFor !== null && { PI_CONTROLLER_SCHEDULED_FOR: run.scheduledFor }),
+      ...(run.fencingToken !== null && { PI_CONTROLLER_FENCING_TOKEN: run.fencingToken }),
+    },
+    limits: { memoryBytes: needs.memoryBytes, cpus: needs.cpuCores },
+    timeLimitMs,
+    outputs,
+    asRoot,
+  };
+}
+
+function programOf({ command, image, script }: JobSpec): Program {
+  if (script !== undefined) return { kind: "script", text: script, args: command };
+  return image === undefined ? { kind: "command", argv: command } : { kind: "image", image, args: command };
+}

@@ -1,0 +1,110 @@
+import { MeshError } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import { triggerJob } from "../contract/index.ts";
+import type { SchedulerPorts } from "../scheduler.ts";
+import { TestMesh } from "../testing/test-mesh.ts";
+
+async function meshWith(ports: Partial<SchedulerPorts>): Promise<TestMesh> {
+  const mesh = await TestMesh.start(["pi-a"]);
+  await mesh.kill("pi-a");
+  mesh.node("pi-a").ports = ports;
+  await mesh.boot("pi-a");
+  return mesh;
+}
+
+it("waits for a run's secrets, and keeps them out of the job, the document and the events", async () => {
+  const binding = { names: ["KEY"], digest: "a".repeat(64), keepers: [] };
+  const admitted: string[] = [];
+  let isKeeperBack = false;
+  const mesh = await meshWith({
+    attachments: {
+      inputs: { fetch: async () => [] },
+      secrets: {
+        distribute: async () => binding,
+        admit: async (_binding, lock) => void admitted.push(lock),
+        async obtain(job, _binding, lock = "") {
+          if (!isKeeperBack) throw new MeshError("UNAVAILABLE", "No keeper answers");
+          return job === "nightly" && admitted.includes(lock) ? { KEY: "hunter2" } : {};
+        },
+      },
+    },
+  });
+  await mesh.submit({
+    name: "nightly",
+    command: ["true"],
+    schedule: { cron: "@daily" },
+    secrets: { KEY: "hunter2" },
+  });
+  const { id } = await mesh.call(triggerJob, { id: "nightly" });
+  await mesh.clock.advance(10_000);
+  expect(await mesh.job(id)).toMatchObject({
+    state: "waiting",
+    reason: "pi-a: No keeper answers",
+    secretNames: ["KEY"],
+  });
+  isKeeperBack = true;
+  await mesh.clock.advance(10_000);
+  expect(mesh.started).toMatchObject([{ request: { secrets: { KEY: "hunter2" } } }]);
+  expect(JSON.stringify([await mesh.job(id), mesh.records.all(), mesh.events, mesh.problems])).not.toContain(
+    "hunter2",
+  );
+  expect(mesh.node("pi-a").peer?.scheduler.needs(binding.digest)).toBe(true);
+});
+
+it("waits for a pin, holds it across a restart, and frees it when the run ends", async () => {
+  const held = new Set(["somebody"]);
+  const resumed: string[] = [];
+  const mesh = await meshWith({
+    pins: {
+      taken: async () => (held.size > 0 ? ["GPIO17"] : []),
+      async hold({ id }) {
+        held.add(id);
+        return { GPIO17_SOCKET: "/pins/gpio17" };
+      },
+      async resume(id) {
+        resumed.push(id);
+        return {};
+      },
+      release: async (id) => void held.delete(id),
+    },
+  });
+  const { id } = await mesh.submit({
+    command: ["sleep", "60"],
+    placement: { kind: "all" },
+    needs: { pins: ["GPIO17"] },
+  });
+  expect(await mesh.job(id)).toMatchObject({ reason: "pi-a: GPIO17 is in use" });
+  held.clear();
+  await mesh.clock.advance(10_000);
+  expect(mesh.started).toMatchObject([
+    { request: { hasPins: true, env: { GPIO17_SOCKET: "/pins/gpio17" } } },
+  ]);
+  await mesh.kill("pi-a");
+  await mesh.boot("pi-a");
+  await mesh.clock.advance(1_000);
+  expect(resumed).toEqual([mesh.started[0]?.request.id]);
+  await mesh.clock.advance(60_000);
+  expect(held.size).toBe(0);
+  const [counter] = mesh.node("pi-a").peer?.scheduler.metrics() ?? [];
+  expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
+});
+
+it("says to submit a job with pins again once its signature has ended", async () => {
+  const none = async () => ({});
+  const mesh = await meshWith({
+    pins: { taken: async () => [], hold: none, resume: none, release: async () => undefined },
+  });
+  const { id } = await mesh.submit({
+    name: "pump",
+    command: ["true"],
+    schedule: { cron: "* * * * *" },
+    needs: { pins: ["GPIO17"] },
+  });
+  await mesh.kill("pi-a");
+  mesh.node("pi-a").database?.exec("UPDATE jobs SET signature = 'ended'");
+  await mesh.boot("pi-a");
+  await mesh.clock.advance(70_000);
+  expect(await mesh.runs(id)).toMatchObject([
+    { state: "failed", reason: expect.stringContaining("submit the job again") },
+  ]);
+});

@@ -1,0 +1,93 @@
+// What a run is given besides its program: input files, secrets and pins.
+import type { Requester } from "@pi-controller/procedures";
+import { abortable, sleep } from "@pi-controller/runtime";
+import { type ErrorCode, MeshError } from "@pi-controller/schema";
+import { type AcceptedJob, digestOf, lockNameOf, runsAnywhere } from "../model/definition.ts";
+import { resourcesOf } from "../model/placement.ts";
+import type { AttachmentsPort, PinsPort, SchedulerContext } from "../ports.ts";
+import type { RunRequest } from "../runner/runner.ts";
+
+const RETRY_MS = 3_000;
+/** The nodes that have a file or a secret may be away, and a pin may just have been taken. */
+const PASSING: readonly ErrorCode[] = ["UNAVAILABLE", "NOT_FOUND", "ALREADY_EXISTS"];
+
+export interface SupplyComponents extends Pick<SchedulerContext, "clock" | "evidence"> {
+  readonly attachments?: AttachmentsPort | undefined;
+  readonly pins?: PinsPort | undefined;
+}
+
+export type Supplies = Pick<RunRequest, "env" | "hasPins" | "inputs" | "secrets">;
+
+export interface SupplyRequest {
+  readonly job: AcceptedJob;
+  readonly runId: string;
+  readonly onBlocked: (reason: string) => void;
+}
+
+/**
+ * Gathers a run's supplies, and waits for those that are not available yet. An "anywhere" job needs its lock for this.
+ *
+ * @throws MeshError if one is refused for good; the signal's reason
+ */
+export async function gatherSupplies(
+  components: SupplyComponents,
+  request: SupplyRequest,
+  signal: AbortSignal,
+): Promise<Supplies> {
+  for (;;) {
+    try {
+      const attachments = await fetchAttachments(components, request.job, signal);
+      return { ...attachments, ...(await holdPins(components, request)) };
+    } catch (error) {
+      if (!(error instanceof MeshError && PASSING.includes(error.code)) || signal.aborted) throw error;
+      request.onBlocked(error.message);
+      await sleep(components.clock, RETRY_MS, signal);
+    }
+  }
+}
+
+/** @returns the port if the job has pins or devices, so that other jobs never touch their owner */
+export function pinsFor({ pins }: SupplyComponents, { spec }: AcceptedJob): PinsPort | undefined {
+  return resourcesOf(spec).length > 0 ? pins : undefined;
+}
+
+async function fetchAttachments(
+  { attachments }: SupplyComponents,
+  job: AcceptedJob,
+  signal: AbortSignal,
+): Promise<Supplies> {
+  const { copyOf, id, secrets, spec } = job;
+  if (secrets === undefined && spec.inputs.length === 0) return {};
+  if (attachments === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no secrets or files");
+  const inputs = await attachments.inputs.fetch(spec.inputs, signal);
+  if (secrets === undefined) return { inputs };
+  const lock = runsAnywhere(job) ? lockNameOf(job) : undefined;
+  return {
+    inputs,
+    secrets: await abortable(attachments.secrets.obtain(copyOf ?? id, secrets, lock), signal),
+  };
+}
+
+async function holdPins(components: SupplyComponents, { job, runId }: SupplyRequest): Promise<Supplies> {
+  const pins = pinsFor(components, job);
+  if (pins === undefined) return {};
+  const { spec } = job;
+  const signer = await signerOf(components, job);
+  return {
+    env: await pins.hold({ id: runId, jobName: spec.name, needs: spec.needs }, signer),
+    hasPins: true,
+  };
+}
+
+/** Verified for each run, so that pins are never held with the rights of a user who has been removed. */
+async function signerOf({ evidence }: SupplyComponents, { signed }: AcceptedJob): Promise<Requester> {
+  try {
+    return await evidence.verifyIntent(signed.signature, digestOf(signed.text), { isLasting: true });
+  } catch (error) {
+    if (!(error instanceof MeshError && error.code === "UNAUTHENTICATED")) throw error;
+    throw new MeshError(
+      "UNAUTHENTICATED",
+      `pins need a valid signature, and the job's has ended, as after a change of password; submit the job again (${error.message})`,
+    );
+  }
+}

@@ -1,0 +1,70 @@
+import { join } from "node:path";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { ClusterAccess } from "@pi-controller/kube";
+import { labelMatcher } from "@pi-controller/roster";
+import { type AttachmentPorts, jobAttachments } from "./attachments.ts";
+import { jobsBackupPart } from "./backup-part.ts";
+import { withClusterJobs } from "./cluster/index.ts";
+import { lazyRunner } from "./lazy-runner.ts";
+import type { manifest } from "./manifest.ts";
+import { jobMetrics, NO_JOBS } from "./metrics.ts";
+import type { LocksPort } from "./ports.ts";
+import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
+import { SchedulerLoader } from "./scheduler-loader.ts";
+import { serveScheduler } from "./serve.ts";
+import { type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
+
+export interface JobsPorts extends Pick<AttachmentPorts, "vault">, Pick<TerminalPorts, "signAsUser"> {
+  readonly clusters: ClusterAccess;
+  readonly locks: LocksPort;
+  readonly pins: JobPinsPorts;
+}
+
+/**
+ * Jobs and terminals.
+ *
+ * @param options.directory is created on first use
+ */
+export function jobsFeature(
+  context: FeatureContext<typeof manifest>,
+  ports: JobsPorts,
+  { directory }: { readonly directory: string },
+): Feature {
+  const runner = lazyRunner(async () => {
+    const { createRunner } = await import("./runner/create-runner.ts");
+    return createRunner(context, { directory });
+  });
+  const pins = new JobPins(ports.pins, runner);
+  const loader: SchedulerLoader = new SchedulerLoader(context, {
+    databasePath: join(directory, "jobs.db"),
+    ports: () => ({ attachments, locks: ports.locks, pins, runner }),
+  });
+  const attachments = jobAttachments(
+    context,
+    {
+      vault: ports.vault,
+      // If the scheduler could not start, nothing is thrown away.
+      isNeeded: (sha256) => loader.loaded?.needs(sha256) ?? loader.hasJobs,
+      matches: (selector, node) => selector === "" || labelMatcher(selector)(context.roster.get(node).value),
+      lockHolder: async (name) => (await loader.load()).lockHolder(name),
+      outputFiles: (id) => runner.outputFiles(id),
+    },
+    directory,
+  );
+  const scheduling = serveScheduler(context, loader);
+  const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
+  const pinSockets = { name: "pins of jobs", start: async () => undefined, stop: () => pins.stop() };
+
+  return {
+    procedures: [
+      ...withClusterJobs(scheduling.procedures, { ...context, clusters: ports.clusters }),
+      ...attachments.procedures,
+      ...terminals.procedures,
+    ],
+    uploads: attachments.uploads,
+    downloads: attachments.downloads,
+    services: [pinSockets, ...attachments.services, loader, ...scheduling.services, ...terminals.services],
+    backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
+    metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
+  };
+}

@@ -1,0 +1,153 @@
+import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  followJob,
+  type Job,
+  type JobProgress,
+  type OutputChunk,
+  type Run,
+  readRunOutput,
+  type Unreachable,
+} from "../contract/index.ts";
+
+const LONG_POLL_MS = 5_000;
+const RETRY_DELAY_MS = 1_000;
+/** Long enough for a node to restart. */
+const MAX_RETRIES = 60;
+
+/** Port: the `call` of the SDK's client. */
+export interface JobCaller {
+  call<Input extends z.ZodObject, Output extends z.ZodType>(
+    definition: ProcedureDefinition<Input, Output>,
+    input: z.input<Input>,
+    options?: CallOptions,
+  ): Promise<z.output<Output>>;
+}
+
+interface CallOptions {
+  readonly signal?: AbortSignal;
+}
+
+/** A part of what a run wrote. It may end within a line or a character; see `OutputLines`. */
+export interface JobOutput {
+  readonly run: Run;
+  readonly stream: OutputChunk["stream"];
+  readonly bytes: Uint8Array;
+}
+
+export interface JobUpdate {
+  readonly job: Job;
+  /** The runs that are new or have changed. */
+  readonly runs: readonly Run[];
+  readonly output: readonly JobOutput[];
+  readonly unreachable: Unreachable;
+}
+
+/**
+ * Follows the state and output of all runs of a job until it ends, which a schedule or service never does. If the peer
+ * restarts meanwhile, it continues where it left off.
+ *
+ * @param id the job's id or name
+ * @throws MeshError the peer's error; UNAVAILABLE after a minute without an answer; CANCELLED when the signal aborts
+ */
+export async function* watchJob(
+  client: JobCaller,
+  id: string,
+  options: CallOptions = {},
+): AsyncGenerator<JobUpdate, void> {
+  const log = new ProgressLog();
+  let input: z.input<typeof followJob.input> = { id, waitMs: LONG_POLL_MS };
+  for (;;) {
+    let progress: JobProgress;
+    try {
+      progress = await retrying(() => client.call(followJob, input, options));
+    } catch (error) {
+      const hasExpired = error instanceof MeshError && error.code === "OUT_OF_RANGE";
+      if (!hasExpired || input.cursor === undefined) throw error;
+      input = { ...input, cursor: undefined };
+      log.rewind();
+      continue;
+    }
+    yield log.add(progress);
+    if (progress.isDone) return;
+    // By id, because the name may pass to a newer job.
+    input = { ...input, id: progress.job.id, cursor: progress.cursor };
+  }
+}
+
+/**
+ * Reads the output of one run from its beginning.
+ *
+ * @param options.follow wait for more until the run ends
+ * @throws MeshError NOT_FOUND; UNAVAILABLE if the run's node cannot be reached
+ */
+export async function* readOutput(
+  client: JobCaller,
+  run: Run,
+  { follow = false, ...options }: CallOptions & { readonly follow?: boolean } = {},
+): AsyncGenerator<readonly JobOutput[], void> {
+  const input = { id: run.job, run: run.id, node: run.node ?? undefined, waitMs: follow ? LONG_POLL_MS : 0 };
+  let cursor: string | undefined;
+  for (;;) {
+    const page = await client.call(readRunOutput, { ...input, cursor }, options);
+    yield page.chunks.map(({ base64, stream }) => ({ run, stream, bytes: bytesOf(base64) }));
+    if (page.isDone || (!follow && page.chunks.length === 0)) return;
+    ({ cursor } = page);
+  }
+}
+
+/** Remembers what has been reported, so that nothing is reported twice when the peer starts over. */
+class ProgressLog {
+  readonly #runs = new Map<string, Run>();
+  /** Byte counts, by run and stream. */
+  readonly #reported = new Map<string, number>();
+  readonly #received = new Map<string, number>();
+
+  rewind(): void {
+    this.#received.clear();
+  }
+
+  add({ chunks, job, runs: listed, unreachable }: JobProgress): JobUpdate {
+    const runs = listed.filter((run) => JSON.stringify(run) !== JSON.stringify(this.#runs.get(run.id)));
+    for (const run of runs) this.#runs.set(run.id, run);
+    return { job, runs, output: chunks.flatMap((chunk) => this.#unseen(chunk)), unreachable };
+  }
+
+  #unseen({ base64, run: id, stream }: OutputChunk): JobOutput[] {
+    const run = this.#runs.get(id);
+    const key = `${id} ${stream}`;
+    const bytes = bytesOf(base64);
+    const start = this.#received.get(key) ?? 0;
+    const seen = (this.#reported.get(key) ?? 0) - start;
+    this.#received.set(key, start + bytes.length);
+    if (run === undefined || seen >= bytes.length) return [];
+    this.#reported.set(key, start + bytes.length);
+    return [{ run, stream, bytes: bytes.subarray(seen) }];
+  }
+}
+
+async function retrying<T>(request: () => Promise<T>): Promise<T> {
+  for (let retries = 0; ; retries++) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!isTransient(error) || retries === MAX_RETRIES) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
+    }
+  }
+}
+
+function isTransient(error: unknown): boolean {
+  if (!(error instanceof MeshError)) return false;
+  return (
+    ["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(error.code) || error.details.retryAfterMs !== undefined
+  );
+}
+
+function bytesOf(base64: string): Uint8Array {
+  const text = atob(base64);
+  const bytes = new Uint8Array(text.length);
+  for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
+  return bytes;
+}

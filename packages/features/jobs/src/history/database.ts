@@ -1,0 +1,58 @@
+// The file in which a node keeps its jobs and runs.
+import type { DatabaseSync } from "node:sqlite";
+import { type DatabaseFile, openDatabase, type Tables } from "@pi-controller/database";
+
+const tables: Tables = {
+  version: 1,
+  // The store syncs the writes that promise something, and spares the card the others.
+  sync: "later",
+  maxBytes: 256 * 2 ** 20,
+  cacheBytes: 2 ** 20,
+  create: (database) =>
+    database.exec(`
+      CREATE TABLE jobs (
+        id TEXT PRIMARY KEY,
+        name TEXT NOT NULL,
+        state TEXT NOT NULL,
+        expires_ms INTEGER,
+        is_executing INTEGER NOT NULL DEFAULT 0,
+        is_in_custody INTEGER NOT NULL DEFAULT 0,
+        waiting_reason TEXT,
+        progress TEXT,
+        lease TEXT,
+        signature TEXT NOT NULL,
+        text TEXT NOT NULL
+      );
+      CREATE INDEX jobs_by_name ON jobs (name, id);
+      CREATE INDEX standing_jobs ON jobs (id) WHERE expires_ms IS NULL;
+      CREATE INDEX open_jobs ON jobs (id) WHERE is_executing OR is_in_custody;
+
+      CREATE TABLE runs (
+        sequence INTEGER PRIMARY KEY AUTOINCREMENT,
+        id TEXT NOT NULL UNIQUE,
+        job TEXT NOT NULL,
+        node TEXT NOT NULL,
+        slot INTEGER NOT NULL,
+        attempt INTEGER NOT NULL,
+        ended_ms INTEGER,
+        output_bytes INTEGER NOT NULL,
+        record TEXT NOT NULL
+      );
+      CREATE INDEX runs_by_attempt ON runs (job, node, slot, attempt);
+      CREATE INDEX runs_by_change ON runs (job, sequence);
+      CREATE INDEX runs_by_end ON runs (ended_ms, job);
+      CREATE INDEX runs_with_output ON runs (sequence, output_bytes) WHERE output_bytes > 0;
+
+      -- One-off jobs that have left the history, and must not be accepted again.
+      CREATE TABLE spent_jobs (id TEXT PRIMARY KEY, expires_ms INTEGER NOT NULL) WITHOUT ROWID;
+    `),
+};
+
+export function jobDatabaseFile(path: string): DatabaseFile {
+  return { path, name: "job database" };
+}
+
+/** @param path in an existing directory, or `:memory:` */
+export function openJobDatabase(path: string): DatabaseSync {
+  return openDatabase(jobDatabaseFile(path), tables, (database) => database);
+}

@@ -1,0 +1,238 @@
+import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { type AcceptedJob, parseJob, type SignedJob } from "../model/definition.ts";
+import { type Progress, parseNote } from "../model/progress.ts";
+import type { RunRecord } from "../model/runs.ts";
+import type { Lease } from "../ports.ts";
+import type { Sql } from "./sql.ts";
+
+/** What a node may have to do for a job: run it, or see that others do. */
+export type Duty = "execution" | "custody";
+
+const DUTY_COLUMN: Readonly<Record<Duty, string>> = { execution: "is_executing", custody: "is_in_custody" };
+
+/** Writes that belong together. */
+export interface JobUpdate {
+  readonly runs?: readonly RunRecord[];
+  readonly progress?: Progress | undefined;
+  /** The disk space that the output of the first run takes. */
+  readonly outputBytes?: number | undefined;
+  /** Whether it has to survive a power cut. */
+  readonly isDurable?: boolean | undefined;
+}
+
+export interface JobFilter {
+  readonly name?: string | undefined;
+  /** Only jobs with a lower id, which are older. */
+  readonly before?: string | undefined;
+  readonly limit: number;
+}
+
+/** The jobs that this node has accepted, its own runs, and copies of those that other nodes have reported to it. */
+export class JobStore {
+  readonly #sql: Sql;
+  readonly #parsed = new RecentMap<string, AcceptedJob>(256);
+  readonly #listeners = new Map<string, Set<() => void>>();
+
+  constructor(sql: Sql) {
+    this.#sql = sql;
+  }
+
+  /** Calls back when a job, its waiting reason or one of its runs changes. The listener must not throw. */
+  observe(id: string, listener: () => void): Unsubscribe {
+    const listeners = this.#listeners.get(id) ?? new Set();
+    this.#listeners.set(id, listeners.add(listener));
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(id);
+    };
+  }
+
+  job(id: string): AcceptedJob | undefined {
+    const cached = this.#parsed.get(id);
+    if (cached !== undefined) return cached;
+    const [row] = this.#sql.all<SignedJob>("SELECT text, signature FROM jobs WHERE id = ?", id);
+    const job = row && parseJob({ ...row });
+    if (job !== undefined) this.#parsed.set(id, job);
+    return job;
+  }
+
+  /** The schedules and services that have not been deleted. */
+  standingJobs(): AcceptedJob[] {
+    return this.#jobs("SELECT id FROM jobs WHERE expires_ms IS NULL AND state != 'deleted' ORDER BY id");
+  }
+
+  /** Includes deleted ones, which are kept so that an old revision cannot bring them back. They may be too many to parse. */
+  standingTexts(): { readonly id: string; readonly text: string }[] {
+    return this.#sql.all<{ id: string; text: string }>(
+      "SELECT id, text FROM jobs WHERE expires_ms IS NULL ORDER BY id",
+    );
+  }
+
+  /** Newest first. */
+  oneOffJobs({ before = "~", limit, name }: JobFilter): AcceptedJob[] {
+    const rest = "expires_ms IS NOT NULL AND id < ? ORDER BY id DESC LIMIT ?";
+    return name === undefined
+      ? this.#jobs(`SELECT id FROM jobs WHERE ${rest}`, before, limit)
+      : this.#jobs(`SELECT id FROM jobs WHERE name = ? AND ${rest}`, name, before, limit);
+  }
+
+  jobsWithDuty(duty: Duty): AcceptedJob[] {
+    return this.#jobs(
+      `SELECT id FROM jobs WHERE (is_executing OR is_in_custody) AND ${DUTY_COLUMN[duty]} = 1`,
+    );
+  }
+
+  /** Whether a one-off job has been here and has left the history. */
+  isSpent(id: string): boolean {
+    return this.#sql.all("SELECT 1 FROM spent_jobs WHERE id = ?", id).length > 0;
+  }
+
+  /** Durably adds or replaces a job, and adds to this node's duties for it. */
+  saveJob(job: AcceptedJob, duties: readonly Duty[]): void {
+    const { expiresAtMs, id, signed, spec, state } = job;
+    const save = (): void => {
+      this.#sql.run(
+        `INSERT INTO jobs (id, name, state, expires_ms, signature, text) VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE
+         SET state = excluded.state, signature = excluded.signature, text = excluded.text, waiting_reason = NULL`,
+        ...[id, spec.name, state, expiresAtMs, signed.signature, signed.text],
+      );
+      for (const duty of duties) this.setDuty(id, duty, true);
+    };
+    this.#sql.transaction(save, { isDurable: true });
+    this.#parsed.set(id, job);
+    this.#notify(id);
+  }
+
+  /** Removes a one-off job that has no runs left. */
+  forgetJob({ expiresAtMs, id }: Pick<AcceptedJob, "expiresAtMs" | "id">): void {
+    const forget = (): void => {
+      this.#sql.run("INSERT OR REPLACE INTO spent_jobs VALUES (?, ?)", id, expiresAtMs);
+      this.#sql.run("DELETE FROM jobs WHERE id = ?", id);
+    };
+    this.#sql.transaction(forget, { isDurable: false });
+    this.#parsed.delete(id);
+  }
+
+  setDuty(id: string, duty: Duty, hasDuty: boolean): void {
+    this.#sql.run(`UPDATE jobs SET ${DUTY_COLUMN[duty]} = ? WHERE id = ?`, Number(hasDuty), id);
+  }
+
+  progress(id: string): Progress {
+    return parseNote(this.#field(id, "progress"));
+  }
+
+  lease(id: string): Lease | undefined {
+    const text = this.#field(id, "lease");
+    return text === null ? undefined : (JSON.parse(text) as Lease);
+  }
+
+  /** Holding a lease implies the duty of execution. */
+  setLease(id: string, lease: Lease | undefined): void {
+    const text = lease === undefined ? null : JSON.stringify(lease);
+    this.#sql.run(
+      "UPDATE jobs SET lease = ?1, is_executing = is_executing OR ?1 IS NOT NULL WHERE id = ?2",
+      text,
+      id,
+    );
+  }
+
+  waitingReason(id: string): string | null {
+    return this.#field(id, "waiting_reason");
+  }
+
+  setWaitingReason(id: string, reason: string | null): void {
+    if (reason === this.waitingReason(id)) return;
+    this.#sql.run("UPDATE jobs SET waiting_reason = ? WHERE id = ?", reason, id);
+    this.#notify(id);
+  }
+
+  update(id: string, { isDurable = false, outputBytes = 0, progress, runs = [] }: JobUpdate): void {
+    const write = (): void => {
+      for (const run of runs) {
+        const endedMs = run.endedAt === null ? null : Date.parse(run.endedAt);
+        // Replacing the row gives it a new sequence number, by which followers find changes.
+        this.#sql.run(
+          "INSERT OR REPLACE INTO runs VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)",
+          ...[run.id, id, run.node, run.slot, run.attempt, endedMs],
+          ...[run === runs[0] ? outputBytes : 0, JSON.stringify(run)],
+        );
+      }
+      if (progress) this.#sql.run("UPDATE jobs SET progress = ? WHERE id = ?", JSON.stringify(progress), id);
+    };
+    this.#sql.transaction(write, { isDurable });
+    if (runs.length > 0) this.#notify(id);
+  }
+
+  run(id: string): RunRecord | undefined {
+    return this.#runs("SELECT record FROM runs WHERE id = ?", id)[0];
+  }
+
+  /** Whether the output of one of this node's finished runs has been removed to make room. */
+  isOutputRemoved(id: string): boolean {
+    return (
+      this.#sql.all("SELECT 1 FROM runs WHERE id = ? AND ended_ms IS NOT NULL AND output_bytes = 0", id)
+        .length > 0
+    );
+  }
+
+  /** Newest first. */
+  runs(job: string, limit: number, node?: NodeId): RunRecord[] {
+    const order = "ORDER BY slot DESC, attempt DESC LIMIT ?";
+    return node === undefined
+      ? this.#runs(`SELECT record FROM runs WHERE job = ? ${order}`, job, limit)
+      : this.#runs(`SELECT record FROM runs WHERE job = ? AND node = ? ${order}`, job, node, limit);
+  }
+
+  /** The runs that have not ended, on one node or on all. */
+  openRuns(job: string, node?: NodeId): RunRecord[] {
+    const runs = this.#runs("SELECT record FROM runs WHERE ended_ms IS NULL AND job = ?", job);
+    return runs.filter((run) => node === undefined || run.node === node);
+  }
+
+  /** The newest run of each node, and all that have not ended. */
+  latestRuns(job: string): RunRecord[] {
+    return this.#runs(
+      `SELECT record FROM runs WHERE ended_ms IS NULL AND job = ?1 UNION
+       SELECT (SELECT record FROM runs WHERE job = ?1 AND node = each.node ORDER BY slot DESC, attempt DESC LIMIT 1)
+       FROM (SELECT DISTINCT node FROM runs WHERE job = ?1) AS each`,
+      job,
+    );
+  }
+
+  /** The runs that have changed since a sequence number, oldest change first, and the number to continue from. */
+  changedRuns(job: string, after: number, limit: number): { runs: RunRecord[]; sequence: number } {
+    const rows = this.#sql.all<{ record: string; sequence: number }>(
+      "SELECT record, sequence FROM runs WHERE job = ? AND sequence > ? ORDER BY sequence LIMIT ?",
+      ...[job, after, limit],
+    );
+    return { runs: rows.map(recordOf), sequence: rows.at(-1)?.sequence ?? after };
+  }
+
+  lastSequence(): number {
+    return this.#sql.all<{ last: number | null }>("SELECT max(sequence) AS last FROM runs")[0]?.last ?? 0;
+  }
+
+  #jobs(sql: string, ...values: (number | string)[]): AcceptedJob[] {
+    return this.#sql.all<{ id: string }>(sql, ...values).flatMap(({ id }) => this.job(id) ?? []);
+  }
+
+  #runs(sql: string, ...values: (number | string)[]): RunRecord[] {
+    return this.#sql.all<{ record: string }>(sql, ...values).map(recordOf);
+  }
+
+  #field(id: string, column: "lease" | "progress" | "waiting_reason"): string | null {
+    const [row] = this.#sql.all<{ value: string | null }>(
+      `SELECT ${column} AS value FROM jobs WHERE id = ?`,
+      id,
+    );
+    return row?.value ?? null;
+  }
+
+  #notify(id: string): void {
+    for (const listener of [...(this.#listeners.get(id) ?? [])]) listener();
+  }
+}
+
+function recordOf({ record }: { readonly record: string }): RunRecord {
+  return JSON.parse(record) as RunRecord;
+}

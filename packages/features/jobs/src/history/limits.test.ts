@@ -1,0 +1,51 @@
+import { expect, it, vi } from "vitest";
+import { deleteJob } from "../contract/index.ts";
+import { newRun } from "../model/runs.ts";
+import { TestMesh } from "../testing/test-mesh.ts";
+import { RETENTION } from "./retention.ts";
+
+const DAILY = { command: ["true"], schedule: { cron: "@daily" } };
+
+it("keeps only a few of the unfinished runs that another node reports", async () => {
+  const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+  await mesh.submit({ ...DAILY, name: "task" });
+  const { database, peer } = mesh.node("pi-a");
+  const job = peer?.scheduler.standingJobs()[0] ?? expect.unreachable();
+  for (const slot of [1, 2]) {
+    const runs = Array.from({ length: 20 }, (_, index) =>
+      newRun(job, { slot, attempt: index + 1, failures: 0 }, mesh.node("pi-b"), mesh.clock.now()),
+    );
+    await mesh.send("pi-b", "pi-a", "jobs.report", {
+      job: job.id,
+      progress: { revision: 0, cursorMs: 0 },
+      runs,
+    });
+  }
+  expect(database?.prepare("SELECT id FROM runs").all()).toHaveLength(16);
+});
+
+it("does not let deleted jobs push the others out of the cache", async () => {
+  const mesh = await TestMesh.start(["pi-a"]);
+  await mesh.submit({ ...DAILY, name: "kept" });
+  await mesh.submit({ ...DAILY, name: "old" });
+  await mesh.call(deleteJob, { id: "old" });
+  const { database, peer } = mesh.node("pi-a");
+  const copy = database?.prepare(
+    "INSERT INTO jobs (id, name, state, signature, text) SELECT ?, name, state, signature, text FROM jobs WHERE id = 'old'",
+  );
+  for (let index = 0; index < 600; index++) copy?.run(`old-${index}`);
+  const first = peer?.scheduler.standingJobs()[0] ?? expect.unreachable();
+  expect(peer?.scheduler.standingJobs()[0]).toBe(first);
+});
+
+it("keeps the output of the newest run, even if that alone exceeds the limit", async () => {
+  const mesh = await TestMesh.start(["pi-a"]);
+  const { runner } = mesh.node("pi-a");
+  vi.spyOn(runner, "storedBytes").mockResolvedValue(RETENTION.outputBytes);
+  const remove = vi.spyOn(runner, "remove");
+  for (const name of ["older", "newer"]) {
+    await mesh.submit({ name, command: ["true"] });
+    await mesh.clock.advance(70_000);
+  }
+  expect(remove.mock.calls).toEqual([[mesh.started[0]?.request.id]]);
+});

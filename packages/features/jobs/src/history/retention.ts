@@ -1,0 +1,142 @@
+import { Reconciler, SingleTimer } from "@pi-controller/runtime";
+import type { SchedulerContext } from "../ports.ts";
+import type { Runner } from "../runner/runner.ts";
+import type { JobStore } from "./job-store.ts";
+import type { Sql } from "./sql.ts";
+
+/** What each node keeps. Whichever limit is reached first applies; runs that have not ended are always kept. */
+export const RETENTION = {
+  ageMs: 30 * 86_400_000,
+  oneOffJobs: 2_000,
+  /** Of one job on one node. */
+  runsPerJob: 200,
+  /** Beyond this the oldest output is removed, and its runs stay. The newest run keeps its output, however large. */
+  outputBytes: 256 * 2 ** 20,
+} as const;
+
+/** The newest ids are kept even after they expire, so that a clock that is set back allows no replay. */
+const SPENT_IDS = 20_000;
+const AFTER_CHANGE_MS = 60_000;
+const IDLE_MS = 6 * 3_600_000;
+/** So much new output is not left for the next regular pass. */
+const URGENT_BYTES = 16 * 2 ** 20;
+const IS_CLOSED = "NOT (is_executing OR is_in_custody)";
+
+export interface RetentionComponents extends Pick<SchedulerContext, "clock" | "logger" | "now"> {
+  readonly sql: Sql;
+  readonly store: Pick<JobStore, "forgetJob">;
+  readonly runner: Pick<Runner, "remove">;
+}
+
+/** Removes old and deleted jobs, with their runs and output. */
+export class Retention {
+  readonly #components: RetentionComponents;
+  readonly #passes: Reconciler;
+  readonly #soon: SingleTimer;
+  readonly #idle: SingleTimer;
+  #newBytes = 0;
+
+  constructor(components: RetentionComponents) {
+    const { clock, logger } = components;
+    this.#components = components;
+    this.#passes = new Reconciler(clock, () =>
+      this.#prune().catch((error: unknown) => logger.warn({ error }, "Could not remove old jobs")),
+    );
+    this.#soon = new SingleTimer(clock, () => this.pruneNow());
+    this.#idle = new SingleTimer(clock, () => this.pruneNow());
+  }
+
+  /** Call it when the history has grown. */
+  pruneSoon(outputBytes = 0): void {
+    this.#newBytes += outputBytes;
+    if (this.#newBytes >= URGENT_BYTES) this.pruneNow();
+    else if (!this.#passes.isStopped) this.#soon.ensure(AFTER_CHANGE_MS);
+  }
+
+  pruneNow(): void {
+    this.#newBytes = 0;
+    this.#passes.trigger();
+  }
+
+  async stop(): Promise<void> {
+    this.#passes.stop();
+    await this.#passes.settled();
+    this.#soon.cancel();
+    this.#idle.cancel();
+  }
+
+  async #prune(): Promise<void> {
+    const { now, sql } = this.#components;
+    const oldestMs = now() - RETENTION.ageMs;
+    this.#idle.set(IDLE_MS);
+    // A one-off job goes together with its runs, because it would look as if it had never run without them.
+    await this.#removeRuns(
+      "ended_ms < ? AND job IN (SELECT id FROM jobs WHERE expires_ms IS NULL)",
+      oldestMs,
+    );
+    await this.#removeRuns(`job IN (SELECT id FROM jobs WHERE state = 'deleted' AND NOT is_executing)`);
+    const crowded = sql.all<{ job: string; node: string }>(
+      "SELECT job, node FROM runs GROUP BY job, node HAVING count(*) > ?",
+      RETENTION.runsPerJob,
+    );
+    for (const { job, node } of crowded) {
+      const excess =
+        "SELECT id FROM runs WHERE job = ? AND node = ? ORDER BY sequence DESC LIMIT -1 OFFSET ?";
+      await this.#removeRuns(`ended_ms IS NOT NULL AND id IN (${excess})`, job, node, RETENTION.runsPerJob);
+    }
+    await this.#removeJobs(oldestMs);
+    await this.#removeExcessOutput();
+    const canAge = sql.all(
+      "SELECT 1 FROM runs UNION ALL SELECT 1 FROM jobs WHERE expires_ms IS NOT NULL LIMIT 1",
+    );
+    if (canAge.length === 0) this.#idle.cancel();
+  }
+
+  async #removeJobs(oldestMs: number): Promise<void> {
+    const { now, sql, store } = this.#components;
+    const jobs = sql.all<{ id: string; expiresAtMs: number }>(
+      `SELECT id, expires_ms AS expiresAtMs FROM jobs WHERE ${IS_CLOSED} AND (
+         (expires_ms < ?1 AND NOT EXISTS (SELECT 1 FROM runs WHERE job = jobs.id AND ended_ms >= ?1))
+         OR id IN (SELECT id FROM jobs WHERE expires_ms IS NOT NULL ORDER BY rowid DESC LIMIT -1 OFFSET ?2))`,
+      ...[oldestMs, RETENTION.oneOffJobs],
+    );
+    for (const job of jobs) {
+      await this.#removeRuns("job = ?", job.id);
+      const isStillClosed = sql.all(`SELECT 1 FROM jobs WHERE id = ? AND ${IS_CLOSED}`, job.id).length > 0;
+      if (isStillClosed) store.forgetJob(job);
+    }
+    if (jobs.length === 0) return;
+    sql.run(
+      "DELETE FROM spent_jobs WHERE expires_ms < ? AND id <= (SELECT id FROM spent_jobs ORDER BY id DESC LIMIT 1 OFFSET ?)",
+      ...[now(), SPENT_IDS],
+    );
+  }
+
+  async #removeExcessOutput(): Promise<void> {
+    const { runner, sql } = this.#components;
+    const excess = sql.all<{ id: string }>(
+      `SELECT id FROM (
+         SELECT id, sum(output_bytes) OVER newest AS total, row_number() OVER newest AS place
+         FROM runs WHERE output_bytes > 0 WINDOW newest AS (ORDER BY sequence DESC))
+       WHERE total > ? AND place > 1`,
+      RETENTION.outputBytes,
+    );
+    for (const { id } of excess) {
+      await runner.remove(id);
+      sql.run("UPDATE runs SET output_bytes = 0 WHERE id = ?", id);
+    }
+  }
+
+  async #removeRuns(condition: string, ...values: (number | string)[]): Promise<void> {
+    const { runner, sql } = this.#components;
+    const runs = sql.all<{ id: string; bytes: number }>(
+      `SELECT id, output_bytes AS bytes FROM runs WHERE ${condition}`,
+      ...values,
+    );
+    for (const { bytes, id } of runs) {
+      if (this.#passes.isStopped) throw new Error("The peer is stopping");
+      if (bytes > 0) await runner.remove(id);
+      sql.run("DELETE FROM runs WHERE id = ?", id);
+    }
+  }
+}

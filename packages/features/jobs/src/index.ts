@@ -1,0 +1,1 @@
+export { type JobsPorts, jobsFeature } from "./feature.ts";

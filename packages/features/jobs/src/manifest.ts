@@ -1,0 +1,57 @@
+import { adminOnly, defineManifest, eventText, integerSetting, meshEvent } from "@pi-controller/schema";
+import * as z from "zod";
+
+const { bad, good, info, warning } = eventText;
+
+const job = { job: z.string(), name: z.string() };
+const run = { ...job, run: z.string(), attempt: z.int() };
+const terminal = { terminal: z.string(), by: z.string() };
+
+export const manifest = defineManifest({
+  name: "jobs",
+  // Core declares `jobs`, and released roles grant it to operators. It therefore covers only the names and states of jobs.
+  resources: { "job-execution": adminOnly, terminals: adminOnly },
+  events: {
+    "jobs.job.submitted": meshEvent({ ...job, by: z.string() }, ({ by, name }) =>
+      info(`accepted job ${name} from ${by}`),
+    ),
+    "jobs.job.changed": meshEvent({ ...job, by: z.string(), change: z.string() }, ({ by, change, name }) =>
+      info(`${change} job ${name} for ${by}`),
+    ),
+    "jobs.job.expired": meshEvent({ ...job, reason: z.string() }, ({ name, reason }) =>
+      bad(`gave up on job ${name}: ${reason}`),
+    ),
+    "jobs.job.clock-corrected": meshEvent(job, ({ name }) =>
+      warning(`found that the clock went back, and continues the schedule of job ${name} from now`),
+    ),
+    "jobs.run.started": meshEvent(run, ({ attempt, name }) =>
+      info(`started job ${name}${attempt > 1 ? ` (attempt ${attempt})` : ""}`),
+    ),
+    "jobs.run.succeeded": meshEvent(run, ({ name }) => good(`finished job ${name}`)),
+    "jobs.run.failed": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>
+      bad(`failed to run job ${name}: ${reason}`),
+    ),
+    "jobs.run.cancelled": meshEvent(run, ({ name }) => info(`stopped job ${name}`)),
+    "jobs.run.lost": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>
+      warning(`lost its run of job ${name}: ${reason}`),
+    ),
+    "jobs.run.skipped": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>
+      warning(`skipped job ${name}: ${reason}`),
+    ),
+    "jobs.terminal.opened": meshEvent({ ...terminal, asRoot: z.boolean() }, ({ asRoot, by }) =>
+      info(`opened a ${asRoot ? "root " : ""}terminal for ${by}`),
+    ),
+    "jobs.terminal.closed": meshEvent({ ...terminal, reason: z.string() }, ({ by, reason }) =>
+      info(`closed the terminal of ${by} (${reason})`),
+    ),
+  },
+  settings: [
+    {
+      key: "terminal-idle-minutes",
+      placeholder: "MINUTES",
+      help: "close a terminal on this node when nothing has been typed for this long",
+      schema: integerSetting("must be a number of minutes from 1 to 720", 1, 720),
+      defaultValue: 30,
+    },
+  ],
+});

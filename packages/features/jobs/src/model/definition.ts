@@ -1,0 +1,126 @@
+// A job as its user signs it.
+import { hash } from "node:crypto";
+import { correlationIdSchema, nodeIdSchema, parseInput, parseJson, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { secretsBindingSchema } from "../contract/attachments.ts";
+import {
+  type JobSpec,
+  jobKindOf,
+  jobKindSchema,
+  jobNameSchema,
+  jobSpecSchema,
+  placementSchema,
+  scheduleSchema,
+} from "../contract/spec.ts";
+import { jobIdSchema } from "../contract/views.ts";
+
+export const MAX_CUSTODIANS = 3;
+
+/** Unix time in ms, within the range of an RFC 3339 timestamp. */
+export const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
+
+const headerShape = {
+  id: jobIdSchema,
+  /** The higher one wins. Pausing, cancelling and deleting a job each make a new revision. */
+  revision: timeMsSchema,
+  state: z.enum(["active", "paused", "cancelled", "deleted"]),
+  /** The nodes that each run a one-off job. A standing job's placement is evaluated as it runs. */
+  targets: z.array(nodeIdSchema).max(1_024),
+  /** The nodes that see a one-off job through; the submitter is first. */
+  custodians: z.array(nodeIdSchema).max(MAX_CUSTODIANS),
+  submittedBy: z.string().max(256),
+  submittedAtMs: timeMsSchema,
+  /** No node takes on a one-off job after this. Null for a standing job. */
+  expiresAtMs: timeMsSchema.nullable(),
+  correlationId: correlationIdSchema,
+};
+
+/** Strict, so that a peer refuses a job with a field that it would not honour. */
+const definitionSchema = z
+  .strictObject({
+    ...headerShape,
+    spec: jobSpecSchema.extend({ name: jobNameSchema }),
+    secrets: secretsBindingSchema.optional(),
+    /** The schedule that this job was triggered from, and whose secrets it uses. */
+    copyOf: jobIdSchema.optional(),
+  })
+  .refine(
+    ({ expiresAtMs, id, spec }) =>
+      jobKindOf(spec) === "once"
+        ? expiresAtMs !== null && ulidSchema.safeParse(id).success
+        : expiresAtMs === null && id === spec.name,
+    "must be a one-off job with a ULID and an expiry, or a standing job with its name as id",
+  );
+export type JobDefinition = z.output<typeof definitionSchema>;
+
+/** A definition as JSON text, which nodes store and pass on unchanged. */
+export const signedJobSchema = z.object({
+  text: z.string().max(128 * 1024),
+  signature: z.string().max(8_192),
+});
+export type SignedJob = z.infer<typeof signedJobSchema>;
+
+export interface AcceptedJob extends JobDefinition {
+  readonly signed: SignedJob;
+}
+
+/** What anybody who may list jobs can know of a definition. */
+export const jobSummarySchema = z.object({
+  ...headerShape,
+  name: jobNameSchema,
+  kind: jobKindSchema,
+  placement: placementSchema,
+  schedule: scheduleSchema.nullable(),
+  priority: z.int(),
+  reschedule: z.boolean(),
+  startWithinMs: z.int().positive().optional(),
+});
+export type JobSummary = z.infer<typeof jobSummarySchema>;
+
+export function summaryOf(job: AcceptedJob): JobSummary {
+  const { spec, secrets: _secrets, copyOf: _copyOf, signed: _signed, ...header } = job;
+  const { name, placement, priority, reschedule, schedule = null, startWithinMs } = spec;
+  return { ...header, name, kind: jobKindOf(spec), placement, schedule, priority, reschedule, startWithinMs };
+}
+
+/** Does not verify the signature. @throws MeshError INVALID_ARGUMENT */
+export function parseJob(signed: SignedJob): AcceptedJob {
+  return { ...parseInput(definitionSchema, parseJson(signed.text), "job"), signed };
+}
+
+/** What the user signs. The prefix keeps a job's signature from counting for anything else. */
+export function digestOf(text: string): string {
+  return hash("sha256", `job\n${text}`);
+}
+
+/** Whether `job` replaces `known`. Concurrent revisions of a standing job are ordered alike on every node. */
+export function supersedes(job: AcceptedJob, known: AcceptedJob): boolean {
+  if (job.revision !== known.revision) return job.revision > known.revision;
+  return isStanding(job) && job.signed.text > known.signed.text;
+}
+
+export function isStanding({ expiresAtMs }: Pick<JobDefinition, "expiresAtMs">): boolean {
+  return expiresAtMs === null;
+}
+
+export function hasExpired({ expiresAtMs }: Pick<JobDefinition, "expiresAtMs">, nowMs: number): boolean {
+  return expiresAtMs !== null && nowMs > expiresAtMs;
+}
+
+/** Whether it is too late for the first attempt at a one-off job. Later attempts may start until the job expires. */
+export function hasMissedStart(
+  job: Pick<JobDefinition, "expiresAtMs" | "submittedAtMs">,
+  startWithinMs: number | undefined,
+  nowMs: number,
+): boolean {
+  const isLate = nowMs - job.submittedAtMs > (startWithinMs ?? Number.POSITIVE_INFINITY);
+  return !isStanding(job) && (isLate || hasExpired(job, nowMs));
+}
+
+export function runsAnywhere({ spec }: { readonly spec: Pick<JobSpec, "placement"> }): boolean {
+  return spec.placement.kind === "anywhere";
+}
+
+export function lockNameOf({ copyOf, id }: Pick<JobDefinition, "copyOf" | "id">): string {
+  return copyOf === undefined ? `jobs/${id}` : `jobs/${copyOf}/${id}`;
+}

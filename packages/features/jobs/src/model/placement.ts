@@ -1,0 +1,125 @@
+// Which nodes can run a job, why the others cannot, and which is best. Pure.
+import { rendezvousOrder } from "@pi-controller/runtime";
+import type { Board, NodeId } from "@pi-controller/schema";
+import type { JobSpec } from "../contract/spec.ts";
+import type { RunnerCapabilities } from "../runner/runner.ts";
+
+/** Memory that jobs cannot reserve, which is left for the system and the peer. */
+const SYSTEM_MEMORY_BYTES = 256 * 2 ** 20;
+/** Bounds the runs that reserve nothing. */
+const RUNS_PER_CORE = 8;
+
+export type Demand = Pick<JobSpec, "asRoot" | "image" | "needs">;
+
+/** What every peer knows about a node. */
+export interface NodeFacts {
+  readonly id: NodeId;
+  readonly name: string;
+  /** Null until the node has described it. */
+  readonly board: Pick<Board, "architecture" | "cpuCores" | "i2cBuses" | "memoryBytes" | "spiDevices"> | null;
+  /** From 0 to 1. */
+  readonly cpuUsage: number | null;
+  readonly freeMemoryBytes: number | null;
+  readonly hasLabels: (selector: string) => boolean;
+}
+
+/** What only the node itself knows. */
+export interface NodeUsage {
+  readonly capabilities: RunnerCapabilities;
+  /** One entry for each run that it has admitted. */
+  readonly admitted: readonly Demand[];
+  /** The pins and devices that are reserved, such as `GPIO17`. */
+  readonly takenPins: readonly string[];
+}
+
+/** The reasons why a node can never run a job, however long it waits. */
+export function mismatches({ needs }: Demand, { board, hasLabels }: NodeFacts): string[] {
+  const { architecture, cpuCores = 0, devices = [], labels, memoryBytes = 0 } = needs;
+  const reasons = labels === undefined || hasLabels(labels) ? [] : [`does not have the labels ${labels}`];
+  if (board === null) return reasons;
+  if (architecture !== undefined && architecture !== board.architecture) {
+    reasons.push(`is ${board.architecture}, not ${architecture}`);
+  }
+  if (cpuCores > board.cpuCores)
+    reasons.push(`not enough CPU (needs ${cpuCores} cores, has ${board.cpuCores})`);
+  if (memoryBytes > allocatableBytes(board))
+    reasons.push(memoryShortage(memoryBytes, allocatableBytes(board)));
+  const buses = [
+    ...board.i2cBuses.map((bus) => `i2c-${bus}`),
+    ...board.spiDevices.map((bus) => `spi-${bus}`),
+  ];
+  const missing = devices.map((device) => device.replace(/:.*/, "")).filter((bus) => !buses.includes(bus));
+  return [...reasons, ...new Set(missing.map((bus) => `has no ${bus}`))];
+}
+
+/** The reasons why a node cannot start a job now. Empty if it can. */
+export function obstacles(demand: Demand, node: NodeFacts, usage: NodeUsage): string[] {
+  const reasons = mismatches(demand, node);
+  if (demand.image !== undefined && !usage.capabilities.hasPodman) reasons.push("podman is not installed");
+  if (demand.asRoot && !usage.capabilities.allowsRoot) reasons.push("does not allow jobs to run as root");
+  return reasons.length > 0 ? reasons : [...shortages(demand, node, usage), ...pinConflicts(demand, usage)];
+}
+
+/**
+ * Orders nodes, best first: by the fewest runs, then by the lowest CPU usage in quarters, then differently for each job.
+ *
+ * @param runsOn the number of runs that the caller knows of on a node
+ */
+export function rankNodes(
+  jobId: string,
+  nodes: readonly NodeFacts[],
+  runsOn: (node: NodeId) => number,
+): NodeFacts[] {
+  const order = rendezvousOrder(
+    `${jobId}/placement/`,
+    nodes.map(({ id }) => id),
+  );
+  const loadOf = ({ cpuUsage }: NodeFacts): number => Math.floor((cpuUsage ?? 0) * 4);
+  return nodes.toSorted(
+    (one, other) =>
+      runsOn(one.id) - runsOn(other.id) ||
+      loadOf(one) - loadOf(other) ||
+      order.indexOf(one.id) - order.indexOf(other.id),
+  );
+}
+
+/** The pins and devices that a job needs. */
+export function resourcesOf({ needs }: Demand): string[] {
+  return [...(needs.pins ?? []), ...(needs.devices ?? [])];
+}
+
+function shortages(
+  { needs }: Demand,
+  { board, freeMemoryBytes }: NodeFacts,
+  { admitted }: NodeUsage,
+): string[] {
+  if (board === null) return ["has not described its hardware yet"];
+  const reserved = (field: "cpuCores" | "memoryBytes"): number =>
+    admitted.reduce((sum, each) => sum + (each.needs[field] ?? 0), 0);
+  // Rounded, because sums of fractions such as 0.1 are inexact.
+  const cores = Math.round((board.cpuCores - reserved("cpuCores")) * 100) / 100;
+  const bytes = Math.min(allocatableBytes(board) - reserved("memoryBytes"), freeMemoryBytes ?? Infinity);
+  const reasons: string[] = [];
+  if (needs.cpuCores !== undefined && needs.cpuCores > cores) {
+    reasons.push(`not enough CPU (needs ${needs.cpuCores} cores, has ${cores})`);
+  }
+  if (needs.memoryBytes !== undefined && needs.memoryBytes > bytes) {
+    reasons.push(memoryShortage(needs.memoryBytes, bytes));
+  }
+  if (admitted.length >= RUNS_PER_CORE * board.cpuCores) reasons.push(`already has ${admitted.length} runs`);
+  return reasons;
+}
+
+function pinConflicts(demand: Demand, { admitted, takenPins }: NodeUsage): string[] {
+  const taken = new Set([...takenPins, ...admitted.flatMap(resourcesOf)]);
+  return resourcesOf(demand).flatMap((resource) => (taken.has(resource) ? `${resource} is in use` : []));
+}
+
+function allocatableBytes({ memoryBytes }: Pick<Board, "memoryBytes">): number {
+  return Math.max(memoryBytes - SYSTEM_MEMORY_BYTES, memoryBytes / 2);
+}
+
+function memoryShortage(neededBytes: number, availableBytes: number): string {
+  const inMiB = (bytes: number): number => Math.max(Math.floor(bytes / 2 ** 20), 0);
+  return `not enough memory (needs ${inMiB(neededBytes)} MiB, has ${inMiB(availableBytes)})`;
+}

@@ -1,0 +1,163 @@
+// Records of runs: how they are made, how they end, and which of two accounts to believe. Pure.
+import { hash } from "node:crypto";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import type { JobSpec } from "../contract/spec.ts";
+import { MAX_REASON_LENGTH, type RunState, runSchema } from "../contract/views.ts";
+import type { RunExit } from "../runner/runner.ts";
+import type { JobDefinition } from "./definition.ts";
+import { type Attempt, attemptShape } from "./progress.ts";
+
+const MAX_RETRY_DELAY_MS = 300_000;
+/** Keeps a service that fails at once from spinning. */
+const MIN_RESTART_DELAY_MS = 1_000;
+/** A service that ran for this long was healthy, so its next restart is quick again. */
+const HEALTHY_AFTER_MS = 60_000;
+
+/** A run that waits and has `startedAt` is being started. */
+export const runRecordSchema = runSchema
+  .extend({ ...attemptShape, node: nodeIdSchema })
+  .refine(
+    (run) => run.id === runIdOf(run.job, run, run.node),
+    "must have the id of its job, attempt and node",
+  );
+export type RunRecord = z.infer<typeof runRecordSchema>;
+
+export const runRecordsSchema = z.array(runRecordSchema).max(2_048);
+
+export interface Ending {
+  readonly state: Exclude<RunState, "waiting" | "running">;
+  readonly reason: string | null;
+  readonly exitCode?: number | null;
+  readonly signal?: string | null;
+}
+
+/** Every node derives the same id, so records of one run merge and a repeated start does nothing. */
+export function runIdOf(job: string, { attempt, slot }: Attempt, node: NodeId): string {
+  return hash("sha256", `${job} ${slot} ${attempt} ${node}`).slice(0, 20);
+}
+
+export function newRun(
+  job: Pick<JobDefinition, "id" | "spec">,
+  attempt: Attempt,
+  node: { readonly id: NodeId; readonly name: string },
+  nowMs: number,
+): RunRecord {
+  return {
+    id: runIdOf(job.id, attempt, node.id),
+    job: job.id,
+    node: node.id,
+    nodeName: node.name,
+    slot: attempt.slot,
+    attempt: attempt.attempt,
+    failures: attempt.failures,
+    state: "waiting",
+    reason: null,
+    exitCode: null,
+    signal: null,
+    scheduledFor: job.spec.schedule === undefined ? null : timestampOf(attempt.slot),
+    createdAt: timestampOf(nowMs),
+    startedAt: null,
+    endedAt: null,
+    fencingToken: null,
+    enforcesLimits: null,
+  };
+}
+
+export function endRun(run: RunRecord, ending: Ending, nowMs: number): RunRecord {
+  const { exitCode = null, reason, signal = null, state } = ending;
+  return {
+    ...run,
+    state,
+    reason: reason && shortened(reason),
+    exitCode,
+    signal,
+    endedAt: timestampOf(nowMs),
+  };
+}
+
+/** @param stop why this peer stopped the run, if it did */
+export function endingOf({ exitCode, reason, signal }: RunExit, stop: Ending | undefined): Ending {
+  const ending = (state: Ending["state"], text: string | null): Ending => ({
+    state,
+    reason: text,
+    exitCode,
+    signal,
+  });
+  switch (reason) {
+    case "exited":
+      if (exitCode === 0) return ending("succeeded", null);
+      return ending("failed", exitCode === null ? `killed by ${signal}` : `exited with code ${exitCode}`);
+    case "time-limit":
+      return ending("failed", "exceeded its time limit");
+    case "out-of-memory":
+      return ending("failed", "exceeded its memory limit");
+    case "stopped":
+      return ending(stop?.state ?? "cancelled", stop?.reason ?? null);
+    case "deadline":
+      return ending("lost", "its node could not renew the job's lock in time");
+    case "lost":
+      return ending("lost", "its node restarted or lost power");
+  }
+}
+
+/** The attempt that follows a run on the same node; undefined if there is none. */
+export function retryOf({ retries, service }: JobSpec, run: RunRecord): Attempt | undefined {
+  const { attempt, endedAt, failures, slot, startedAt, state } = run;
+  if (!service) {
+    const isRetried = state === "failed" && failures < retries;
+    return isRetried ? { slot, attempt: attempt + 1, failures: failures + 1 } : undefined;
+  }
+  const wasHealthy = Date.parse(endedAt ?? "") - Date.parse(startedAt ?? "") >= HEALTHY_AFTER_MS;
+  return { slot, attempt: attempt + 1, failures: wasHealthy ? 1 : failures + 1 };
+}
+
+/** The wait before an attempt, in ms. */
+export function retryDelayOf({ retryDelayMs, service }: JobSpec, { failures }: Attempt): number {
+  if (failures === 0) return 0;
+  const firstMs = service ? Math.max(retryDelayMs, MIN_RESTART_DELAY_MS) : retryDelayMs;
+  return Math.min(firstMs * 2 ** Math.min(failures - 1, 30), Math.max(firstMs, MAX_RETRY_DELAY_MS));
+}
+
+/** Whether a second-hand record may replace another. Other nodes can only presume a run lost, so any result outranks that. */
+export function isAsRecent(run: RunRecord, known: RunRecord): boolean {
+  const rankOf = ({ state }: RunRecord): number =>
+    ({ waiting: 0, running: 1, lost: 2 })[state as string] ?? 3;
+  return rankOf(run) >= rankOf(known);
+}
+
+/** Merges what several nodes know. A node's record of its own run wins, unless a power cut has made it forget a result. @returns newest first */
+export function mergeRuns(
+  accounts: readonly { readonly node: NodeId | undefined; readonly runs: Iterable<RunRecord> }[],
+): RunRecord[] {
+  const own = new Map<string, RunRecord>();
+  const copies = new Map<string, RunRecord>();
+  for (const { node, runs } of accounts) {
+    for (const run of runs) {
+      const known = copies.get(run.id);
+      if (run.node === node) own.set(run.id, run);
+      else if (known === undefined || isAsRecent(run, known)) copies.set(run.id, run);
+    }
+  }
+  for (const [id, run] of own) {
+    if (run.state === "lost" && !isAsRecent(run, copies.get(id) ?? run)) own.delete(id);
+  }
+  return [...new Map([...copies, ...own]).values()].sort(newestFirst);
+}
+
+function newestFirst(one: RunRecord, other: RunRecord): number {
+  return other.slot - one.slot || other.attempt - one.attempt || one.nodeName.localeCompare(other.nodeName);
+}
+
+export function timestampOf(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
+
+export function shortened(reason: string): string {
+  return reason.length > MAX_REASON_LENGTH ? `${reason.slice(0, MAX_REASON_LENGTH - 1)}…` : reason;
+}
+
+/** Ignores figures in parentheses, such as free memory, which change all the time and are not worth a write. */
+export function isSameReason(one: string | null, other: string | null): boolean {
+  return one?.replaceAll(/\(.*?\)/g, "") === other?.replaceAll(/\(.*?\)/g, "");
+}

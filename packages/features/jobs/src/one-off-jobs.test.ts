@@ -1,0 +1,388 @@
+import { describe, expect, it, vi } from "vitest";
+import { cancelJob, deleteJob, listJobs, planJob, signalJob, submitJob } from "./contract/index.ts";
+import { MIB, TestMesh } from "./testing/test-mesh.ts";
+import { testCall } from "./testing/test-users.ts";
+
+const ALL = { kind: "all" } as const;
+const ABC = ["pi-a", "pi-b", "pi-c"];
+const on = (mesh: TestMesh, ...names: string[]) => ({
+  kind: "nodes" as const,
+  nodes: names.map((name) => mesh.node(name).id),
+});
+const statesOf = async (mesh: TestMesh, id: string, at?: string) =>
+  (await mesh.runs(id, at)).map(({ nodeName, state }) => `${nodeName} ${state}`).sort();
+
+describe("a job for named nodes", () => {
+  it("starts on all of them without waiting for a timer, and any node knows the result", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["/bin/echo", "a b"], placement: ALL });
+    await mesh.clock.advance(50);
+    expect(mesh.started.map(({ node }) => node).sort()).toEqual(ABC);
+    expect(mesh.started[0]?.request.program).toEqual({ kind: "command", argv: ["/bin/echo", "a b"] });
+    expect(await mesh.job(id, "pi-c")).toMatchObject({ name: "echo", state: "succeeded", unreachable: [] });
+    const events = mesh.events.filter(({ type }) => type === "jobs.run.succeeded");
+    expect(events.map(({ correlationId, node }) => `${node} ${correlationId}`).sort()).toEqual(
+      ABC.map((node) => `${node} request-of-admin`),
+    );
+    expect(mesh.problems).toEqual([]);
+  });
+
+  it("leaves no trace on the other nodes, even when they are asked about it", async () => {
+    const mesh = await TestMesh.start(ABC);
+    mesh.node("pi-b").labels = { room: "garden" };
+    await mesh.submit({ command: ["true"], placement: { kind: "selector", selector: "room=garden" } });
+    await mesh.clock.advance(120_000);
+    expect((await mesh.call(listJobs, {}, { at: "pi-c" })).items).toMatchObject([{ state: "succeeded" }]);
+    expect(mesh.started).toMatchObject([{ node: "pi-b" }]);
+    expect(mesh.node("pi-c").database).toBeUndefined();
+    expect(mesh.records.all()).toEqual([]);
+  });
+
+  it("does not wait for a node that is known to be down", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.kill("pi-c");
+    const { id } = await mesh.submit({ command: ["true"], placement: ALL });
+    await mesh.clock.advance(500);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: unreachable" });
+    await mesh.boot("pi-c");
+    await mesh.clock.advance(60_000);
+    expect(await statesOf(mesh, id)).toEqual(["pi-a succeeded", "pi-b succeeded", "pi-c lost"]);
+  });
+
+  it("reaches a node that is back in time, and is reported lost on one that is not", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.kill("pi-b");
+    await mesh.kill("pi-c");
+    const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 30_000 });
+    await mesh.clock.advance(10_000);
+    expect(await mesh.job(id)).toMatchObject({
+      state: "waiting",
+      reason: "pi-b: unreachable; pi-c: unreachable",
+    });
+    await mesh.boot("pi-b");
+    await mesh.clock.advance(30_000);
+    await mesh.boot("pi-c");
+    await mesh.clock.advance(60_000);
+    expect(await statesOf(mesh, id)).toEqual(["pi-a succeeded", "pi-b succeeded", "pi-c lost"]);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: unreachable" });
+  });
+
+  it("survives a restart of its peer", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["sleep", "20"], placement: on(mesh, "pi-b") });
+    await mesh.clock.advance(1_000);
+    await mesh.kill("pi-b");
+    await mesh.clock.advance(30_000);
+    await mesh.boot("pi-b");
+    await mesh.clock.advance(100);
+    expect(await statesOf(mesh, id)).toEqual(["pi-b succeeded"]);
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it("does not come back hours after its node lost power (nomad#1674)", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["sleep", "600"], placement: on(mesh, "pi-b"), retries: 3 });
+    await mesh.clock.advance(1_000);
+    await mesh.powerOff("pi-b");
+    await mesh.clock.advance(70_000);
+    expect(await mesh.job(id)).toMatchObject({
+      state: "failed",
+      reason: "pi-b: its node stopped responding",
+    });
+    await mesh.clock.advance(5 * 3_600_000);
+    await mesh.boot("pi-b");
+    await mesh.clock.advance(60_000);
+    expect(await statesOf(mesh, id)).toEqual(["pi-b lost"]);
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it("is retried with a doubling delay, as often as it asks for", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({
+      command: ["false"],
+      placement: ALL,
+      retries: 2,
+      retryDelayMs: 10_000,
+    });
+    await mesh.clock.advance(600_000);
+    expect(mesh.started.map(({ at }) => at.slice(14, 19))).toEqual(["00:00", "00:10", "00:30"]);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-a: exited with code 1" });
+  });
+
+  it("fails at its time limit", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ command: ["sleep", "60"], placement: ALL, timeLimitMs: 5_000 });
+    await mesh.clock.advance(6_000);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-a: exceeded its time limit" });
+  });
+
+  it("runs on no more nodes at a time than it allows, also past a dead node", async () => {
+    const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+    await mesh.kill("pi-c");
+    await mesh.submit({ command: ["sleep", "40"], placement: ALL, maxParallel: 2 });
+    await mesh.clock.advance(90_000);
+    expect(mesh.started.map(({ at, node }) => `${at.slice(14, 19)} ${node}`).sort()).toEqual([
+      "00:00 pi-a",
+      "00:00 pi-b",
+      "00:40 pi-d",
+      "00:40 pi-e",
+    ]);
+  });
+
+  it("waits for memory, says so, and is admitted by priority", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const submit = (name: string, priority: number) =>
+      mesh.submit({
+        name,
+        priority,
+        command: ["sleep", "10"],
+        placement: ALL,
+        needs: { memoryBytes: 500 * MIB },
+      });
+    await submit("first", 0);
+    await submit("low", -1);
+    await submit("high", 5);
+    expect(await mesh.job("low")).toMatchObject({
+      state: "waiting",
+      reason: "pi-a: not enough memory (needs 500 MiB, has 268)",
+    });
+    await mesh.clock.advance(40_000);
+    expect(mesh.started.map(({ request }) => request.env?.["PI_CONTROLLER_JOB_NAME"])).toEqual([
+      "first",
+      "high",
+      "low",
+    ]);
+  });
+
+  it("is signalled, cancelled and deleted from any node, also where a node was away", async () => {
+    const mesh = await TestMesh.start([...ABC, "pi-d"]);
+    const spec = { command: ["sleep", "infinity"], placement: on(mesh, "pi-b", "pi-c") };
+    const first = await mesh.submit(spec);
+    await mesh.clock.advance(100);
+    expect(await mesh.call(signalJob, { id: first.id, signal: "SIGINT" }, { at: "pi-d" })).toMatchObject({
+      signalled: 2,
+    });
+    expect(await mesh.runs(first.id)).toMatchObject([{ signal: "SIGINT" }, { signal: "SIGINT" }]);
+
+    const { id } = await mesh.submit({ ...spec, retries: 5 });
+    await mesh.clock.advance(100);
+    await mesh.kill("pi-c");
+    expect(await mesh.call(cancelJob, { id }, { at: "pi-d" })).toMatchObject({
+      unreachable: [{ name: "pi-c" }],
+    });
+    await mesh.clock.advance(100_000);
+    await mesh.boot("pi-c");
+    await mesh.clock.advance(1_000);
+    expect(await statesOf(mesh, id)).toEqual(["pi-b cancelled", "pi-c cancelled"]);
+    expect(await mesh.job(id)).toMatchObject({ state: "cancelled" });
+
+    await mesh.call(deleteJob, { id }, { at: "pi-d" });
+    await mesh.clock.advance(1_000);
+    await expect(mesh.job(id)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    expect(await mesh.node("pi-b").runner.list()).toHaveLength(1);
+    expect(mesh.problems).toEqual([]);
+  });
+});
+
+describe("a job that runs anywhere", () => {
+  const LONG = { command: ["sleep", "100"], leaseMs: 10_000 };
+  const tokensOf = ({ started }: TestMesh) =>
+    started.map(({ request }) => Number(request.env?.["PI_CONTROLLER_FENCING_TOKEN"]));
+
+  async function startLong(spec: object = {}) {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ ...LONG, ...spec });
+    await mesh.clock.advance(50);
+    expect(mesh.started).toHaveLength(1);
+    return { mesh, id, node: mesh.started[0]?.node ?? "" };
+  }
+
+  it("runs once, and many spread over the nodes", async () => {
+    const mesh = await TestMesh.start(ABC);
+    for (let count = 0; count < 6; count++) await mesh.submit(LONG);
+    await mesh.clock.advance(200_000);
+    expect(mesh.started.map(({ node }) => node).sort()).toEqual(ABC.flatMap((node) => [node, node]));
+    expect((await mesh.call(listJobs, {})).items.map(({ state }) => state)).toEqual(
+      Array(6).fill("succeeded"),
+    );
+    expect(mesh.problems).toEqual([]);
+  });
+
+  it.each(["powerOff", "kill", "cut"] as const)(
+    "moves after %s, with a higher token and no overlap",
+    async (fault) => {
+      const { id, mesh, node } = await startLong();
+      if (fault === "cut") mesh.setCutOff(node, true);
+      else await mesh[fault](node);
+      await mesh.clock.advance(20_000);
+      expect(mesh.started).toMatchObject([{ node }, { overlaps: 0 }]);
+      expect(tokensOf(mesh)[1]).toBeGreaterThan(tokensOf(mesh)[0] ?? Number.NaN);
+      if (fault === "cut") mesh.setCutOff(node, false);
+      else await mesh.boot(node);
+      await mesh.clock.advance(200_000);
+      expect(await mesh.runs(id)).toMatchObject([{ state: "lost" }, { state: "succeeded", attempt: 2 }]);
+      expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
+      expect(mesh.problems).toEqual([]);
+    },
+  );
+
+  it("keeps running through a short restart of its peer", async () => {
+    const { id, mesh, node } = await startLong();
+    await mesh.kill(node);
+    await mesh.clock.advance(6_000);
+    await mesh.boot(node);
+    await mesh.clock.advance(120_000);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded", nodeName: node }]);
+  });
+
+  it("is not moved if it asks not to be", async () => {
+    const { id, mesh, node } = await startLong({ reschedule: false });
+    await mesh.powerOff(node);
+    await mesh.clock.advance(60_000);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", latestRuns: [{ state: "lost" }] });
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it("does not run again once it has finished, whichever nodes missed that (nomad#4299)", async () => {
+    const { id, mesh, node } = await startLong();
+    const others = ABC.filter((each) => each !== node);
+    for (const other of others) await mesh.kill(other);
+    await mesh.clock.advance(110_000);
+    await mesh.powerOff(node);
+    for (const other of others) await mesh.boot(other);
+    await mesh.clock.advance(120_000);
+    expect(mesh.started).toHaveLength(1);
+    expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
+  });
+
+  it("counts one success when a node finishes just after it was cut off", async () => {
+    const { id, mesh, node } = await startLong({ command: ["sleep", "3"] });
+    mesh.setCutOff(node, true);
+    await mesh.clock.advance(60_000);
+    mesh.setCutOff(node, false);
+    await mesh.clock.advance(10_000);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "lost", exitCode: 0 }, { state: "succeeded" }]);
+  });
+
+  it("keeps its result if no other node has taken over", async () => {
+    const { id, mesh, node } = await startLong({ command: ["sleep", "3"] });
+    for (const each of ABC) mesh.setCutOff(each, true);
+    await mesh.clock.advance(60_000);
+    mesh.setCutOff(node, false);
+    await mesh.clock.advance(5_000);
+    for (const each of ABC) mesh.setCutOff(each, false);
+    await mesh.clock.advance(30_000);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded" }]);
+  });
+
+  it("waits and says why, starts when it fits, and outlives its submitter", async () => {
+    const mesh = await TestMesh.start(ABC);
+    mesh.node("pi-b").labels = { gpu: "" };
+    mesh.node("pi-c").labels = { gpu: "" };
+    const spec = { command: ["true"], needs: { memoryBytes: 2_000 * MIB, labels: "gpu" } };
+    const { id } = await mesh.submit(spec);
+    await mesh.clock.advance(1_000);
+    const { reason, state } = await mesh.job(id);
+    expect(state).toBe("waiting");
+    expect(reason).toMatch(
+      /^pi-a: does not have the labels gpu, .*; pi-c: not enough memory \(needs 2000 MiB, has 768\)$/,
+    );
+    await mesh.powerOff("pi-a");
+    mesh.node("pi-c").memoryBytes = 4_096 * MIB;
+    expect((await mesh.call(planJob, spec)).nodes).toMatchObject([
+      { name: "pi-c", isChosen: true, reasons: [] },
+      { isChosen: false },
+      { isChosen: false },
+    ]);
+    await mesh.clock.advance(10_000);
+    expect(mesh.started).toMatchObject([{ node: "pi-c" }]);
+  });
+
+  it("takes free room by priority", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    for (const priority of [0, 1, 3, 2])
+      await mesh.submit({
+        command: ["sleep", "1"],
+        priority,
+        env: { P: `${priority}` },
+        needs: { cpuCores: 3 },
+      });
+    await mesh.clock.advance(4_500);
+    expect(mesh.started.map(({ request }) => request.env?.["P"])).toEqual(["0", "3", "2", "1"]);
+  });
+
+  it("fails with the reasons when it expires", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ image: "alpine", startWithinMs: 60_000 });
+    await mesh.clock.advance(70_000);
+    const reason = "no node took it in time (pi-a: podman is not installed)";
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason });
+    expect(mesh.events.at(-1)?.type).toBe("jobs.job.expired");
+  });
+
+  it("is cancelled for good", async () => {
+    const { id, mesh } = await startLong();
+    await mesh.call(cancelJob, { id });
+    await mesh.clock.advance(60_000);
+    expect(await mesh.job(id)).toMatchObject({ state: "cancelled", latestRuns: [{ state: "cancelled" }] });
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it("expires no later than a short login", async () => {
+    const mesh = await TestMesh.start(["pi-a"]);
+    const context = testCall("admin", () => mesh.clock.now(), 600_000);
+    await mesh.call(submitJob, { command: ["true"] }, { context });
+    await expect(
+      mesh.call(submitJob, { command: ["true"], startWithinMs: 700_000 }, { context }),
+    ).rejects.toMatchObject({
+      code: "FAILED_PRECONDITION",
+    });
+  });
+});
+
+describe("the list of jobs", () => {
+  it("pages through the jobs of all nodes, newest first, after the standing ones", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.submit({ name: "nightly", command: ["true"], placement: ALL, schedule: { cron: "@daily" } });
+    for (const [index, node] of [...ABC, ...ABC].entries()) {
+      await mesh.clock.advance(10);
+      await mesh.submit({ name: `job-${index}`, command: ["true"], placement: on(mesh, node) }, node);
+    }
+    const first = await mesh.call(listJobs, { limit: 4 });
+    const second = await mesh.call(listJobs, { limit: 4, cursor: first.nextCursor ?? "" });
+    expect(first.items.map(({ name }) => name)).toEqual(["nightly", "job-5", "job-4", "job-3", "job-2"]);
+    expect(second).toMatchObject({ items: [{ name: "job-1" }, { name: "job-0" }], nextCursor: null });
+  });
+});
+
+it.each([undefined, { cron: "1 * * * *" }])(
+  "moves a run whose node dies after the start deadline (schedule: %j)",
+  async (schedule) => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({
+      name: "long",
+      command: ["sleep", "600"],
+      startWithinMs: 20_000,
+      schedule,
+    });
+    await mesh.clock.advance(90_000);
+    await mesh.powerOff(mesh.started[0]?.node ?? "");
+    await mesh.clock.advance(60_000);
+    expect(mesh.started).toMatchObject([{ overlaps: 0 }, { overlaps: 0 }]);
+    expect(await mesh.job(id)).toMatchObject({ state: "running" });
+  },
+);
+
+it("delivers a job again to custodians that missed it, so that it survives its submitter", async () => {
+  const mesh = await TestMesh.start(ABC);
+  const { network } = mesh.node("pi-a").peer ?? expect.unreachable();
+  const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
+  await mesh.submit({ command: ["sleep", "600"] }, "pi-a");
+  await mesh.clock.advance(1_000);
+  outage.mockRestore();
+  await mesh.clock.advance(15_000);
+  expect(mesh.started).toMatchObject([{ node: "pi-a" }]);
+  await mesh.powerOff("pi-a");
+  await mesh.clock.advance(60_000);
+  expect(mesh.started).toHaveLength(2);
+});

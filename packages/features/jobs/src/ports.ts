@@ -1,0 +1,73 @@
+// What the scheduler needs from the peer and from other features. `peer/src/features.ts` connects them.
+import type { MeshContext } from "@pi-controller/feature";
+import type { CallContext } from "@pi-controller/procedures";
+import type { NodeClock } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { SecretsBinding, SecretValues } from "./contract/attachments.ts";
+import type { JobSpec } from "./contract/spec.ts";
+import type { manifest } from "./manifest.ts";
+import type { JobPins } from "./runner/job-pins.ts";
+import type { InputFile } from "./runner/runner.ts";
+import type { SecretsToDistribute } from "./secrets/job-secrets.ts";
+
+type Context = MeshContext<typeof manifest>;
+
+export interface SchedulerContext
+  extends Pick<
+    Context,
+    "calls" | "clock" | "events" | "logger" | "membership" | "network" | "newId" | "nodes" | "now"
+  > {
+  readonly documents: { readonly mesh: Pick<Context["documents"]["mesh"], "collection"> };
+  readonly evidence: Pick<Context["evidence"], "verifyIntent">;
+  readonly roster: Pick<Context["roster"], "all" | "get">;
+  readonly trust: {
+    readonly clock: Pick<NodeClock, "status">;
+    readonly view: { readonly members: ReadonlyMap<NodeId, { readonly issuedAt: string }> };
+  };
+}
+
+/** One grant of a lock. Plain JSON. */
+export interface Lease {
+  readonly name: string;
+  readonly id: string;
+  readonly token: number;
+  readonly ttlMs: number;
+  /** On `clock.monotonic()` of the process that obtained or renewed it. */
+  readonly validUntilMs: number;
+  readonly note?: string | undefined;
+}
+
+/** Mesh-wide locks. Each method throws MeshError UNAVAILABLE without a majority of voters. */
+export interface LocksPort {
+  /** @returns undefined if another holds the lock */
+  acquire(request: {
+    name: string;
+    ttlMs: number;
+    holder: string;
+    waitMs: number;
+  }): Promise<Lease | undefined>;
+  /** @returns undefined if the lease has ended */
+  renew(lease: Lease): Promise<Lease | undefined>;
+  release(lease: Lease): Promise<void>;
+  /** Leaves a note for later holders. If it throws, they may or may not see it. */
+  setNote(lease: Lease, note: string, keepMs: number): Promise<void>;
+  inspect(
+    name: string,
+  ): Promise<{ readonly holder?: string | undefined; readonly note?: string | undefined }>;
+}
+
+/** The secrets and input files of jobs; see `attachments.ts`. */
+export interface AttachmentsPort {
+  readonly secrets: {
+    distribute(secrets: SecretsToDistribute, call: CallContext): Promise<SecretsBinding>;
+    /** Lets the holder of one more lock obtain them. */
+    admit(binding: SecretsBinding, lock: string, call: CallContext): Promise<void>;
+    obtain(jobId: string, binding: SecretsBinding, lock?: string): Promise<SecretValues>;
+  };
+  readonly inputs: {
+    fetch(files: JobSpec["inputs"], signal: AbortSignal): Promise<readonly InputFile[]>;
+  };
+}
+
+/** This node's pins, and its devices on buses. */
+export type PinsPort = Pick<JobPins, "hold" | "release" | "resume" | "taken">;

@@ -1,0 +1,46 @@
+import { defineRootActions, rootAction, sourceFileSchema, unprivilegedAction } from "@pi-controller/hosts";
+import * as z from "zod";
+import { fileNameSchema, runIdSchema, runSpecSchema } from "../runner/run-spec.ts";
+import { readCapabilities } from "./capabilities.ts";
+import { placesOf, STATE_DIRECTORY } from "./places.ts";
+import { createPinsDirectory, removeAllRuns, removeRun, settleRun, startRun } from "./runs.ts";
+
+/** Each run has its own files and unit, so these need not wait for other writes, such as an installation of K3s. */
+const concurrentWrite = { effect: "write", concurrent: true } as const;
+const onOneRun = { ...concurrentWrite, input: runIdSchema, inputName: "run id" } as const;
+
+/** Runs jobs as transient systemd units. A simulated machine does not use these: its runs are child processes. */
+export const jobActions = defineRootActions(
+  {
+    jobCapabilities: unprivilegedAction(readCapabilities),
+    hasRuns: unprivilegedAction((access) => access.exists(STATE_DIRECTORY)),
+
+    /** Stores a file for a run that has not started yet. */
+    addRunInput: rootAction({
+      ...concurrentWrite,
+      input: z.strictObject({ id: runIdSchema, name: fileNameSchema, file: sourceFileSchema }),
+      inputName: "input file",
+      uploads: { file: "input" },
+      summarize: ({ id, name }) => `${id} ${name}`,
+      run: (access, { file, id, name }) => access.copyIn(file, `${placesOf(id).state}/input.${name}`, 0o600),
+    }),
+    startRun: rootAction({
+      ...concurrentWrite,
+      input: runSpecSchema,
+      inputName: "run",
+      summarize: ({ asRoot, id }) => (asRoot ? `${id} as root` : id),
+      run: startRun,
+    }),
+    createRunPinsDirectory: rootAction({ ...onOneRun, run: createPinsDirectory }),
+    settleRun: rootAction({ ...onOneRun, run: settleRun }),
+    removeRun: rootAction({ ...onOneRun, run: removeRun }),
+    removeAllRuns: rootAction({ effect: "write", run: removeAllRuns }),
+  },
+  {
+    async cleanUp(root, logger) {
+      if (!(await root.hasRuns())) return;
+      await root.removeAllRuns();
+      logger.info({}, "Stopped the jobs of the former mesh, and deleted their output");
+    },
+  },
+);

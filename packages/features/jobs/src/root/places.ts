@@ -1,0 +1,40 @@
+import { pinsDirectoryName } from "../runner/run-spec.ts";
+
+/** In RAM. */
+export const LIVE_DIRECTORY = "/run/pi-controller-jobs";
+export const STATE_DIRECTORY = "/var/lib/pi-controller-jobs";
+/** The only one of these that the peer's sandbox lets it write to. */
+export const PINS_DIRECTORY = "/run/pi-controller-pins";
+export const SETTINGS_FILE = "/etc/pi-controller/jobs.yaml";
+const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
+export const PEER_GROUP = "pi-controller";
+
+/** Has no dashes, which would make it a child of other slices. */
+export const SLICE = "pi_controller_jobs.slice";
+
+/** Everything on the machine that is named after one run. */
+export interface RunPlaces {
+  readonly unit: string;
+  readonly container: string;
+  readonly live: string;
+  readonly state: string;
+  /** Keeps everybody but the peer away from `pinSockets`. */
+  readonly pins: string;
+  readonly pinSockets: string;
+}
+
+export function placesOf(id: string): RunPlaces {
+  const pins = `${PINS_DIRECTORY}/${pinsDirectoryName(id)}`;
+  return {
+    unit: `pi-controller-job-${id}.service`,
+    container: `pi-controller-job-${id}`,
+    live: `${LIVE_DIRECTORY}/${id}`,
+    state: `${STATE_DIRECTORY}/${id}`,
+    pins,
+    pinSockets: `${pins}/sockets`,
+  };
+}
+
+export function supervisorCommand(action: "run" | "recover", { live, state }: RunPlaces): readonly string[] {
+  return ["/usr/bin/perl", SUPERVISOR, action, live, state];
+}

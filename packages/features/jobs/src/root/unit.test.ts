@@ -1,0 +1,39 @@
+import { describe, expect, it } from "vitest";
+import { resolveLimits } from "../runner/limits.ts";
+import type { RunSpec } from "../runner/run-spec.ts";
+import { planUnit } from "./unit.ts";
+
+const facts = { userId: 1_900_000_000, passwd: "", group: "", hasContainerInit: true };
+const command = { kind: "command", argv: ["echo", "$argument%n"] } as const;
+const image = { kind: "image", image: "alpine", args: ["--privileged"] } as const;
+
+function plan(changes: object) {
+  const spec = { id: "run-1", program: command, env: { LD_PRELOAD: "secret" }, limits: resolveLimits() };
+  const defaults = { inputs: [], outputs: [], asRoot: false, hasPins: false };
+  const { args, files } = planUnit({ ...spec, ...defaults, ...changes } as unknown as RunSpec, facts);
+  return { args, files, fields: files.find(({ path }) => path.endsWith("/spec"))?.text.split("\0") ?? [] };
+}
+
+describe("planUnit", () => {
+  it.each([{}, { asRoot: true }, { program: image }])(
+    "keeps arguments and variables out of the unit: %j",
+    (changes) => {
+      const { args, files } = plan(changes);
+      expect(args.join(" ")).not.toMatch(/secret|argument|privileged|\$/);
+      expect(new Set(files.filter(({ text }) => text.includes("secret")).map(({ mode }) => mode))).toEqual(
+        new Set([0o600]),
+      );
+    },
+  );
+
+  it("gives podman, which is root, neither the run's variables nor its arguments as options", () => {
+    const { fields } = plan({ program: image });
+    expect(fields.join()).not.toContain("LD_PRELOAD");
+    expect(fields.filter((field) => field.startsWith("arg=")).slice(-3)).toEqual([
+      "arg=--",
+      "arg=alpine",
+      "arg=--privileged",
+    ]);
+    expect(fields).toContain("arg=--user=1900000000:1900000000");
+  });
+});

@@ -1,0 +1,183 @@
+// Plans the transient unit of a run. Only the run's id and numbers go into the unit. Its arguments and environment go into the
+// supervisor's spec, so systemd neither expands `$` and `%` in them nor shows them to other users.
+import { commandLine, type Execution, encodeSpec, type RunSpec } from "../runner/run-spec.ts";
+import { STOP_GRACE_MS } from "../runner/runner.ts";
+import { PEER_GROUP, PINS_DIRECTORY, placesOf, type RunPlaces, SLICE, supervisorCommand } from "./places.ts";
+import { PODMAN, PODMAN_OVERHEAD, podmanCommand, podmanEnvironment } from "./podman.ts";
+
+/** What the plan of a unit depends on, besides the run. */
+export interface UnitFacts {
+  /** The user and group id of an unprivileged run. No other run has it. */
+  readonly userId: number;
+  /** The machine's `/etc/passwd` and `/etc/group`. */
+  readonly passwd: string;
+  readonly group: string;
+  readonly hasContainerInit: boolean;
+}
+
+export interface UnitPlan {
+  /** To write before the unit starts. */
+  readonly files: readonly { readonly path: string; readonly text: string; readonly mode: number }[];
+  /** The arguments of `systemd-run`. */
+  readonly args: readonly string[];
+}
+
+/** What differs between sandboxed runs, runs as root, and containers. */
+interface Confinement {
+  readonly execution: Execution;
+  readonly properties: readonly string[];
+  readonly files: UnitPlan["files"];
+}
+
+const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+const USER_NAME = "pi-controller-job";
+/** So that a run gets all of its own limits. */
+const SUPERVISOR_OVERHEAD = { memoryBytes: 8 * 2 ** 20, tasks: 1 } as const;
+/** How long after its time limit systemd ends a run whose supervisor has not. It includes the time to copy files. */
+const TIME_LIMIT_SLACK_MS = STOP_GRACE_MS + 300_000;
+
+/** Where the peer, or the card it came on, keeps secrets. File permissions already protect most of these. */
+const HIDDEN_PATHS = [
+  "/var/lib/pi-controller",
+  "/etc/pi-controller",
+  "/run/pi-controller",
+  "/run/pi-controller-helper.sock",
+  "/boot",
+];
+
+const SANDBOX = [
+  // For the supervisor. The program loses them when it changes to its own user.
+  "CapabilityBoundingSet=CAP_CHOWN CAP_KILL CAP_SETGID CAP_SETUID",
+  "NoNewPrivileges=yes",
+  "PrivateDevices=yes",
+  "PrivateIPC=yes",
+  "ProtectHome=yes",
+  "ProtectProc=invisible",
+  "ProtectSystem=strict",
+  // In a user namespace, a run could mount file systems without a size limit.
+  "RestrictNamespaces=yes",
+  `InaccessiblePaths=${HIDDEN_PATHS.map((path) => `-${path}`).join(" ")}`,
+];
+
+export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
+  const places = placesOf(spec.id);
+  const { live, unit } = places;
+  const confine = spec.program.kind === "image" ? inContainer : spec.asRoot ? asRoot : inSandbox;
+  const { execution, files, properties } = confine(spec, places, facts);
+  const all = [...lifeCycle(spec), ...limits(spec), ...properties];
+  return {
+    files: [...files, { path: `${live}/spec`, text: encodeSpec(spec, execution), mode: 0o600 }],
+    args: [
+      ...[
+        "--quiet",
+
+        `--unit=${unit}`,
+        `--slice=${SLICE}`,
+        `--description=Pi-Controller job ${spec.id}`,
+      ],
+      ...all.map((property) => `--property=${property}`),
+      "--",
+      ...supervisorCommand("run", places),
+    ],
+  };
+}
+
+function lifeCycle({ id, timeLimitMs }: RunSpec): readonly string[] {
+  return [
+    // The supervisor arms the watchdog for the deadline. The run's own processes cannot.
+    "Type=notify",
+    "NotifyAccess=main",
+    "WatchdogSignal=SIGKILL",
+    // Once the supervisor is gone, everything else is killed at once.
+    "KillMode=mixed",
+    "OOMPolicy=continue",
+    "TimeoutStopSec=30",
+    ...(timeLimitMs === undefined
+      ? []
+      : [`RuntimeMaxSec=${Math.ceil((timeLimitMs + TIME_LIMIT_SLACK_MS) / 1_000)}`]),
+    // The peer reads the supervisor's files through this group.
+    `Group=${PEER_GROUP}`,
+    `RuntimeDirectory=pi-controller-jobs/${id}`,
+    "RuntimeDirectoryMode=0751",
+    // For the output of a terminal, and of a run whose supervisor is killed.
+    "RuntimeDirectoryPreserve=yes",
+    `StateDirectory=pi-controller-jobs/${id}`,
+    "StateDirectoryMode=0750",
+  ];
+}
+
+function limits({ limits: { cpus, memoryBytes, tasks }, program }: RunSpec): readonly string[] {
+  const overhead = program.kind === "image" ? PODMAN_OVERHEAD : SUPERVISOR_OVERHEAD;
+  return [
+    `MemoryMax=${memoryBytes + overhead.memoryBytes}`,
+    "MemorySwapMax=0",
+    `CPUQuota=${Math.ceil(cpus * 100)}%`,
+    `TasksMax=${tasks + overhead.tasks}`,
+    "IOSchedulingClass=best-effort",
+    "IOSchedulingPriority=7",
+    "LimitCORE=0",
+  ];
+}
+
+function inSandbox(spec: RunSpec, { live, pinSockets }: RunPlaces, facts: UnitFacts): Confinement {
+  const { group, passwd, userId } = facts;
+  const workDirectory = `${live}/work`;
+  const scratch = [workDirectory, "/tmp", "/var/tmp", "/dev/shm"];
+  const account = `${USER_NAME}:x:${userId}:${userId}:Pi-Controller job:${workDirectory}:/bin/bash`;
+  return {
+    execution: { ...onHost(spec, workDirectory, USER_NAME, workDirectory), user: userId, owner: userId },
+    properties: [
+      ...SANDBOX,
+      ...scratch.map((path) => temporaryFileSystem(path, spec)),
+      // Programs such as ssh and git refuse to run for a user without a name.
+      `BindReadOnlyPaths=${live}/passwd:/etc/passwd ${live}/group:/etc/group`,
+      ...(spec.hasPins
+        ? [`TemporaryFileSystem=${PINS_DIRECTORY}:ro`, `BindReadOnlyPaths=${pinSockets}`]
+        : []),
+    ],
+    files: [
+      { path: `${live}/passwd`, text: `${passwd.trimEnd()}\n${account}\n`, mode: 0o644 },
+      { path: `${live}/group`, text: `${group.trimEnd()}\n${USER_NAME}:x:${userId}:\n`, mode: 0o644 },
+    ],
+  };
+}
+
+/** Without a sandbox: the point of root is to change the machine. */
+function asRoot(spec: RunSpec, { state }: RunPlaces): Confinement {
+  return {
+    execution: { ...onHost(spec, `${state}/work`, "root", "/root"), user: 0 },
+    properties: [],
+    files: [],
+  };
+}
+
+function inContainer(spec: RunSpec, places: RunPlaces, { hasContainerInit, userId }: UnitFacts): Confinement {
+  const workDirectory = `${places.live}/work`;
+  const envFile = `${places.live}/container.env`;
+  const owner = spec.asRoot ? 0 : userId;
+  const argv = podmanCommand(spec, { ...places, envFile, hasContainerInit, owner, workDirectory });
+  return {
+    // podman runs as root, so it must not get the run's environment.
+    execution: { argv, env: { PATH, HOME: "/root" }, workDirectory, user: 0, owner },
+    properties: [
+      temporaryFileSystem(workDirectory, spec),
+      `ExecStopPost=-${supervisorCommand("recover", places).join(" ")}`,
+      `ExecStopPost=-${PODMAN} rm --force --ignore --time=0 ${places.container}`,
+    ],
+    files: [{ path: envFile, text: podmanEnvironment(spec), mode: 0o600 }],
+  };
+}
+
+function onHost({ env, program }: RunSpec, workDirectory: string, user: string, home: string): Execution {
+  return {
+    argv: commandLine(program, workDirectory),
+    env: { PATH, HOME: home, USER: user, LOGNAME: user, LANG: "C.UTF-8", ...env },
+    workDirectory,
+  };
+}
+
+function temporaryFileSystem(path: string, { limits: { diskBytes } }: RunSpec): string {
+  // Empty files take kernel memory, but none of the size.
+  const inodes = Math.ceil(diskBytes / 4_096) + 64;
+  return `TemporaryFileSystem=${path}:mode=1777,nosuid,size=${diskBytes},nr_inodes=${inodes}`;
+}

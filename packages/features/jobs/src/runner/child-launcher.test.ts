@@ -1,0 +1,96 @@
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { afterAll, describe, expect, it } from "vitest";
+import { describeProcessContract, runToEnd } from "../testing/process-contract.ts";
+import {
+  describeRunnerContract,
+  newRunId,
+  outputOf,
+  RUN_WITHIN_MS,
+  type RunnerUnderTest,
+} from "../testing/runner-contract.ts";
+import { ChildLauncher } from "./child-launcher.ts";
+import type { Program, RunRequest } from "./runner.ts";
+import { SupervisedRunner } from "./supervised-runner.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "pi-controller-runs-"));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+const clock = systemClock();
+const runnerIn = (path: string) =>
+  new SupervisedRunner({ clock, logger: silentLogger, launcher: new ChildLauncher(path) });
+const runner = runnerIn(directory);
+const shell = (commands: string): Program => ({ kind: "command", argv: ["sh", "-c", commands] });
+const machine: RunnerUnderTest = {
+  runner,
+  restart: () => runnerIn(directory),
+  monotonic: () => clock.monotonic(),
+  settle: (work) => work,
+  shell,
+};
+
+describeRunnerContract("child processes", () => machine);
+describeProcessContract("child processes", () => machine);
+
+describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
+  it("writes nothing before the first run", async () => {
+    const unused = join(directory, "unused");
+    await new ChildLauncher(unused).adoptRuns();
+    expect(await runnerIn(unused).list()).toEqual([]);
+    expect(existsSync(unused)).toBe(false);
+  });
+
+  it.each([
+    ["without #!", 'echo "$1"', "one\n"],
+    ["with #!", "#!/usr/bin/env perl\nprint uc shift", "ONE"],
+  ])("runs a script %s", async (_name, text, stdout) => {
+    const program = { kind: "script", text, args: ["one"] } as const;
+    expect(await runToEnd(runner, { program })).toMatchObject({ exitCode: 0, stdout });
+  });
+
+  it("never hands a command to a shell, and reports a missing program as a shell would", async () => {
+    expect(await runToEnd(runner, { program: { kind: "command", argv: ["echo a; echo b"] } })).toMatchObject({
+      exitCode: 127,
+      stdout: "",
+      stderr: "pi-controller: echo a; echo b: command not found\n",
+    });
+  });
+
+  it("does not pass on the peer's environment", async () => {
+    const { stdout } = await runToEnd(runner, {
+      program: { kind: "command", argv: ["env"] },
+      env: { A: "1" },
+    });
+    expect(stdout.match(/^\w+/gm)?.toSorted()).toEqual(["A", "HOME", "LANG", "PATH"]);
+  });
+
+  it("reports a run whose supervisor was killed as lost, with its output", async () => {
+    const id = newRunId();
+    await runner.start({ id, program: shell("echo $PPID; while echo; do sleep 0.1; done") });
+    const { stdout } = await outputOf(runner, id, /\n/);
+    process.kill(Number.parseInt(stdout, 10), "SIGKILL");
+    expect(await runner.wait(id)).toMatchObject({ reason: "lost" });
+    expect((await outputOf(runner, id)).stdout).toContain(stdout);
+  });
+
+  it.each<[string, Partial<RunRequest>]>([
+    ["id", { id: "../other" }],
+    ["program.argv", { program: { kind: "command", argv: [] } }],
+    ["program.argv", { program: { kind: "command", argv: ["echo", "a\0user=0"] } }],
+    ["program.image", { program: { kind: "image", image: "--privileged", args: [] } }],
+    ["program.image", { program: { kind: "image", image: "oci-archive:/root/image.tar", args: [] } }],
+    ["env.KEY", { program: { kind: "image", image: "alpine", args: [] }, secrets: { KEY: "hidden\nline" } }],
+    ["env", { secrets: { "A=B": "hidden" } }],
+    ["outputs", { outputs: ["../exit"] }],
+    ["limits.memoryBytes", { limits: { memoryBytes: -1 } }],
+  ])("refuses a bad %s, without showing secrets", async (field, request) => {
+    const error: unknown = await runner
+      .start({ id: "refused", program: shell("true"), ...request })
+      .catch((it) => it);
+    expect(error).toMatchObject({ code: "INVALID_ARGUMENT", message: expect.stringContaining(field) });
+    expect(String(error)).not.toContain("hidden");
+    expect(await runner.list()).not.toContain("refused");
+  });
+});

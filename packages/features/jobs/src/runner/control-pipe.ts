@@ -1,0 +1,48 @@
+import { closeSync, constants, openSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import { type Clock, errorCode, sleep } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+
+const RETRY_MS = 10;
+const MAX_ATTEMPTS = 300;
+
+/** Whether a supervisor is reading commands in this directory. */
+export function hasSupervisor(liveDirectory: string): boolean {
+  const pipe = openPipe(liveDirectory);
+  if (pipe !== undefined) closeSync(pipe);
+  return pipe !== undefined;
+}
+
+/**
+ * Sends a command to a run's supervisor, if there is one.
+ *
+ * @param command shorter than 4096 bytes, so that the kernel writes it in one piece
+ * @throws MeshError RESOURCE_EXHAUSTED if the supervisor has stopped reading
+ */
+export async function sendCommand(clock: Clock, liveDirectory: string, command: string): Promise<void> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const pipe = openPipe(liveDirectory);
+    if (pipe === undefined) return;
+    try {
+      writeSync(pipe, `${command}\n`);
+      return;
+    } catch (error) {
+      if (errorCode(error) === "EPIPE") return;
+      if (errorCode(error) !== "EAGAIN") throw error;
+    } finally {
+      closeSync(pipe);
+    }
+    await sleep(clock, RETRY_MS);
+  }
+  throw new MeshError("RESOURCE_EXHAUSTED", "The run is not reading its input");
+}
+
+/** @returns undefined if the pipe does not exist, or nobody reads it */
+function openPipe(liveDirectory: string): number | undefined {
+  try {
+    return openSync(join(liveDirectory, "control"), constants.O_WRONLY | constants.O_NONBLOCK);
+  } catch (error) {
+    if (errorCode(error) === "ENXIO" || errorCode(error) === "ENOENT") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,4 @@
+export { JobPins, type JobPinsPorts } from "./job-pins.ts";
+export type { Program, Runner, RunRequest } from "./runner.ts";
+export { SupervisedRunner } from "./supervised-runner.ts";
+export { SystemdLauncher } from "./systemd-launcher.ts";

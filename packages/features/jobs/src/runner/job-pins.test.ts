@@ -1,0 +1,67 @@
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { JobPins, type JobPinsPorts, type PinOwnerPort } from "./job-pins.ts";
+
+const ada = { userName: "ada", userId: "1", refusal: () => undefined };
+
+function node() {
+  const records = new Map<string, ReservationRecord>();
+  const sockets = new Map<string, readonly string[]>();
+  const owner: PinOwnerPort = {
+    list: async () => [...records.values()].map((record) => ({ record })),
+    async reserve(request, { requester }) {
+      if (records.has(request.resource)) throw new MeshError("ALREADY_EXISTS", "It is taken");
+      const record = { ...request, id: request.resource, holder: requester } as unknown as ReservationRecord;
+      records.set(record.id, record);
+      return { record };
+    },
+    release: async (id) => void records.delete(id),
+  };
+  const ports: JobPinsPorts = {
+    owner: async () => owner,
+    async openSocket(path, device) {
+      sockets.set(
+        path,
+        device.records.map(({ resource }) => resource),
+      );
+      return async () => void sockets.delete(path);
+    },
+  };
+  const startPeer = () => new JobPins(ports, { pinsDirectory: async (id) => `/nonexistent/${id}` });
+  return { records, sockets, startPeer };
+}
+
+describe("JobPins", () => {
+  it("serves each pin and each bus on a socket, also after a restart, until the run is released", async () => {
+    const { records, sockets, startPeer } = node();
+    const needs = {
+      pins: ["GPIO17", "GPIO18"],
+      pinSettings: { GPIO17: { mode: "output", onExpire: "low" } as const },
+      devices: ["i2c-1:0x48", "i2c-1:0x49", "spi-0.1"],
+    };
+    const pins = startPeer();
+    const env = await pins.hold({ id: "a", jobName: "water", needs }, ada);
+    expect(Object.keys(env)).toEqual(["GPIO17_SOCKET", "GPIO18_SOCKET", "I2C_1_SOCKET", "SPI_0_1_SOCKET"]);
+    expect(records.get("GPIO17")).toMatchObject({ mode: { kind: "output" }, onExpire: "low", keep: false });
+    expect(records.get("GPIO18")).toMatchObject({ mode: { kind: "input" }, onExpire: "input" });
+
+    await pins.stop();
+    expect([records.size, sockets.size]).toEqual([5, 0]);
+    const restarted = startPeer();
+    expect(await restarted.resume("a")).toEqual(env);
+    expect(sockets.get("/nonexistent/a/i2c-1")).toEqual(["i2c-1:0x48", "i2c-1:0x49"]);
+
+    await restarted.release("a");
+    expect([records.size, sockets.size]).toEqual([0, 0]);
+  });
+
+  it("holds nothing if one pin is taken, and leaves the other run alone", async () => {
+    const { records, startPeer } = node();
+    const pins = startPeer();
+    await pins.hold({ id: "a", jobName: "first", needs: { pins: ["GPIO18"] } }, ada);
+    const second = pins.hold({ id: "b", jobName: "second", needs: { pins: ["GPIO17", "GPIO18"] } }, ada);
+    await expect(second).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+    expect([...records.keys()]).toEqual(["GPIO18"]);
+  });
+});

@@ -1,0 +1,32 @@
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { RootClient } from "@pi-controller/hosts";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { expect, it } from "vitest";
+import type { jobActions } from "../root/index.ts";
+import type { RunSpec } from "./run-spec.ts";
+import { SupervisedRunner } from "./supervised-runner.ts";
+import { SystemdLauncher } from "./systemd-launcher.ts";
+
+const HOUR_MS = 3_600_000;
+
+it("starts a run with the deadline that it got while it waited for its turn", async () => {
+  const clock = new VirtualClock();
+  const killAtSeconds: number[] = [];
+  const startRun = async (spec: RunSpec) => void killAtSeconds.push(spec.killAtSeconds ?? 0);
+  const root = { startRun } as unknown as RootClient<typeof jobActions>;
+  const launcher = new SystemdLauncher(root, join(tmpdir(), "no-such-machine"));
+  const runner = new SupervisedRunner({ clock, launcher, logger: silentLogger });
+  const start = (id: string) =>
+    runner.start({ id, program: { kind: "command", argv: ["true"] }, deadlineMs: clock.monotonic() + 5_000 });
+
+  await Promise.all([
+    start("first"),
+    start("second"),
+    runner.extend("second", clock.monotonic() + 2 * HOUR_MS),
+  ]);
+
+  const [first = 0, second = 0] = killAtSeconds;
+  expect(second - first).toBeGreaterThan(HOUR_MS / 1_000);
+});

@@ -1,0 +1,59 @@
+import { join } from "node:path";
+import type { RootClient } from "@pi-controller/hosts";
+import { SerialQueue } from "@pi-controller/runtime";
+import type { jobActions } from "../root/index.ts";
+import { LIVE_DIRECTORY, STATE_DIRECTORY } from "../root/places.ts";
+import type { Launcher } from "./launcher.ts";
+import type { RunSpec } from "./run-spec.ts";
+import type { InputFile, RunnerCapabilities } from "./runner.ts";
+
+/** One for each of a Pi's cores. */
+const PARALLEL_STARTS = 4;
+
+/** Starts runs as transient systemd units, through the root helper. */
+export class SystemdLauncher implements Launcher {
+  readonly liveDirectory: string;
+  readonly stateDirectory: string;
+  readonly #root: RootClient<typeof jobActions>;
+  // The helper takes only 16 calls at a time, for all features. With separate queues, slow calls do not hold up starts.
+  readonly #starts = Array.from({ length: PARALLEL_STARTS }, () => new SerialQueue());
+  readonly #uploads = new SerialQueue();
+  readonly #cleanups = new SerialQueue();
+
+  /** @param fileSystem where this process sees the machine's `/` */
+  constructor(root: RootClient<typeof jobActions>, fileSystem = "/") {
+    this.#root = root;
+    this.liveDirectory = join(fileSystem, LIVE_DIRECTORY);
+    this.stateDirectory = join(fileSystem, STATE_DIRECTORY);
+  }
+
+  capabilities(): Promise<RunnerCapabilities> {
+    return this.#root.jobCapabilities();
+  }
+
+  async launch(currentSpec: () => RunSpec, inputs: readonly InputFile[]): Promise<void> {
+    const { id } = currentSpec();
+    for (const { name, path, sha256 } of inputs) {
+      await this.#uploads.run(() => this.#root.addRunInput({ id, name, file: { path, sha256 } }));
+    }
+    await this.#nextStartQueue().run(() => this.#root.startRun(currentSpec()));
+  }
+
+  async settle(id: string): Promise<void> {
+    await this.#cleanups.run(() => this.#root.settleRun(id));
+  }
+
+  pinsDirectory(id: string): Promise<string> {
+    return this.#nextStartQueue().run(() => this.#root.createRunPinsDirectory(id));
+  }
+
+  async remove(id: string): Promise<void> {
+    await this.#cleanups.run(() => this.#root.removeRun(id));
+  }
+
+  #nextStartQueue(): SerialQueue {
+    const queue = this.#starts.shift() ?? new SerialQueue();
+    this.#starts.push(queue);
+    return queue;
+  }
+}

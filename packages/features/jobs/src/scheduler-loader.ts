@@ -1,0 +1,97 @@
+import { existsSync, mkdirSync } from "node:fs";
+import { dirname } from "node:path";
+import type { DatabaseSync } from "node:sqlite";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { openJobDatabase } from "./history/database.ts";
+import type { SchedulerContext } from "./ports.ts";
+import type { Scheduler, SchedulerPorts } from "./scheduler.ts";
+import { standingJobsCollection } from "./standing-collection.ts";
+
+export interface SchedulerLoaderOptions {
+  readonly databasePath: string;
+  readonly ports: () => Omit<SchedulerPorts, "database">;
+}
+
+/** Loads and starts the scheduler when it is first needed, so that a mesh without jobs pays almost nothing for them. */
+export class SchedulerLoader implements Service {
+  readonly name = "jobs";
+  readonly #context: SchedulerContext;
+  readonly #options: SchedulerLoaderOptions;
+  readonly #subscriptions = new Subscriptions();
+  #loading: Promise<Scheduler> | undefined;
+  #scheduler: Scheduler | undefined;
+  #database: DatabaseSync | undefined;
+  #isRunning = false;
+
+  constructor(context: SchedulerContext, options: SchedulerLoaderOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** Undefined until it has been needed. */
+  get loaded(): Scheduler | undefined {
+    return this.#scheduler;
+  }
+
+  /** Whether this node has ever had a job. */
+  get hasJobs(): boolean {
+    return this.#database !== undefined || existsSync(this.#options.databasePath);
+  }
+
+  async start(): Promise<void> {
+    const { documents, logger } = this.#context;
+    const records = documents.mesh.collection(standingJobsCollection);
+    // A damaged job database must not keep the peer, and its pins, from starting.
+    const load = (): Promise<unknown> =>
+      this.load().catch((error: unknown) => logger.error({ error }, "Could not start the job scheduler"));
+    this.#isRunning = true;
+    this.#subscriptions.add(records.observe(() => void load()));
+    if (this.hasJobs || records.all().length > 0) await load();
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    this.#subscriptions.end();
+    await this.#loading?.catch(() => undefined);
+    await this.#scheduler?.stop();
+    this.#database?.close();
+    this.#database = undefined;
+  }
+
+  /** @throws MeshError UNAVAILABLE while the peer starts or stops; the errors of the database */
+  async load(): Promise<Scheduler> {
+    this.#requireRunning();
+    this.#loading ??= this.#create().catch((error: unknown) => {
+      this.#loading = undefined;
+      throw error;
+    });
+    return this.#loading;
+  }
+
+  async #create(): Promise<Scheduler> {
+    const { Scheduler } = await import("./scheduler.ts");
+    const database = { exists: () => this.hasJobs, open: () => this.#open() };
+    const scheduler = new Scheduler(this.#context, { ...this.#options.ports(), database });
+    try {
+      await scheduler.start();
+    } catch (error) {
+      await scheduler.stop();
+      throw error;
+    }
+    this.#scheduler = scheduler;
+    return scheduler;
+  }
+
+  #open(): DatabaseSync {
+    const { databasePath } = this.#options;
+    this.#requireRunning();
+    mkdirSync(dirname(databasePath), { recursive: true, mode: 0o700 });
+    this.#database ??= openJobDatabase(databasePath);
+    return this.#database;
+  }
+
+  #requireRunning(): void {
+    if (!this.#isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or stopping");
+  }
+}

@@ -1,0 +1,178 @@
+import type { MetricFamily } from "@pi-controller/feature/metrics";
+import type { IncomingRequest } from "@pi-controller/mesh";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { Admission } from "./admission.ts";
+import { Controls } from "./api/controls.ts";
+import { Followers } from "./api/followers.ts";
+import { LocalHistory } from "./api/local-history.ts";
+import type { JobsApi } from "./api/procedures.ts";
+import { Queries } from "./api/queries.ts";
+import { Submissions } from "./api/submissions.ts";
+import { Custodian } from "./custody/custodian.ts";
+import { Capacity } from "./execution/capacity.ts";
+import { Executor } from "./execution/executor.ts";
+import { type Duty, JobStore } from "./history/job-store.ts";
+import { Journal } from "./history/journal.ts";
+import { Retention } from "./history/retention.ts";
+import { type DatabaseSource, Sql } from "./history/sql.ts";
+import { Members } from "./members.ts";
+import type { Method } from "./messages.ts";
+import { jobMetrics } from "./metrics.ts";
+import { type AcceptedJob, isStanding } from "./model/definition.ts";
+import { parseNote } from "./model/progress.ts";
+import { type Handlers, Peers } from "./peers.ts";
+import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
+import type { Runner } from "./runner/runner.ts";
+import { StandingJobs } from "./standing-jobs.ts";
+
+export interface SchedulerPorts {
+  readonly database: DatabaseSource;
+  readonly locks: LocksPort;
+  readonly runner: Runner;
+  /** Without it, jobs cannot have secrets or input files. */
+  readonly attachments?: AttachmentsPort | undefined;
+  readonly pins?: PinsPort | undefined;
+}
+
+/** One node's part in running jobs. It takes only ports, so it also runs in the simulation. */
+export class Scheduler implements Service {
+  readonly name = "job scheduler";
+  readonly api: JobsApi;
+  readonly #context: SchedulerContext & SchedulerPorts;
+  readonly #store: JobStore;
+  readonly #peers: Peers;
+  readonly #journal: Journal;
+  readonly #retention: Retention;
+  readonly #executor: Executor;
+  readonly #custodian: Custodian;
+  readonly #standing: StandingJobs;
+  readonly #subscriptions = new Subscriptions();
+
+  constructor(context: SchedulerContext, ports: SchedulerPorts) {
+    this.#context = { ...context, ...ports };
+    const sql = new Sql(ports.database);
+    const store = new JobStore(sql);
+    const members = new Members(context);
+    const peers = new Peers(context, () => handlers);
+    const base = { ...this.#context, members, peers, sql, store };
+    const retention = new Retention(base);
+    const journal = new Journal({ ...base, retention });
+    const admission = new Admission({ ...base, onAccepted: (job, duties) => this.#attend(job, duties) });
+    const parts = { ...base, admission, capacity: new Capacity(base), journal, retention };
+    this.#store = store;
+    this.#peers = peers;
+    this.#journal = journal;
+    this.#retention = retention;
+    this.#executor = new Executor({ ...parts, onRoom: () => this.#custodian.offerWaitingJobs() });
+    this.#custodian = new Custodian(parts);
+    this.#standing = new StandingJobs(parts);
+    const handlers = this.#handlers(admission);
+
+    const submissions = new Submissions({
+      ...parts,
+      standing: this.#standing,
+      openJobs: () => this.#custodian.jobs,
+    });
+    const queries = new Queries({ ...parts, submissions });
+    this.api = {
+      capacity: parts.capacity,
+      controls: new Controls({ ...parts, queries, submissions }),
+      executor: this.#executor,
+      followers: new Followers({ ...parts, queries }),
+      history: new LocalHistory(parts),
+      queries,
+      submissions,
+    };
+  }
+
+  async start(): Promise<void> {
+    const { database, membership } = this.#context;
+    const wakeAll = (): void => {
+      this.#executor.wakeAll();
+      this.#custodian.wakeAll();
+    };
+    this.#subscriptions.add(membership.observe(wakeAll));
+    this.#executor.start();
+    this.#custodian.start();
+    await this.#standing.start();
+    if (database.exists()) this.#retention.pruneSoon();
+  }
+
+  /** Runs keep going. */
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.api.followers.stop();
+    await Promise.all([this.#standing.stop(), this.#custodian.stop(), this.#executor.stop()]);
+    await this.#retention.stop();
+  }
+
+  /** Answers another node's request. */
+  answer(method: Method, request: IncomingRequest): Promise<Uint8Array> {
+    return this.#peers.answer(method, request);
+  }
+
+  /** The schedules and services that have not been deleted. */
+  standingJobs(): AcceptedJob[] {
+    return this.#store.standingJobs();
+  }
+
+  /** Whether a job that may still run names this hash, as an input file or as the digest of its secrets. */
+  needs(sha256: string): boolean {
+    const jobs = [
+      ...this.standingJobs(),
+      ...this.#store.jobsWithDuty("execution"),
+      ...this.#store.jobsWithDuty("custody"),
+    ];
+    return jobs.some(
+      ({ secrets, spec }) => secrets?.digest === sha256 || spec.inputs.some((file) => file.sha256 === sha256),
+    );
+  }
+
+  /** The node that may run a job now, by the name of the job's lock. Nobody may run a one-off job that has finished. */
+  async lockHolder(name: string): Promise<NodeId | undefined> {
+    const { holder, note } = await this.#context.locks.inspect(name);
+    const { latest } = parseNote(note);
+    return latest?.slot === 0 && latest.phase === "done" ? undefined : holder;
+  }
+
+  metrics(): MetricFamily[] {
+    const { self } = this.#context.nodes;
+    return jobMetrics({
+      endedRuns: this.#journal.endedRuns,
+      openRuns: this.#store.jobsWithDuty("execution").flatMap(({ id }) => this.#store.openRuns(id, self)),
+      standingJobs: this.standingJobs(),
+      unplacedJobs: this.#custodian.unplacedJobs,
+    });
+  }
+
+  #attend({ id, state }: AcceptedJob, duties: readonly Duty[]): void {
+    if (duties.includes("execution")) this.#executor.attend(id);
+    else this.#executor.wake(id);
+    if (duties.includes("custody")) this.#custodian.attend(id);
+    else this.#custodian.wake(id);
+    if (state === "deleted") this.#retention.pruneNow();
+    else this.#retention.pruneSoon();
+  }
+
+  #handlers(admission: Admission): Handlers {
+    const { self } = this.#context.nodes;
+    return {
+      "jobs.deliver": async (signed) => {
+        const job = await admission.verify(signed);
+        const isForHere =
+          job.state !== "active" || job.targets.includes(self) || job.custodians.includes(self);
+        if (isStanding(job) || !isForHere)
+          throw new MeshError("PERMISSION_DENIED", "The job is not for this node");
+        return this.#executor.status(admission.accept(job).id);
+      },
+      "jobs.offer": (signed) => this.#executor.offer(signed),
+      "jobs.status": ({ job }) => this.#executor.status(job),
+      "jobs.report": (report, from) => {
+        this.#custodian.receive(report, from);
+        this.#executor.wake(report.job);
+        return null;
+      },
+    };
+  }
+}

@@ -1,0 +1,126 @@
+import { readdir, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import {
+  type Clock,
+  ifThere,
+  type Logger,
+  makeDirectory,
+  SerialQueue,
+  type Service,
+  writePrivateFile,
+} from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { Sweeper } from "../files/sweeper.ts";
+import { type Deposit, depositSchema, MAX_EXTRA_LOCKS } from "./messages.ts";
+
+/** Port: encrypts with a key that only this node has. */
+export interface Vault {
+  seal(text: string): string;
+  /** @throws if the text was damaged, or sealed by another node */
+  open(sealed: string): string;
+}
+
+export interface DepositStoreComponents {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Mesh time, in ms since 1970. */
+  readonly now: () => number;
+  readonly vault: Vault;
+  /** Whether a job that this node knows still names these secrets. */
+  readonly isNeeded: (digest: string) => boolean;
+}
+
+const MAX_DEPOSITS = 2_048;
+
+/** The secrets and shares on this node's disk: one sealed file each, named by the digest, and deleted when no job needs it. */
+export class DepositStore implements Service {
+  readonly name = "job secrets";
+  readonly #components: DepositStoreComponents;
+  readonly #directory: string;
+  readonly #fileNames = new Set<string>();
+  readonly #changes = new SerialQueue();
+  readonly #sweeper: Sweeper;
+
+  /** @param directory created on first use */
+  constructor(components: DepositStoreComponents, directory: string) {
+    this.#components = components;
+    this.#directory = directory;
+    this.#sweeper = new Sweeper(components, () => this.#changes.run(() => this.#sweep()));
+  }
+
+  async start(): Promise<void> {
+    for (const name of (await ifThere(readdir(this.#directory))) ?? []) this.#fileNames.add(name);
+    if (this.#fileNames.size > 0) this.#sweeper.schedule();
+  }
+
+  async stop(): Promise<void> {
+    this.#sweeper.stop();
+    await this.#changes.drained();
+  }
+
+  /** @returns undefined if there is none, or its file is damaged */
+  async get(digest: string): Promise<Deposit | undefined> {
+    if (!this.#fileNames.has(digest)) return undefined;
+    const sealed = await ifThere(readFile(join(this.#directory, digest), "utf8"));
+    if (sealed === undefined) return undefined;
+    try {
+      return depositSchema.parse(JSON.parse(this.#components.vault.open(sealed)));
+    } catch {
+      // Without the error, which could quote the contents.
+      this.#components.logger.warn({ digest }, "A job's secrets on this node are damaged.");
+      return undefined;
+    }
+  }
+
+  /**
+   * Stores a deposit durably. The first one for a digest stays: digests are public, and a later deposit could widen the
+   * audience or destroy the share.
+   *
+   * @throws MeshError RESOURCE_EXHAUSTED; file system errors
+   */
+  add(deposit: Deposit): Promise<void> {
+    return this.#changes.run(async () => {
+      if (!this.#fileNames.has(deposit.digest)) await this.#write(deposit);
+    });
+  }
+
+  /** Like `add`, but replaces an existing deposit. */
+  replace(deposit: Deposit): Promise<void> {
+    return this.#changes.run(() => this.#write(deposit));
+  }
+
+  /** Adds to a deposit's `extraLocks`, and drops the oldest beyond their limit. Does nothing without that deposit. */
+  admit(digest: string, lock: string): Promise<void> {
+    return this.#changes.run(async () => {
+      const deposit = await this.get(digest);
+      if (deposit === undefined) return;
+      await this.#write({
+        ...deposit,
+        extraLocks: [...(deposit.extraLocks ?? []), lock].slice(-MAX_EXTRA_LOCKS),
+      });
+    });
+  }
+
+  async #write(deposit: Deposit): Promise<void> {
+    if (!this.#fileNames.has(deposit.digest) && this.#fileNames.size >= MAX_DEPOSITS) {
+      throw new MeshError("RESOURCE_EXHAUSTED", `A node keeps the secrets of at most ${MAX_DEPOSITS} jobs`);
+    }
+    makeDirectory(this.#directory, 0o700);
+    const sealed = this.#components.vault.seal(JSON.stringify(deposit));
+    await writePrivateFile(join(this.#directory, deposit.digest), sealed);
+    this.#fileNames.add(deposit.digest);
+    this.#sweeper.schedule();
+  }
+
+  async #sweep(): Promise<boolean> {
+    const { isNeeded, now } = this.#components;
+    for (const name of this.#fileNames) {
+      if (isNeeded(name)) continue;
+      const deposit = await this.get(name);
+      if (deposit !== undefined && deposit.keepUntilMs > now()) continue;
+      await rm(join(this.#directory, name), { force: true });
+      this.#fileNames.delete(name);
+    }
+    return this.#fileNames.size > 0;
+  }
+}

@@ -1,0 +1,227 @@
+import { hash, randomBytes } from "node:crypto";
+import type { MeshContext } from "@pi-controller/feature";
+import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
+import type { CallContext } from "@pi-controller/procedures";
+import { errorMessage, RateLimiter, rendezvousOrder } from "@pi-controller/runtime";
+import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
+import { MAX_KEEPERS, type SecretsBinding, type SecretValues } from "../contract/attachments.ts";
+import type { DepositStore } from "./deposit-store.ts";
+import {
+  type Audience,
+  admitLock,
+  type Bundle,
+  bundleSchema,
+  type Deposit,
+  depositSecrets,
+  SHARE_METHOD,
+  shareRequestSchema,
+  shareSchema,
+} from "./messages.ts";
+import { combine, type Share, sharesOf, split } from "./shares.ts";
+
+export interface JobSecretsComponents
+  extends Pick<MeshContext, "calls" | "clock" | "logger" | "network" | "nodes" | "now"> {
+  readonly store: Pick<DepositStore, "get" | "replace">;
+  /** Whether a node's labels match a selector now. */
+  readonly matches: (selector: string, node: NodeId) => boolean;
+  /** The node that holds a lock, according to a majority of voters. */
+  readonly lockHolder: (name: string) => Promise<NodeId | undefined>;
+}
+
+export interface SecretsToDistribute {
+  readonly jobId: string;
+  readonly values: SecretValues;
+  readonly audience: Audience;
+  /** The latest moment at which a run may start, in mesh time. Standing jobs keep their secrets beyond it. */
+  readonly keepUntilMs: number;
+}
+
+const NOBODY: Audience = { kind: "nodes", nodes: [] };
+/** Long enough for a new job to reach the nodes that hold its secrets, so that they see that it needs them. */
+const MIN_KEEP_MS = 3_600_000;
+/** Short, so that a submission can try other keepers within its own deadline. */
+const DEPOSIT_TIMEOUT_MS = 2_500;
+const SHARE_TIMEOUT_MS = 5_000;
+/** Each request may cost a disk read and a majority read of a lock. */
+const SHARE_REQUESTS = { perSecond: 50, burst: 200, maxSenders: 1_024 };
+
+/**
+ * Brings a job's secrets to the nodes that run it, and to no other. Known targets get them directly. Otherwise three keepers
+ * get a share each, and hand it only to a node that may run the job at that moment.
+ */
+export class JobSecrets {
+  readonly #components: JobSecretsComponents;
+  readonly #rate = new RateLimiter(SHARE_REQUESTS);
+
+  constructor(components: JobSecretsComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * Stores secrets on other nodes for a job that is about to be signed.
+   *
+   * @returns what the signed job says in their place
+   * @throws MeshError UNAVAILABLE if neither a target nor two keepers can store them
+   */
+  async distribute(secrets: SecretsToDistribute, call: CallContext): Promise<SecretsBinding> {
+    const { audience, jobId, values } = secrets;
+    const { nodes, now } = this.#components;
+    const salt = randomBytes(32).toString("base64");
+    const bundle = encodeJson({ jobId, salt, isFixed: audience.kind !== "lock", values } satisfies Bundle);
+    const whole: Deposit = {
+      digest: hash("sha256", bundle),
+      share: split(bundle),
+      audience,
+      keepUntilMs: Math.max(secrets.keepUntilMs, now() + MIN_KEEP_MS),
+    };
+    // A mesh of one node has nobody to share with.
+    const targets = audience.kind === "nodes" ? audience.nodes : nodes.all().length === 1 ? [nodes.self] : [];
+    const reached = await Promise.all(targets.map((node) => this.#depositAtFirst([node], whole, call)));
+    // Targets that have the secrets pass them on to those that were away.
+    const holders = reached.filter((node) => node !== undefined).slice(0, MAX_KEEPERS);
+    const keepers = holders.length > 0 ? holders : await this.#depositShares(whole, call);
+    return { names: Object.keys(values).toSorted(), digest: whole.digest, keepers };
+  }
+
+  /**
+   * Lets the holder of another lock obtain a job's secrets, for an extra run that a user starts by hand.
+   *
+   * @throws MeshError UNAVAILABLE if too few keepers are reachable
+   */
+  async admit({ digest, keepers }: SecretsBinding, lock: string, call: CallContext): Promise<void> {
+    const { calls } = this.#components;
+    const results = await Promise.allSettled(
+      keepers.map((node) =>
+        calls.call(admitLock, { node, digest, lock }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS }),
+      ),
+    );
+    if (results.filter(({ status }) => status === "fulfilled").length < Math.min(keepers.length, 2)) {
+      throw new MeshError("UNAVAILABLE", "Too few of the nodes that keep the job's secrets are reachable");
+    }
+  }
+
+  /**
+   * Gets the secrets of a job that this node is about to run. If the job needs a lock, this node must hold it.
+   *
+   * @param binding from the verified job
+   * @param lock the name of the lock that it holds, if that was passed to `admit`
+   * @throws MeshError UNAVAILABLE if too few keepers hand over their shares, which may pass; PERMISSION_DENIED if the secrets
+   *   were given for another job
+   */
+  async obtain(jobId: string, binding: SecretsBinding, lock?: string): Promise<SecretValues> {
+    const own = await this.#components.store.get(binding.digest);
+    const shares = own === undefined ? [] : [own.share];
+    const local = combine(shares, binding.digest);
+    const bytes = local ?? (await this.#collect(binding, lock, shares));
+    const bundle = readPayload(bundleSchema, bytes);
+    if (bundle?.jobId !== jobId)
+      throw new MeshError("PERMISSION_DENIED", "The secrets belong to another job");
+    if (local === undefined && bundle.isFixed) await this.#keepCopy(binding.digest, bytes, own);
+    return bundle.values;
+  }
+
+  /**
+   * Answers another node's request for this node's share.
+   *
+   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, RESOURCE_EXHAUSTED, INVALID_ARGUMENT
+   */
+  async answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
+    const { clock, store } = this.#components;
+    requireNoWait(this.#rate.take(from, clock.monotonic()), "Too many requests for secrets");
+    const request = readPayload(shareRequestSchema, payload, 1_024);
+    if (request === undefined)
+      throw new MeshError("INVALID_ARGUMENT", "Expected the digest of a job's secrets");
+    const deposit = await store.get(request.digest);
+    if (deposit === undefined) throw new MeshError("NOT_FOUND", "It has no share of these secrets");
+    if (!(await this.#includes(deposit, from, request.lock))) {
+      throw new MeshError("PERMISSION_DENIED", "It does not see that this node may run the job");
+    }
+    return encodeJson(deposit.share);
+  }
+
+  /** Stores the whole secrets, so that later runs on this node need no keeper. @param own this node's deposit as a keeper */
+  async #keepCopy(digest: string, bundle: Uint8Array, own: Deposit | undefined): Promise<void> {
+    const { logger, now, store } = this.#components;
+    const { audience, keepUntilMs } = own ?? { audience: NOBODY, keepUntilMs: now() + MIN_KEEP_MS };
+    await store
+      .replace({ digest, share: split(bundle), audience, keepUntilMs })
+      .catch((error: unknown) =>
+        logger.warn({ error }, "A job's secrets could not be stored for later runs."),
+      );
+  }
+
+  async #includes(
+    { audience, extraLocks = [] }: Deposit,
+    node: NodeId,
+    lock: string | undefined,
+  ): Promise<boolean> {
+    if (audience.kind === "nodes") return audience.nodes.includes(node);
+    if (audience.kind === "selector") return this.#components.matches(audience.selector, node);
+    const name = lock !== undefined && extraLocks.includes(lock) ? lock : audience.name;
+    return (await this.#components.lockHolder(name)) === node;
+  }
+
+  async #depositShares(whole: Deposit, call: CallContext): Promise<NodeId[]> {
+    const { nodes } = this.#components;
+    const alive = nodes.all().filter((node) => nodes.isAlive(node));
+    // One iterator for all shares: no node is offered two, not even one whose answer was lost.
+    const candidates = rendezvousOrder(`${whole.digest}/`, alive).values();
+    const stored = await Promise.all(
+      sharesOf(whole.share).map((share) => this.#depositAtFirst(candidates, { ...whole, share }, call)),
+    );
+    const keepers = stored.filter((node) => node !== undefined);
+    if (keepers.length >= 2) return keepers;
+    throw new MeshError(
+      "UNAVAILABLE",
+      "The job's secrets cannot be stored: that takes a node that will run it, or two reachable nodes that support jobs",
+    );
+  }
+
+  /** @returns the first of the candidates that stored the deposit */
+  async #depositAtFirst(
+    candidates: Iterable<NodeId>,
+    deposit: Deposit,
+    call: CallContext,
+  ): Promise<NodeId | undefined> {
+    const { calls, logger } = this.#components;
+    for (const node of candidates) {
+      try {
+        await calls.call(depositSecrets, { node, deposit }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS });
+        return node;
+      } catch (error) {
+        logger.debug({ error, node }, "A node did not store a job's secrets.");
+      }
+    }
+    return undefined;
+  }
+
+  /** Asks all keepers at once, and returns as soon as their shares suffice. @param shares those at hand; it adds to them */
+  async #collect(
+    { digest, keepers }: SecretsBinding,
+    lock: string | undefined,
+    shares: Share[],
+  ): Promise<Buffer> {
+    const { network, nodes } = this.#components;
+    const problems: string[] = [];
+    const { promise, resolve } = Promise.withResolvers<Buffer | undefined>();
+    const ask = async (keeper: NodeId): Promise<void> => {
+      try {
+        const options = { timeoutMs: SHARE_TIMEOUT_MS };
+        const answer = await network.request(keeper, SHARE_METHOD, encodeJson({ digest, lock }), options);
+        shares.push(readPayload(shareSchema, answer) ?? []);
+        const secret = combine(shares, digest);
+        if (secret !== undefined) resolve(secret);
+      } catch (error) {
+        problems.push(`${nodes.nameOf(keeper)}: ${errorMessage(error)}`);
+      }
+    };
+    void Promise.all(keepers.filter((keeper) => keeper !== nodes.self).map(ask)).then(() =>
+      resolve(undefined),
+    );
+    const secret = await promise;
+    if (secret !== undefined) return secret;
+    const reasons =
+      problems.length > 0 ? problems.toSorted().join("; ") : "their shares are missing or damaged";
+    throw new MeshError("UNAVAILABLE", `The job's secrets are not available from their keepers (${reasons})`);
+  }
+}

@@ -1,0 +1,100 @@
+import type { Collection } from "@pi-controller/document";
+import { errorMessage, Reconciler, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import type { Admission } from "./admission.ts";
+import type { JobStore } from "./history/job-store.ts";
+import { type AcceptedJob, isStanding, parseJob, type SignedJob, supersedes } from "./model/definition.ts";
+import type { SchedulerContext } from "./ports.ts";
+import { standingJobsCollection } from "./standing-collection.ts";
+
+/** Lets a newer record arrive first, and limits the writes that a hostile member can provoke. */
+const REPAIR_AFTER_MS = 15_000;
+
+export interface StandingJobsComponents extends Pick<SchedulerContext, "clock" | "documents" | "logger"> {
+  readonly admission: Admission;
+  readonly store: Pick<JobStore, "job" | "standingTexts">;
+}
+
+/**
+ * Spreads schedules and services through the mesh document. The store decides what runs: a record that is removed or replaced
+ * by an older one changes nothing there, and is put back.
+ */
+export class StandingJobs {
+  readonly #components: StandingJobsComponents;
+  readonly #records: Collection<SignedJob>;
+  readonly #passes: Reconciler;
+  readonly #repair: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
+  /** Signatures that were refused in the last pass, and so have been logged. */
+  #refused = new Set<string>();
+
+  constructor(components: StandingJobsComponents) {
+    const { clock, documents, logger } = components;
+    const warn = (error: unknown): void =>
+      logger.warn({ error }, "Could not synchronize schedules and services");
+    this.#components = components;
+    this.#records = documents.mesh.collection(standingJobsCollection);
+    this.#passes = new Reconciler(clock, () => this.#adoptRecords().catch(warn));
+    this.#repair = new SingleTimer(clock, () => void this.#restoreRecords().catch(warn));
+  }
+
+  async start(): Promise<void> {
+    this.#subscriptions.add(this.#records.observe(() => this.#passes.trigger()));
+    this.#passes.trigger();
+    await this.#passes.settled();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#passes.stop();
+    await this.#passes.settled();
+    this.#repair.cancel();
+  }
+
+  /** @param job verified. @throws MeshError as `Collection.put` */
+  async publish(job: AcceptedJob): Promise<void> {
+    await this.#records.put(job.id, job.signed);
+    this.#components.admission.accept(job);
+  }
+
+  async #adoptRecords(): Promise<void> {
+    const { admission, logger, store } = this.#components;
+    const stored = new Set(store.standingTexts().map(({ text }) => text));
+    const refused = new Set<string>();
+    for (const record of this.#records.all().filter(({ text }) => !stored.has(text))) {
+      try {
+        const job = await admission.verify(record);
+        if (isStanding(job)) admission.accept(job);
+      } catch (error) {
+        refused.add(record.signature);
+        if (!this.#refused.has(record.signature))
+          logger.warn({ reason: errorMessage(error) }, "Ignoring a job");
+      }
+    }
+    this.#refused = refused;
+    // The signer's account may not have arrived yet.
+    if (refused.size > 0) this.#passes.retryLater();
+    if (this.#outdated().length > 0) this.#repair.ensure(REPAIR_AFTER_MS);
+  }
+
+  async #restoreRecords(): Promise<void> {
+    for (const { id, signed } of this.#outdated()) await this.#records.put(id, signed);
+  }
+
+  /** The stored jobs whose record is missing or older. */
+  #outdated(): AcceptedJob[] {
+    const { store } = this.#components;
+    const differing = store.standingTexts().filter(({ id, text }) => this.#records.get(id)?.text !== text);
+    return differing
+      .flatMap(({ id }) => store.job(id) ?? [])
+      .filter((job) => {
+        const record = this.#records.get(job.id);
+        if (record === undefined) return true;
+        try {
+          return supersedes(job, parseJob(record));
+        } catch {
+          // It may come from a newer version.
+          return false;
+        }
+      });
+  }
+}

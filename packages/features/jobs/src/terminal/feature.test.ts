@@ -1,0 +1,242 @@
+import { hash } from "node:crypto";
+import { seededRandom, sleep, stopAll, ulidFactory } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { toBase64Url, userKeysOf } from "@pi-controller/trust";
+import { describe, expect, it, vi } from "vitest";
+import {
+  closeTerminal,
+  openTerminal,
+  readTerminal,
+  sendToTerminal,
+  type TerminalSession,
+} from "../contract/terminal.ts";
+import { SimulatedRunner } from "../testing/simulated-runner.ts";
+import { callBy, WiredNodes } from "../testing/wired-nodes.ts";
+import { TerminalConnection, type TerminalConnectionComponents } from "./connection.ts";
+import { startTerminal, type TerminalContext, terminalFeature } from "./feature.ts";
+import { MAX_TERMINALS } from "./terminals.ts";
+import { type Ticket, ticketBytes } from "./ticket.ts";
+
+const PASSWORD = "a long enough password";
+const MINUTE_MS = 60_000;
+const SIZE = { columns: 80, rows: 24 };
+const ada = callBy("ada");
+const keysOf = (user: string) => userKeysOf(user, hash("sha256", user, "buffer"));
+const users = new Map(
+  ["ada", "bob"].map((user) => [user, { signingKey: toBase64Url(keysOf(user).publicKey) }]),
+);
+
+/** Two nodes: users are connected to `entry`, and shells run on `target`. Simulated shells echo their input. */
+function startMesh() {
+  const wires = new WiredNodes(2);
+  const { clock } = wires;
+  const newId = ulidFactory({ clock, random: seededRandom(1) });
+  const runner = new SimulatedRunner(clock, { behaviourOf: () => ({ durationMs: Infinity }) });
+  const events: unknown[] = [];
+  const start = (index: number) => {
+    const node = wires.start(wires.ids[index] ?? "");
+    const emit = (type: string, { data }: { data: object }) => events.push({ type, ...data });
+    const others = {
+      newId,
+      events: { emit },
+      settings: { terminalIdleMinutes: 5 },
+      trust: { view: { users } },
+    };
+    const feature = terminalFeature({ ...node, ...others } as unknown as TerminalContext, {
+      runner,
+      async signAsUser(bytes, password, { requester }) {
+        if (password !== PASSWORD) throw new MeshError("UNAUTHENTICATED", "Wrong password");
+        return keysOf(requester.userName).signing.sign(bytes);
+      },
+    });
+    node.calls.add(feature.procedures);
+    return { ...node, ...feature };
+  };
+  const [entry, target] = [start(0), start(1)];
+  const open = (more = {}) =>
+    entry.calls.call(openTerminal, { node: target.id, password: PASSWORD, ...SIZE, ...more }, ada);
+  const call: TerminalConnectionComponents["call"] = (definition, input) =>
+    entry.calls.call(definition, input, ada);
+  const connect = (session: TerminalSession, overrides: Partial<TerminalConnectionComponents> = {}) => {
+    const screen = { text: "", interruptions: [] as boolean[] };
+    const connection = new TerminalConnection(
+      {
+        call,
+        show: async (bytes) => void (screen.text += Buffer.from(bytes).toString("latin1")),
+        onInterrupted: (isInterrupted) => screen.interruptions.push(isInterrupted),
+        sleep: (delayMs) => sleep(clock, delayMs),
+        ...overrides,
+      },
+      session,
+    );
+    const ended = connection.run().catch((error: unknown) => error);
+    return {
+      connection,
+      screen,
+      ended,
+      type: (text: string) => connection.type(Buffer.from(text, "latin1")),
+    };
+  };
+  return { wires, clock, newId, runner, events, entry, target, start, open, call, connect };
+}
+
+describe("opening a terminal", () => {
+  it("needs the password, which the target never sees, and is audited there", async () => {
+    const { events, open, runner, target, wires } = startMesh();
+    await expect(open({ password: "a wrong password" })).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+    expect(runner.running).toEqual([]);
+    const { id } = await open();
+    expect(runner.running).toMatchObject([{ terminal: SIZE, asRoot: false }]);
+    expect(JSON.stringify(wires.requests)).not.toContain(PASSWORD);
+    expect(target.audited).toEqual(["terminals.start allowed"]);
+    expect(events).toEqual([{ type: "jobs.terminal.opened", terminal: id, by: "ada", asRoot: false }]);
+  });
+
+  it("takes only a fresh ticket that the caller has signed for this node, and only once", async () => {
+    const { clock, entry, newId, runner, target } = startMesh();
+    const ticket: Ticket = { id: newId(), node: target.id, asRoot: false, expiresAtMs: clock.now() + 1 };
+    const start = (signer: string, signed: Ticket, sent = ticket) => {
+      const signature = toBase64Url(keysOf(signer).signing.sign(ticketBytes(signed)));
+      return entry.calls.call(startTerminal, { ...sent, signature, size: SIZE }, ada);
+    };
+    const expired = { ...ticket, expiresAtMs: clock.now() };
+    await expect(start("bob", ticket)).rejects.toThrow("password");
+    await expect(start("ada", { ...ticket, node: entry.id })).rejects.toThrow("password");
+    await expect(start("ada", ticket, { ...ticket, asRoot: true })).rejects.toThrow("password");
+    await expect(start("ada", expired, expired)).rejects.toThrow("expired");
+    await start("ada", ticket);
+    await expect(start("ada", ticket)).rejects.toThrow("opened before");
+    expect(runner.running).toHaveLength(1);
+  });
+
+  it("is limited per node, and neither a refused nor a closed terminal counts", async () => {
+    const { entry, open } = startMesh();
+    await expect(open({ asRoot: true })).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+    const first = await open();
+    const others = await Promise.allSettled(Array.from({ length: MAX_TERMINALS }, () => open()));
+    expect(others.filter(({ status }) => status === "rejected")).toMatchObject([
+      { reason: { code: "RESOURCE_EXHAUSTED" } },
+    ]);
+    await entry.calls.call(closeTerminal, first, ada);
+    await open();
+  });
+});
+
+describe("an open terminal", () => {
+  it("belongs to its user and to the client that has its key", async () => {
+    const { entry, open } = startMesh();
+    const session = await open();
+    for (const [user, key] of [
+      ["bob", session.key],
+      ["ada", "x".repeat(43)],
+    ] as const) {
+      const [input, call] = [{ ...session, key }, callBy(user)];
+      const results = await Promise.allSettled([
+        entry.calls.call(readTerminal, { ...input, offset: 0, waitMs: 0 }, call),
+        entry.calls.call(sendToTerminal, { ...input, offset: 0, data: "" }, call),
+        entry.calls.call(closeTerminal, input, call),
+      ]);
+      expect(results).toMatchObject(Array.from({ length: 3 }, () => ({ reason: { code: "NOT_FOUND" } })));
+    }
+  });
+
+  it("gets every byte once and in order, although responses are lost and the shell is busy", async () => {
+    const { call, clock, connect, open, runner, target } = startMesh();
+    vi.spyOn(runner, "write").mockRejectedValueOnce(new MeshError("RESOURCE_EXHAUSTED", "Busy"));
+    let calls = 0;
+    const { screen, type } = connect(await open(), {
+      async call(definition, input, options) {
+        const output = await call(definition, input, options);
+        if (++calls % 3 === 0) throw new MeshError("UNAVAILABLE", "The response was lost");
+        return output;
+      },
+    });
+    const paste = Array.from({ length: 20_000 }, (_, index) => String.fromCharCode(index % 256)).join("");
+    for (const text of ["l", "s", paste, "\r"]) type(text);
+    await clock.advance(30_000);
+    expect(screen.text).toBe(`ls${paste}\r`);
+    expect(screen.interruptions).toContain(true);
+    expect(target.audited).toEqual(["terminals.start allowed"]);
+  });
+
+  it("refuses input that would leave a gap", async () => {
+    const { entry, open } = startMesh();
+    const written = entry.calls.call(sendToTerminal, { ...(await open()), offset: 1, data: btoa("x") }, ada);
+    await expect(written).rejects.toThrow("offset: must be at most 0");
+  });
+
+  it("takes the window's last size", async () => {
+    const { clock, connect, open, runner } = startMesh();
+    const resize = vi.spyOn(runner, "resize");
+    const { connection } = connect(await open());
+    for (const columns of [100, 110, 5_000]) connection.resize({ columns, rows: 40 });
+    await clock.advance(1_000);
+    expect(resize).toHaveBeenLastCalledWith(expect.any(String), { columns: 1_000, rows: 40 });
+  });
+
+  it("asks for no more output until the screen has taken the last, and says what was skipped", async () => {
+    const { clock, connect, open, runner } = startMesh();
+    const page = { chunks: [], cursor: 0, skippedBytes: 7, isEnd: false };
+    const readOutput = vi.spyOn(runner, "readOutput").mockResolvedValueOnce(page);
+    const show = vi.fn((_bytes: Uint8Array) => new Promise<void>(() => {}));
+    connect(await open(), { show });
+    await clock.advance(10_000);
+    expect(readOutput).toHaveBeenCalledOnce();
+    expect(new TextDecoder().decode(show.mock.lastCall?.[0])).toContain("7 bytes of output were skipped");
+  });
+});
+
+describe("a terminal ends", () => {
+  it("with the shell's exit code after its last output, and then leaves nothing behind", async () => {
+    const { clock, connect, open, runner } = startMesh();
+    const { ended, screen } = connect(await open());
+    const [run = ""] = await runner.list();
+    runner.print(run, "stdout", Buffer.from("logout"));
+    runner.end(run, { exitCode: 3, signal: null, reason: "exited" });
+    await clock.advance(2 * MINUTE_MS);
+    expect([await ended, screen.text]).toEqual([{ reason: "exited", exitCode: 3 }, "logout"]);
+    expect([await runner.list(), clock.pendingTimers]).toEqual([[], 0]);
+  });
+
+  it("when nothing has been typed for the idle limit, whatever it prints", async () => {
+    const { clock, connect, open, runner } = startMesh();
+    const { ended, type } = connect(await open());
+    await clock.advance(4 * MINUTE_MS);
+    type("top\r");
+    await clock.advance(4 * MINUTE_MS);
+    expect(runner.running).toHaveLength(1);
+    runner.print(runner.running[0]?.id ?? "", "stdout", Buffer.from("load average"));
+    await clock.advance(1.5 * MINUTE_MS);
+    expect(runner.running).toEqual([]);
+    expect(await ended).toEqual({ reason: "idle", exitCode: null });
+  });
+
+  it("on both sides after a minute without a connection", async () => {
+    const { clock, connect, events, open, target, wires } = startMesh();
+    const { ended } = connect(await open());
+    wires.unreachable.add(target.id);
+    await clock.advance(1.5 * MINUTE_MS);
+    expect(await ended).toMatchObject({ code: "UNAVAILABLE" });
+    expect(events.at(-1)).toMatchObject({ type: "jobs.terminal.closed", reason: "disconnected" });
+  });
+
+  it("when its client hangs up, or the peer stops", async () => {
+    const { clock, connect, open, runner, target } = startMesh();
+    const { connection, ended } = connect(await open());
+    await connection.close();
+    await clock.advance(1_000);
+    expect([await ended, runner.running]).toEqual([{ reason: "closed", exitCode: null }, []]);
+    await open();
+    await stopAll(target.services);
+    expect(await runner.list()).toEqual([]);
+  });
+
+  it("when a peer that has crashed opens its next one, which spares other runs", async () => {
+    const { open, runner, start } = startMesh();
+    await runner.start({ id: "job-1", program: { kind: "command", argv: ["true"] } });
+    await open();
+    start(1);
+    const { id } = await open();
+    expect(await runner.list()).toEqual(["job-1", `terminal-${id}`]);
+  });
+});

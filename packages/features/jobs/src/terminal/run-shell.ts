@@ -1,0 +1,73 @@
+import {
+  askPassword,
+  type Environment,
+  exitCodes,
+  type Mesh,
+  type Terminal,
+  trappingSignals,
+  UsageError,
+} from "@pi-controller/cli-kit";
+import {
+  openTerminal,
+  type TerminalEnd,
+  type TerminalSession,
+  terminalEndReasons,
+} from "../contract/terminal.ts";
+import { clampSize, TerminalConnection } from "./connection.ts";
+import { EscapeFilter } from "./escape.ts";
+
+/** Checking a password takes seconds on a Pi Zero, and other checks may be queued first. */
+const OPEN_TIMEOUT_MS = 90_000;
+
+/** Runs `pictl shell`. @param request.node a name or an id @returns the exit code */
+export async function runShell(
+  request: { readonly node: string; readonly asRoot: boolean },
+  mesh: Mesh,
+  environment: Environment,
+): Promise<number> {
+  const { terminal } = environment;
+  if (!terminal.isInteractive || terminal.columns === undefined) {
+    throw new UsageError("pictl shell needs a terminal. In a script or a pipe, use pictl run");
+  }
+  const node = await mesh.names.id("node", request.node);
+  const password = await askPassword(environment);
+  // The height is known only in raw mode, and is sent with the first input.
+  const size = clampSize({ columns: terminal.columns, rows: 24 });
+  const input = { node, asRoot: request.asRoot, password, ...size };
+  const session = await mesh.call(openTerminal, input, { timeoutMs: OPEN_TIMEOUT_MS });
+  const { exitCode, reason } = await attach(session, mesh, terminal);
+  if (reason !== "exited") terminal.note(`\nThe terminal ended because ${terminalEndReasons[reason]}.\n`);
+  return exitCode ?? (reason === "closed" ? exitCodes.done : exitCodes.failed);
+}
+
+async function attach(session: TerminalSession, mesh: Mesh, terminal: Terminal): Promise<TerminalEnd> {
+  const connection = new TerminalConnection(
+    {
+      call: (definition, input, options) => mesh.call(definition, input, options),
+      show: (bytes) => terminal.write("stdout", bytes),
+      onInterrupted: (isInterrupted) =>
+        terminal.note(
+          `\r\n[${isInterrupted ? "The node does not answer. Reconnecting…" : "Reconnected."}]\r\n`,
+        ),
+    },
+    session,
+  );
+  let closing: Promise<void> | undefined;
+  const hangUp = () => void (closing ??= connection.close());
+  const escapes = new EscapeFilter();
+  const raw = terminal.openRaw({
+    onInput(bytes) {
+      const { hangsUp, input } = escapes.feed(bytes);
+      if (hangsUp) hangUp();
+      else connection.type(input);
+    },
+    onResize: (size) => connection.resize(size),
+  });
+  try {
+    connection.resize(raw.size());
+    return await trappingSignals(hangUp, () => connection.run());
+  } finally {
+    raw.close();
+    await closing;
+  }
+}

@@ -1,0 +1,5 @@
+export { openJobDatabase } from "../history/database.ts";
+export type { DatabaseSource } from "../history/sql.ts";
+export type { RunExit, Runner, RunRequest } from "../runner/runner.ts";
+export { createScheduler } from "./create-scheduler.ts";
+export { type Behaviour, SimulatedRunner, type SimulatedRunnerOptions } from "./simulated-runner.ts";

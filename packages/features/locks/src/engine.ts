@@ -1,0 +1,164 @@
+import type { Collection } from "@pi-controller/document";
+import type { MeshContext } from "@pi-controller/feature";
+import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
+import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { Voters } from "./contract/index.ts";
+import type { manifest } from "./manifest.ts";
+import { Acquirer } from "./proposer/acquirer.ts";
+import { Leases } from "./proposer/leases.ts";
+import { Quorum } from "./proposer/quorum.ts";
+import { Waiters } from "./proposer/waiters.ts";
+import { KnownSet } from "./protocol/known-set.ts";
+import {
+  type ReplyEnvelope,
+  type RequestEnvelope,
+  requestEnvelopeSchema,
+  type Terms,
+} from "./protocol/messages.ts";
+import type { LockTiming } from "./protocol/timing.ts";
+import { Transport } from "./protocol/transport.ts";
+import { nodesOf, type VoterSet } from "./protocol/voter-set.ts";
+import type { VoterStorage } from "./storage/storage.ts";
+import { parseRequest, Voter } from "./voter/voter.ts";
+import type { Admission } from "./voters/founding.ts";
+import { SetChanger } from "./voters/set-changer.ts";
+import { SetKeeper } from "./voters/set-keeper.ts";
+import { describeVoters, surveyVoters } from "./voters/survey.ts";
+
+export interface EngineComponents
+  extends Pick<MeshContext, "bootEpoch" | "clock" | "logger" | "membership" | "network" | "random"> {
+  readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
+  readonly storage: VoterStorage;
+  readonly sets: Collection<VoterSet>;
+  readonly admissions: () => Iterable<Admission>;
+  /** Whether this peer has exchanged documents with that one since it started. */
+  readonly hasMet: (node: NodeId) => boolean;
+  /** Tells all peers that some lock has changed hands. */
+  readonly announceChange: () => void;
+  /** When this peer started, on the monotonic clock. */
+  readonly startedAtMs: number;
+}
+
+/** Changes within this time share one announcement. */
+const ANNOUNCE_AFTER_MS = 250;
+
+/** The lock protocol on one peer: connects its proposer, its voter, and the upkeep of the voter set. */
+export class LockEngine {
+  readonly acquirer: Acquirer;
+  readonly leases: Leases;
+  readonly #components: EngineComponents;
+  readonly #known: KnownSet;
+  readonly #transport: Transport;
+  readonly #voter: Voter;
+  readonly #waiters: Waiters;
+  readonly #changer: SetChanger;
+  readonly #keeper: SetKeeper;
+  readonly #announcer: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
+
+  constructor(components: EngineComponents, timing: LockTiming) {
+    const self = components.network.self;
+    const known = new KnownSet(components);
+    const answerLocally = (request: RequestEnvelope) => this.#answer(request, self);
+    const transport = new Transport({ ...components, known, answerLocally }, timing);
+    const shared = { ...components, self, known, transport };
+    const changer = new SetChanger({ ...shared, onChanged: (set) => this.#reportSet(set) }, timing);
+    const quorum = new Quorum({ ...shared, changer });
+    this.#components = components;
+    this.#known = known;
+    this.#transport = transport;
+    this.#changer = changer;
+    this.#waiters = new Waiters(components.clock);
+    this.acquirer = new Acquirer({ ...shared, quorum, waiters: this.#waiters });
+    this.leases = new Leases({ ...shared, quorum });
+    this.#keeper = new SetKeeper({ ...shared, changer }, timing);
+    this.#announcer = new SingleTimer(components.clock, () => {
+      if (this.#isReporter()) components.announceChange();
+    });
+    const listener = {
+      onChange: () => this.#announcer.ensure(ANNOUNCE_AFTER_MS),
+      onExpiry: (name: string, terms: Terms) => void this.#reportExpiry(name, terms),
+      onFree: (name: string, waiters: readonly NodeId[]) =>
+        transport.notify(waiters, { operation: "wake", set: known.current, body: { name } }),
+    };
+    this.#voter = new Voter({ ...shared, listener }, timing);
+  }
+
+  /** The set that this peer takes for the current one; undefined before the first use of locks. */
+  get set(): VoterSet | undefined {
+    return this.#known.current;
+  }
+
+  get promiseCount(): number {
+    return this.#voter.promiseCount;
+  }
+
+  start(): void {
+    this.#subscriptions.add(this.#known.follow(), this.#announcer);
+    this.#keeper.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#keeper.stop();
+    await this.#voter.stop();
+    this.#subscriptions.end();
+  }
+
+  /** Answers another peer's request. */
+  async handle({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
+    const request = readPayload(requestEnvelopeSchema, payload);
+    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid lock request");
+    return encodeJson(await this.#answer(request, from));
+  }
+
+  /** Asks the voters how they are. Forms no set. */
+  async voters(): Promise<Voters> {
+    const { membership } = this.#components;
+    const set = this.set;
+    const statuses = set === undefined ? [] : await surveyVoters(this.#transport, set);
+    if (this.set !== set) return this.voters();
+    return {
+      epoch: set?.epoch ?? 0,
+      items: statuses.map(({ node, state }) => ({ id: node, name: membership.nameOf(node), state })),
+      ...describeVoters(statuses, membership.all().length),
+    };
+  }
+
+  /** See `SetChanger.force`. */
+  async resetVoters(): Promise<Voters> {
+    await this.#changer.force();
+    return this.voters();
+  }
+
+  async #answer(request: RequestEnvelope, from: NodeId): Promise<ReplyEnvelope> {
+    if (request.operation !== "wake") return this.#voter.answer(request, from);
+    this.#waiters.wake(parseRequest("wake", request.body).name);
+    return { body: {} };
+  }
+
+  /** All voters see the same changes, so only the first one that is up reports them. */
+  #isReporter(): boolean {
+    const [first] = this.#transport.worthAsking(nodesOf(this.set?.voters ?? []), 0);
+    return first === this.#components.network.self;
+  }
+
+  async #reportExpiry(name: string, { holder, token }: Terms): Promise<void> {
+    const { events, logger, network } = this.#components;
+    if (!this.#isReporter()) return;
+    try {
+      // The renewals may have reached only the other voters.
+      const [held] = (await this.leases.read(name)).held;
+      if (held?.token === token && held.expiresInMs > held.ttlMs / 4) return;
+      events.emit("lock.lease.expired", { node: network.self, data: { name, holder, token } });
+    } catch (error) {
+      logger.debug({ error, name }, "Could not confirm that a lock has expired");
+    }
+  }
+
+  #reportSet({ epoch, isForced, voters }: VoterSet): void {
+    const { events, network } = this.#components;
+    const data = { epoch, voters: [...nodesOf(voters)] };
+    events.emit(isForced ? "lock.voters.reset" : "lock.voters.changed", { node: network.self, data });
+  }
+}

@@ -1,0 +1,116 @@
+import type { Feature, FeatureContext, MeshContext } from "@pi-controller/feature";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { ClusterLocks } from "./backend.ts";
+import type { Voters } from "./contract/index.ts";
+import type { LockEngine } from "./engine.ts";
+import type { Locks } from "./locks.ts";
+import type { manifest } from "./manifest.ts";
+import { MeshLocks } from "./mesh-locks.ts";
+import { LockMetrics } from "./metrics.ts";
+import { lockProcedures } from "./procedures.ts";
+import { LOCKS_METHOD } from "./protocol/names.ts";
+import { defaultTiming, type LockTiming } from "./protocol/timing.ts";
+import { voterSetsCollection } from "./protocol/voter-set.ts";
+import type { VoterStorage } from "./storage/storage.ts";
+
+export interface LocksPorts {
+  readonly storage: VoterStorage;
+  /** Checks the calling user's password. */
+  readonly confirm: FeatureContext["confirm"];
+  readonly clusterLocks?: ClusterLocks | undefined;
+}
+
+export interface LocksOptions extends Partial<LockTiming> {
+  /** By default the engine is imported on first use, so that it costs no memory in a mesh without locks. */
+  readonly loadEngine?: () => Promise<typeof LockEngine>;
+}
+
+export interface LocksFeature extends Feature {
+  readonly locks: Locks;
+  /** As the procedure `locks.voters`. */
+  readonly voters: () => Promise<Voters>;
+  /** As the procedure `locks.reset-voters`, without its password. */
+  readonly resetVoters: () => Promise<Voters>;
+}
+
+const importEngine = async () => (await import("./engine.ts")).LockEngine;
+
+/** Locks with fencing tokens, granted by a majority of voters. Its services must start before those that use `locks`. */
+export function locksFeature(
+  context: MeshContext<typeof manifest>,
+  ports: LocksPorts,
+  { loadEngine = importEngine, ...options }: LocksOptions = {},
+): LocksFeature {
+  const { clock, documents, documentSync, logger, network, trust } = context;
+  const timing = { ...defaultTiming, ...options };
+  const sets = documents.mesh.collection(voterSetsCollection);
+  const subscriptions = new Subscriptions();
+  const metrics = new LockMetrics();
+  let startedAtMs: number | undefined;
+  let loading: Promise<LockEngine> | undefined;
+  let loaded: LockEngine | undefined;
+
+  async function createEngine(): Promise<LockEngine> {
+    const Engine = await loadEngine();
+    if (startedAtMs === undefined) throw notRunning();
+    const components = {
+      ...context,
+      storage: ports.storage,
+      sets,
+      startedAtMs,
+      admissions: () => trust.view.members.values(),
+      hasMet: (node: string) => documentSync.syncedPeers.has(node),
+      announceChange: () => locks.announceChange(),
+    };
+    loaded = new Engine(components, timing);
+    loaded.start();
+    return loaded;
+  }
+
+  async function engine(): Promise<LockEngine> {
+    if (startedAtMs === undefined) throw notRunning();
+    loading ??= createEngine();
+    return loading;
+  }
+
+  /** A voter has to look after its set even if nobody asks it anything. */
+  function wakeIfVoter(): void {
+    if (!sets.all().some(({ voters }) => voters.some(({ node }) => node === network.self))) return;
+    engine().catch((error: unknown) => logger.warn({ error }, "Could not start the lock voter"));
+  }
+
+  const service: Service = {
+    name: "locks",
+    async start() {
+      startedAtMs = clock.monotonic();
+      subscriptions.add(
+        network.handle(LOCKS_METHOD, async (request) => (await engine()).handle(request)),
+        sets.observe(wakeIfVoter),
+      );
+      wakeIfVoter();
+    },
+    async stop() {
+      startedAtMs = undefined;
+      subscriptions.end();
+      await loaded?.stop();
+    },
+  };
+
+  const isInUse = () => loaded?.set !== undefined || sets.all().length > 0;
+  const locks = new MeshLocks({ ...context, engine, isInUse, metrics }, timing);
+  const voters = async () => (await engine()).voters();
+  const resetVoters = async () => (await engine()).resetVoters();
+  return {
+    locks,
+    voters,
+    resetVoters,
+    procedures: lockProcedures({ ...context, ...ports, mesh: locks.backend, voters, resetVoters }),
+    services: [service],
+    metrics: () => metrics.collect(loaded),
+  };
+}
+
+function notRunning(): MeshError {
+  return new MeshError("UNAVAILABLE", "This peer is starting or stopping");
+}

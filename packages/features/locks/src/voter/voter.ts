@@ -1,0 +1,145 @@
+import { unlessLate } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { KnownSet } from "../protocol/known-set.ts";
+import {
+  type Operation,
+  operations,
+  type ReplyEnvelope,
+  type RequestEnvelope,
+  type RequestOf,
+} from "../protocol/messages.ts";
+import type { LockTiming } from "../protocol/timing.ts";
+import { isNewer, isSameSet, type SetId } from "../protocol/voter-set.ts";
+import { LockVoter, type VoterListener } from "./lock-voter.ts";
+import { SetVoter } from "./set-voter.ts";
+import { VoterState, type VoterStateComponents } from "./voter-state.ts";
+
+interface VoterComponents extends VoterStateComponents {
+  readonly self: NodeId;
+  readonly known: KnownSet;
+  readonly listener: VoterListener;
+  readonly hasMet: (node: NodeId) => boolean;
+}
+
+/** This node as a voter, or as a candidate for one: checks which set a request is for, routes it, and keeps replies durable. */
+export class Voter {
+  readonly #components: VoterComponents;
+  readonly #timing: LockTiming;
+  readonly #state: VoterState;
+  readonly #locks: LockVoter;
+  readonly #sets: SetVoter;
+  #loading: Promise<void> | undefined;
+  #isLoaded = false;
+  #isStopped = false;
+
+  constructor(components: VoterComponents, timing: LockTiming) {
+    this.#components = components;
+    this.#timing = timing;
+    this.#state = new VoterState(components, timing);
+    this.#locks = new LockVoter({ ...components, state: this.#state });
+    this.#sets = new SetVoter({ ...components, state: this.#state });
+  }
+
+  /** The number of locks that this node has promised. */
+  get promiseCount(): number {
+    return this.#state.promises.all.size;
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT; UNIMPLEMENTED for an unknown operation; UNAVAILABLE; the storage's errors */
+  async answer({ body, operation, seen, set }: RequestEnvelope, from: NodeId): Promise<ReplyEnvelope> {
+    const { known, logger } = this.#components;
+    const state = this.#state;
+    if (!this.#isLoaded) await this.#load();
+    if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
+    if (seen !== undefined && state.wasRolledBack(seen)) {
+      logger.error(
+        { witness: from },
+        "The disk has lost writes of the lock voter, so its data was discarded",
+      );
+      state.discard();
+    }
+    if (isNewer(known.current, set)) return { newer: known.current };
+    const replying = this.#route(operation, body, set, from);
+    // Before anything else can run, so that no vote follows a seal.
+    known.learn(state.header.next ?? state.header.set);
+    const reply = await replying;
+    if (!state.isHeaderWritten) await state.flush();
+    return { body: reply, progress: state.progress };
+  }
+
+  async stop(): Promise<void> {
+    const { clock, logger } = this.#components;
+    this.#isStopped = true;
+    this.#locks.stop();
+    if (!this.#isLoaded) return;
+    try {
+      await unlessLate(clock, this.#timing.requestTimeoutMs, this.#state.close(), async () => {});
+    } catch (error) {
+      logger.warn({ error }, "Could not store the locks, so this voter will wait at its next start");
+    }
+  }
+
+  async #load(): Promise<void> {
+    this.#loading ??= this.#state.load().then(
+      () => {
+        const { next, set } = this.#state.header;
+        this.#isLoaded = true;
+        this.#components.known.learn(next ?? set);
+        if (!this.#isStopped) this.#locks.sweep();
+      },
+      (error: unknown) => {
+        this.#loading = undefined;
+        throw error;
+      },
+    );
+    await this.#loading;
+  }
+
+  /** @returns the reply or its promise; undefined to decline */
+  #route(operation: string, body: unknown, set: SetId | undefined, from: NodeId): unknown {
+    const sets = this.#sets;
+    const locks = set !== undefined && isSameSet(this.#state.header.set, set) ? this.#locks : undefined;
+    switch (operation) {
+      case "acquire":
+        return locks?.acquire(parseRequest(operation, body), from);
+      case "renew":
+        return locks?.renew(parseRequest(operation, body));
+      case "adopt":
+        return locks?.adopt(parseRequest(operation, body));
+      case "release":
+        return locks?.release(parseRequest(operation, body));
+      case "revoke":
+        return locks?.revoke(parseRequest(operation, body));
+      case "setNote":
+        return locks?.setNote(parseRequest(operation, body));
+      case "read":
+        return locks?.read(parseRequest(operation, body));
+      case "status":
+        return sets.status(set);
+      case "survey":
+        return sets.survey(parseRequest(operation, body));
+      case "enlist":
+        return sets.enlist();
+      case "prepare":
+        return sets.prepare(parseRequest(operation, body), set);
+      case "accept":
+        return sets.accept(parseRequest(operation, body), set);
+      case "seal":
+        return sets.seal(parseRequest(operation, body));
+      case "install": {
+        const reply = sets.install(parseRequest(operation, body));
+        this.#locks.sweep();
+        return reply;
+      }
+      default:
+        throw new MeshError("UNIMPLEMENTED", "This peer does not know that lock operation");
+    }
+  }
+}
+
+/** @throws MeshError INVALID_ARGUMENT */
+export function parseRequest<Op extends Operation>(operation: Op, body: unknown): RequestOf<Op> {
+  const { data } = operations[operation].request.safeParse(body);
+  if (data === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid lock operation ${operation}`);
+  return data as RequestOf<Op>;
+}

@@ -1,0 +1,155 @@
+import { describe, expect, it } from "vitest";
+import type { Lease } from "./locks.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
+
+/** Renews through `a` every three seconds, and fails if the lease is lost. */
+async function keep(mesh: TestMesh, lease: Lease, forMs: number): Promise<void> {
+  for (let passedMs = 0; passedMs < forMs; passedMs += 3_000) {
+    await mesh.clock.advance(3_000);
+    expect(await mesh.renew("a", lease)).toMatchObject({ token: lease.token });
+  }
+}
+
+const describeAt = (mesh: TestMesh, id: string) => mesh.run(mesh.at(id).voters());
+
+describe("the first set of voters", () => {
+  it("is not formed, and nothing is written or scheduled, until a lock is used", async () => {
+    const mesh = new TestMesh(3);
+    expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 0, items: [] });
+    expect(mesh.clock.pendingTimers).toBe(0);
+    expect([...mesh.machines.values()].map(({ disk }) => disk.writes)).toEqual([0, 0, 0]);
+  });
+
+  it.each([
+    [1, 1],
+    [2, 1],
+    [3, 3],
+    [4, 3],
+    [7, 5],
+  ])("has, among %i nodes, %i voters", async (size, voters) => {
+    const mesh = new TestMesh(size);
+    await mesh.hold("a");
+    expect(mesh.voters).toHaveLength(voters);
+    const { summary, toleratedFailures } = await describeAt(mesh, "a");
+    expect(toleratedFailures).toBe((voters - 1) / 2);
+    expect(summary.includes("no failover")).toBe(size < 3);
+  });
+
+  it("is formed without the founder", async () => {
+    const mesh = new TestMesh(3);
+    mesh.crash("a");
+    expect(await mesh.acquire("b")).toBeDefined();
+  });
+
+  it.each([
+    { left: ["a", "b"], right: ["c", "d", "e", "f", "g"], leftKnows: ["a", "b", "c"], rightKnows: undefined },
+    { left: ["a", "d"], right: ["b", "c"], leftKnows: ["a", "b", "d"], rightKnows: ["a", "b", "c"] },
+  ])("is formed on one side only, though $right were partly admitted behind the partition", async (sides) => {
+    const { left, leftKnows, right, rightKnows } = sides;
+    const mesh = new TestMesh(left.length + right.length);
+    for (const id of left) mesh.machine(id).members = leftKnows;
+    for (const id of right) mesh.machine(id).members = rightKnows;
+    mesh.network.partition([left, right]);
+    expect(await mesh.acquire("a")).toBeDefined();
+    await expect(mesh.acquire("c")).rejects.toThrow(/needs more nodes.*: a/);
+  });
+});
+
+describe("the set of voters", () => {
+  it("grows with the mesh, and takes leases and notes along", async () => {
+    const mesh = new TestMesh(1);
+    const lease = await mesh.hold("a");
+    await mesh.run(mesh.at("a").leases.setNote(lease, "kept", 600_000));
+    for (const size of [3, 5]) {
+      mesh.add();
+      mesh.add();
+      await keep(mesh, lease, 18_000);
+      expect(mesh.voters).toHaveLength(size);
+    }
+    mesh.crash("a");
+    mesh.crash("b");
+    const next = await mesh.hold("e", { waitMs: 20_000 });
+    expect(next.token).toBeGreaterThan(lease.token);
+    expect(next.note).toBe("kept");
+  });
+
+  it.each(["is dead", "has a broken disk"])("replaces a voter that %s, but not at once", async (fate) => {
+    const mesh = new TestMesh(4, { timing: { replaceAfterMs: 30_000 } });
+    await mesh.release("a", await mesh.hold("a"));
+    const lost = mesh.voters.find((id) => id !== "a") ?? "";
+    if (fate === "is dead") mesh.crash(lost);
+    else mesh.machine(lost).isDiskBroken = true;
+    const lease = await mesh.hold("a");
+    await keep(mesh, lease, 27_000);
+    expect(mesh.voters).toContain(lost);
+    await keep(mesh, lease, 36_000);
+    expect(mesh.voters).not.toContain(lost);
+    expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 2, toleratedFailures: 1 });
+  });
+
+  it("shrinks to one when a voter leaves a mesh of three", async () => {
+    const mesh = new TestMesh(3);
+    const lease = await mesh.hold("a");
+    mesh.crash("c");
+    for (const id of ["a", "b"]) mesh.machine(id).members = ["a", "b"];
+    await keep(mesh, lease, 18_000);
+    expect(mesh.voters).toHaveLength(1);
+  });
+
+  it.each(["lost", "rolled back"])(
+    "does not count a voter whose disk was %s, and seats it anew",
+    async (fate) => {
+      const mesh = new TestMesh(3);
+      await mesh.release("a", await mesh.hold("a"));
+      await mesh.stop("b");
+      const { disk } = mesh.machine("b");
+      const earlier = new Map(fate === "lost" ? [] : disk.entries);
+      mesh.start("b");
+      await mesh.stop("c");
+      const lease = await mesh.hold("a", { ttlMs: 60_000 });
+      await mesh.renew("a", lease);
+      mesh.crash("b");
+      disk.entries = earlier;
+      await mesh.clock.advance(100);
+      mesh.start("b");
+      mesh.start("c");
+      expect((await describeAt(mesh, "a")).items).toContainEqual({ id: "b", name: "b", state: "data lost" });
+      expect(await mesh.acquire("c")).toBeUndefined();
+      await mesh.clock.advance(20_000);
+      expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 2, toleratedFailures: 1 });
+      expect((await mesh.hold("c", { waitMs: 60_000 })).token).toBeGreaterThan(lease.token);
+      expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
+    },
+  );
+});
+
+describe("forcing a new set", () => {
+  it("is refused while a majority works", async () => {
+    const mesh = new TestMesh(3);
+    await mesh.hold("a");
+    mesh.crash("c");
+    await expect(mesh.run(mesh.at("a").resetVoters())).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+  });
+
+  it("resumes grants after the longest TTL, with higher tokens, and returning voters follow it", async () => {
+    const mesh = new TestMesh(3, { timing: { maxTtlMs: 60_000 } });
+    await mesh.release("a", await mesh.hold("a"));
+    mesh.crash("a");
+    mesh.machine("b").clock.jumpTo(Date.UTC(2100, 0));
+    const lease = await mesh.hold("b", { ttlMs: 60_000 });
+    mesh.crash("b");
+    mesh.crash("c");
+    mesh.start("a");
+    expect((await describeAt(mesh, "a")).summary).toContain("pictl locks reset-voters");
+    expect(await mesh.run(mesh.at("a").resetVoters())).toMatchObject({ epoch: 2, isAvailable: false });
+    mesh.crash("a");
+    mesh.start("a");
+    expect((await mesh.hold("a", { waitMs: 70_000 })).token).toBeGreaterThan(lease.token);
+    expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
+    mesh.start("b");
+    mesh.start("c");
+    await mesh.clock.advance(40_000);
+    expect(mesh.at("b").set).toMatchObject({ generation: 1 });
+    expect(mesh.voters).toEqual(["a", "b", "c"]);
+  });
+});

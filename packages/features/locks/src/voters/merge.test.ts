@@ -1,0 +1,62 @@
+import { expect, it } from "vitest";
+import type { PromiseReport, Snapshot } from "../protocol/messages.ts";
+import { mergeSnapshots } from "./merge.ts";
+
+const promise = (token: number, remainingMs: number, isRenewable = true): PromiseReport => ({
+  name: "door",
+  id: `lease-${token}`,
+  holder: "",
+  token,
+  ttlMs: 10_000,
+  remainingMs,
+  isRenewable,
+});
+const snapshot = (parts: Partial<Snapshot>): Snapshot => ({
+  highestToken: 0,
+  recoveryMs: 0,
+  promises: [],
+  notes: [],
+  ...parts,
+});
+const merged = (...promises: readonly (readonly PromiseReport[])[]) =>
+  mergeSnapshots(
+    promises.map((each) => snapshot({ promises: [...each] })),
+    2,
+  ).promises;
+
+it("keeps the lease of a majority renewable, despite a failed attempt with a higher token", () => {
+  expect(merged([promise(1, 500)], [promise(2, 100)], [promise(1, 900)])).toEqual([promise(1, 900)]);
+});
+
+it("lets a lease without a majority block its lock, but not be renewed", () => {
+  expect(merged([promise(1, 500)], [])).toEqual([promise(1, 500, false)]);
+  expect(merged([promise(1, 500)], [promise(1, 500, false)])).toEqual([promise(1, 500, false)]);
+});
+
+it("blocks a lock for several such leases under an id that none of them can release", () => {
+  const [blocker] = merged([promise(1, 500)], [promise(2, 100)]);
+  expect(blocker).toEqual({ ...promise(1, 500, false), id: expect.stringMatching(/^[0-9a-f]{32}$/) });
+});
+
+it("recovers until a majority has forgotten nothing", () => {
+  const recovery = (...times: readonly number[]) =>
+    mergeSnapshots(
+      times.map((recoveryMs) => snapshot({ recoveryMs })),
+      2,
+    ).recoveryMs;
+  expect([recovery(900, 0, 0), recovery(900, 0), recovery(900, 0, 300)]).toEqual([0, 900, 300]);
+});
+
+it("takes the highest token and the newest note", () => {
+  const note = (text: string, ...version: [number, number, number]) => ({
+    name: "door",
+    text,
+    version,
+    keepMs: 1,
+  });
+  const snapshots = [
+    snapshot({ highestToken: 9, notes: [note("new", 9, 2, 1)] }),
+    snapshot({ highestToken: 7, notes: [note("old", 9, 1, 5)] }),
+  ];
+  expect(mergeSnapshots(snapshots, 2)).toMatchObject({ highestToken: 9, notes: [{ text: "new" }] });
+});

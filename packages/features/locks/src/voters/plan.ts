@@ -1,0 +1,32 @@
+import type { NodeId } from "@pi-controller/schema";
+import { MAX_VOTERS, majorityOf } from "../protocol/voter-set.ts";
+
+/** `away`: unreachable, but not for long. `lost`: unreachable for too long, or without its data. `removed`: no longer a member. */
+export type VoterHealth = "up" | "away" | "lost" | "removed";
+
+export interface Situation {
+  /** Empty before the first set, and for a forced one. */
+  readonly voters: readonly { readonly node: NodeId; readonly health: VoterHealth }[];
+  /** Reachable members that could take a seat, best first. A voter that has lost its data is one. */
+  readonly candidates: readonly NodeId[];
+}
+
+/**
+ * Chooses one, three or five voters, keeping the present ones where it can.
+ *
+ * @returns undefined if no change would make the set tolerate more failures
+ */
+export function planVoters({ candidates, voters }: Situation): readonly NodeId[] | undefined {
+  const those = (wanted: VoterHealth) =>
+    voters.filter(({ health }) => health === wanted).map(({ node }) => node);
+  const [up, away] = [those("up"), those("away")];
+  const spare = candidates.filter((node) => !up.includes(node) && !away.includes(node));
+  const usable = [...up, ...away, ...spare];
+  const size = Math.min(usable.length % 2 === 0 ? usable.length - 1 : usable.length, MAX_VOTERS);
+  if (size < 1) return undefined;
+  const planned = usable.slice(0, size);
+  // The new set must work from the start.
+  if (planned.filter((node) => !away.includes(node)).length < majorityOf(size)) return undefined;
+  const isBetter = size - majorityOf(size) > up.length + away.length - majorityOf(voters.length);
+  return isBetter || those("removed").length > 0 ? planned : undefined;
+}

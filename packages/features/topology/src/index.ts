@@ -1,0 +1,2 @@
+export { topologyFeature } from "./feature.ts";
+export type { TopologyPorts } from "./ports.ts";

@@ -1,0 +1,15 @@
+// What this feature needs from other features. The peer connects them in `peer/src/features.ts`.
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { Sections } from "./contract/index.ts";
+
+export interface TopologyPorts {
+  readonly locks: Source<NonNullable<Sections["locks"]>[number]>;
+  readonly flags: Source<NonNullable<Sections["flags"]>[number]>;
+}
+
+export interface Source<Item> {
+  /** All items, whatever the user's rights. Fields that a snapshot does not show are ignored. */
+  list(): readonly Item[] | Promise<readonly Item[]>;
+  /** Calls back when the list may have changed. */
+  observe(listener: () => void): Unsubscribe;
+}

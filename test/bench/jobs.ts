@@ -1,0 +1,116 @@
+// How fast jobs start on five machines with the Debian package, beside Nomad and pdsh: `npm run bench -- jobs`.
+//
+// start_ms     from submitting an "anywhere" job until its process reads the clock. nomad_ratio compares that with a batch
+//              job on one Nomad agent with raw_exec, which has no sandbox and no other node to agree with.
+// all_ratio    `pictl run --all -- true` against `pdsh true` over SSH, both started on the first machine.
+// per_second   "anywhere" jobs that run `true`, from the first submission until the last has ended.
+//
+// The rivals take turns with the product, and the first round is not counted. All machines share this computer's cores.
+import { basename } from "node:path";
+import { parseArgs } from "node:util";
+import type { Job, JobProgress } from "@pi-controller/jobs/contract";
+import { downloadPackagesOf } from "../../scripts/debian-source.ts";
+import { capabilities } from "../capabilities.ts";
+import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
+import { allowRootLogin } from "../support/machines/root-login.ts";
+import { RELEASE } from "../support/machines/system.ts";
+import { Cleanup } from "../support/peer-process.ts";
+import { median } from "../support/statistics.ts";
+import { Nomad, nomadProgram } from "./jobs/nomad.ts";
+
+const { values: flags } = parseArgs({
+  options: { rounds: { type: "string", default: "11" }, jobs: { type: "string", default: "100" } },
+});
+const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
+const CONCURRENT_CLIENTS = 10;
+
+const { name, missing } = capabilities.machines;
+if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
+if (nomadProgram === undefined) throw new Error("The rival is Nomad: put conda-forge's nomad on the PATH");
+
+const cleanup = new Cleanup();
+try {
+  const nomad = Nomad.start(cleanup);
+  const mesh = await startMachineMesh(cleanup, NAMES, { kubernetes: false });
+  await Promise.all([installPdsh(mesh), nomad.ready()]);
+  const [first] = mesh.machines;
+
+  const [start, nomadStart] = await mediansInTurns(
+    () => timeStartMs(mesh),
+    (round) => nomad.timeStartMs(`job-${round}`),
+  );
+  console.log(`from submission to running: ${start.toFixed(0)} ms, Nomad ${nomadStart.toFixed(0)} ms`);
+  const [all, pdsh] = await mediansInTurns(
+    () => timeMs(() => mesh.pictl("run", "--all", "--", "true")),
+    () => timeMs(() => first.run(["pdsh", "-S", "-R", "ssh", "-w", NAMES.join(), "true"])),
+  );
+  console.log(`on all nodes: ${all.toFixed(0)} ms, pdsh ${pdsh.toFixed(0)} ms`);
+  const perSecond = await jobsPerSecond(mesh, Number(flags.jobs));
+  console.log(
+    `jobs start_ms=${start.toFixed(0)} nomad_ratio=${(start / nomadStart).toFixed(2)} ` +
+      `all_ratio=${(all / pdsh).toFixed(2)} per_second=${perSecond.toFixed(1)}`,
+  );
+} finally {
+  await cleanup.run();
+}
+process.exit(0);
+
+/** Installs pdsh on the first machine, and lets it log in to all. */
+async function installPdsh({ machines }: MachineMesh): Promise<void> {
+  const [first] = machines;
+  const files = downloadPackagesOf(
+    RELEASE,
+    ["pdsh", "libgenders0", "libreadline8"],
+    cleanup.temporaryDirectory(),
+  );
+  for (const file of files) await first.copy(file, `/root/${basename(file)}`);
+  // Its other dependencies are for transports and tools that are not used here.
+  await first.run(["sh", "-c", "DEBIAN_FRONTEND=noninteractive dpkg --force-depends --install /root/*.deb"]);
+  await allowRootLogin(first, machines);
+  await first.run(["sh", "-c", `ssh-keyscan ${NAMES.join(" ")} > /root/.ssh/known_hosts`]);
+}
+
+type Measurement = (round: number) => Promise<number>;
+
+async function mediansInTurns(ours: Measurement, rival: Measurement): Promise<[ours: number, rival: number]> {
+  const rounds: [number, number][] = [];
+  for (let round = 0; round <= Number(flags.rounds); round++)
+    rounds.push([await ours(round), await rival(round)]);
+  const counted = rounds.slice(1);
+  return [median(counted.map(([value]) => value)), median(counted.map(([, value]) => value))];
+}
+
+async function timeMs(work: () => Promise<unknown>): Promise<number> {
+  const startedMs = performance.now();
+  await work();
+  return performance.now() - startedMs;
+}
+
+async function timeStartMs(mesh: MachineMesh): Promise<number> {
+  const submittedAtMs = Date.now();
+  return Number(await runJob(mesh, ["/bin/sh", "-c", "date +%s%3N"])) - submittedAtMs;
+}
+
+async function jobsPerSecond(mesh: MachineMesh, count: number): Promise<number> {
+  let submitted = 0;
+  const client = async () => {
+    while (submitted++ < count) await runJob(mesh, ["true"]);
+  };
+  return (
+    count / ((await timeMs(() => Promise.all(Array.from({ length: CONCURRENT_CLIENTS }, client)))) / 1_000)
+  );
+}
+
+/** Runs a job to its end. @returns its output @throws Error if it does not succeed */
+async function runJob({ command }: MachineMesh, argv: readonly string[]): Promise<string> {
+  const { id } = await command<Job>("POST", "jobs", { command: argv, startWithinMs: 120_000 });
+  const query = new URLSearchParams({ waitMs: "5000" });
+  for (let output = ""; ; ) {
+    const { chunks, cursor, isDone, job } = await command<JobProgress>("GET", `jobs/${id}/follow?${query}`);
+    output += chunks.map(({ base64 }) => Buffer.from(base64, "base64").toString()).join("");
+    query.set("cursor", cursor);
+    if (!isDone) continue;
+    if (job.state === "succeeded") return output;
+    throw new Error(`A job is ${job.state}: ${job.reason}`);
+  }
+}

@@ -1,0 +1,325 @@
+// The runner of jobs on a machine with the Debian package: real systemd, root helper, cgroups and podman.
+
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import type { GpioView } from "@pi-controller/hardware/schemas";
+import type { RootClientFactory } from "@pi-controller/hosts";
+import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
+import type { TerminalOutput, TerminalSession } from "@pi-controller/jobs/contract";
+import { jobActions } from "@pi-controller/jobs/root";
+import {
+  type Program,
+  type Runner,
+  type RunRequest,
+  SupervisedRunner,
+  SystemdLauncher,
+} from "@pi-controller/jobs/runner";
+import {
+  describeProcessContract,
+  describeRunnerContract,
+  newRunId,
+  outputOf,
+  RUN_WITHIN_MS,
+  type RunnerUnderTest,
+  runToEnd,
+} from "@pi-controller/jobs/testing/contracts";
+import { silentLogger, systemClock } from "@pi-controller/runtime";
+import type { NodePage } from "@pi-controller/schema";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { claimMesh } from "../../scripts/mesh-setup.ts";
+import { ownArchitecture } from "../../scripts/package/architecture.ts";
+import { makePackages } from "../../scripts/package.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { askItself, type Command, commandOver, shownCode } from "../support/machines/installed-peer.ts";
+import { installedSystem } from "../support/machines/installed-system.ts";
+import type { Machine } from "../support/machines/machine.ts";
+import { MachineLan } from "../support/machines/machine-lan.ts";
+import { BUSYBOX_IMAGE, importTestImage, withPodman } from "../support/machines/podman.ts";
+import { Cleanup } from "../support/peer-process.ts";
+import { waitFor } from "../support/wait.ts";
+
+const SYSTEM_WITHIN_MS = 900_000;
+const PATIENTLY = { withinMs: RUN_WITHIN_MS, everyMs: 100 };
+const MIB = 2 ** 20;
+const SETTINGS = "/etc/pi-controller/jobs.yaml";
+
+const FILES = {
+  "etc/pi-controller/config.yaml": "gpio-driver: simulated\n",
+  // With cgroups v1 in a container, systemd does not notice that processes it has killed are gone, and waits for this long.
+  "etc/systemd/system/pi-controller-job-units-.service.d/test.conf": "[Service]\nTimeoutStopSec=2\n",
+};
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+const clock = systemClock();
+const onHost = (commands: string): Program => ({ kind: "command", argv: ["sh", "-c", commands] });
+const inContainer = (commands: string): Program => ({
+  kind: "image",
+  image: BUSYBOX_IMAGE,
+  args: ["sh", "-c", commands],
+});
+
+describe.skipIf(skipWithout(capabilities.machines))(
+  "runs on a machine with systemd",
+  { timeout: 2 * RUN_WITHIN_MS },
+  () => {
+    let machine: Machine;
+    let command: Command;
+    let password: string;
+    let runner: Runner;
+
+    const rootClient: RootClientFactory = (set) =>
+      helperClient(set, {
+        socket: machine.path(HELPER_SOCKET),
+        access: {
+          async run(program, args) {
+            const { code: exitCode, ...output } = await machine.attempt([program, ...args]);
+            return { exitCode, ...output };
+          },
+          exists: async (path) => existsSync(machine.path(path)),
+          read: async (path) =>
+            existsSync(machine.path(path)) ? readFileSync(machine.path(path), "utf8") : undefined,
+        },
+      });
+    const newRunner = () =>
+      new SupervisedRunner({
+        clock,
+        logger: silentLogger,
+        launcher: new SystemdLauncher(rootClient(jobActions), machine.path("/")),
+      });
+    const underTest = (shell: RunnerUnderTest["shell"]) => (): RunnerUnderTest => ({
+      runner,
+      restart: newRunner,
+      monotonic: () => clock.monotonic(),
+      settle: (work) => work,
+      shell,
+    });
+    /** Starts a run, and waits until it has printed "ready". */
+    async function serve(request: Omit<RunRequest, "id">, id = newRunId()): Promise<string> {
+      await runner.start({ id, ...request });
+      expect(await outputOf(runner, id, /ready/)).toMatchObject({ stdout: expect.stringContaining("ready") });
+      return id;
+    }
+    const unitOf = (id: string) => `pi-controller-job-${id}.service`;
+    const show = (unit: string, property: string) =>
+      machine.run(["systemctl", "show", "--value", `--property=${property}`, unit]);
+    const sleepers = async () => (await machine.attempt(["pgrep", "--full", "^sleep 601"])).stdout;
+
+    beforeAll(async () => {
+      const [packageFile = ""] = await makePackages([ownArchitecture()]);
+      const lan = await MachineLan.start(cleanup, {
+        system: withPodman(await installedSystem(cleanup, packageFile)),
+      });
+      machine = await lan.boot("pi-a", FILES);
+      const [code] = await Promise.all([
+        waitFor("a set-up code", () => shownCode(machine), PATIENTLY),
+        importTestImage(machine),
+      ]);
+      const ask = askItself(machine);
+      const access = await claimMesh(ask, { code, meshName: "garden" });
+      password = access.password;
+      command = commandOver(ask, access);
+      runner = newRunner();
+    }, SYSTEM_WITHIN_MS);
+
+    describe.each([
+      ["units", onHost],
+      ["containers", inContainer],
+    ])("%s", (name, shell) => {
+      describeRunnerContract(name, underTest(shell));
+      describeProcessContract(name, underTest(shell));
+
+      it("has systemd kill everything at the deadline, even if the supervisor is frozen", async () => {
+        const id = await serve(
+          {
+            program: shell("trap '' TERM; setsid sleep 601 & echo ready; wait"),
+            deadlineMs: clock.monotonic() + 10 * RUN_WITHIN_MS,
+          },
+          `${name}-frozen`,
+        );
+        await waitFor("the run has a process of its own session", sleepers, PATIENTLY);
+        const watchdog = await show(unitOf(id), "WatchdogUSec");
+        await runner.extend(id, clock.monotonic() + 3_000);
+        await waitFor(
+          "systemd has the new deadline",
+          async () => (await show(unitOf(id), "WatchdogUSec")) !== watchdog,
+          PATIENTLY,
+        );
+        await machine.attempt(["systemctl", "kill", "--kill-whom=main", "--signal=STOP", unitOf(id)]);
+        // On a very busy computer, the supervisor may have come first.
+        if (existsSync(machine.path(`/run/pi-controller-jobs/${id}/status`))) {
+          await machine.attempt(["systemctl", "kill", "--signal=CONT", unitOf(id)]);
+        }
+        expect(await runner.wait(id)).toMatchObject({ reason: "deadline" });
+        expect(await outputOf(runner, id)).toMatchObject({ stdout: "ready\n" });
+        expect(await sleepers()).toBe("");
+        expect(await machine.run(["journalctl", `--unit=${unitOf(id)}`])).not.toContain("timed out");
+        const containers = () => machine.run(["podman", "ps", "--all", "--quiet", `--filter=name=${id}$`]);
+        await waitFor("its container is removed", async () => (await containers()) === "", PATIENTLY);
+      });
+
+      it("kills a run that takes too much memory", async () => {
+        // Bounded, in case the limit does not work.
+        const program = shell("exec dd if=/dev/zero of=/dev/null bs=200M count=1");
+        expect(await runToEnd(runner, { program, limits: { memoryBytes: 32 * MIB } })).toMatchObject({
+          reason: "out-of-memory",
+        });
+      });
+
+      it("limits a run's files", async () => {
+        const directories = `${name === "units" ? "." : "/work"} /tmp /var/tmp /dev/shm /var/lib`;
+        const program = shell(
+          `for d in ${directories}; do head -c 3000000 /dev/zero > $d/f || echo refused; done`,
+        );
+        expect(await runToEnd(runner, { program, limits: { diskBytes: MIB } })).toMatchObject({
+          stdout: "refused\n".repeat(5),
+        });
+      });
+
+      it("limits a run's processes, and leaves none behind", async () => {
+        const program = shell("for i in $(seq 200); do sleep 601 & done; echo unlimited");
+        const { exitCode, stdout } = await runToEnd(runner, { program, limits: { tasks: 20 } });
+        // Either the shell cannot fork, or podman cannot start a thread.
+        expect(exitCode).not.toBe(0);
+        expect(stdout).toBe("");
+        expect(await sleepers()).toBe("");
+      });
+
+      it("shows a secret to no other run, and on no command line", async () => {
+        const secret = `secret-${newRunId()}`;
+        const id = await serve({ program: shell("echo ready; exec sleep 600"), secrets: { TOKEN: secret } });
+        onTestFinished(() => runner.remove(id));
+        const places = "/proc/[0-9]*/environ /run/pi-controller-jobs/*/* /var/lib/pi-controller-jobs/*/*";
+        const other = await runToEnd(runner, { program: onHost(`cat ${places}`), env: { OWN: "visible" } });
+        expect(other.stdout).toContain("OWN=visible");
+        const shown = await machine.run([
+          "sh",
+          "-c",
+          `systemctl show ${unitOf(id)}; ps -eww -o args; journalctl`,
+        ]);
+        expect(other.stdout + shown).not.toContain(secret);
+      });
+    });
+
+    it("keeps a run away from the peer, the helper, devices and its supervisor", async () => {
+      const attempts = {
+        keys: "ls /var/lib/pi-controller",
+        helper: `test -w ${HELPER_SOCKET}`,
+        "set-up code": "ls /run/pi-controller",
+        devices: "test -e /dev/gpiochip9",
+        deadline: "echo stop > ../control",
+        supervisor: "kill -0 $PPID",
+        system: "touch /etc/new",
+        namespaces: "unshare --user true",
+      };
+      await machine.run(["ln", "--symbolic", "null", "/dev/gpiochip9"]);
+      onTestFinished(async () => void (await machine.run(["rm", "/dev/gpiochip9"])));
+      const tries = Object.entries(attempts).map(
+        ([what, attempt]) => `(${attempt}) >/dev/null && echo ${what}`,
+      );
+      const { stdout } = await runToEnd(runner, {
+        program: onHost([...tries, "id -un; id -Gn; nice"].join("\n")),
+      });
+      expect(stdout).toBe("pi-controller-job\npi-controller-job\n10\n");
+      expect(await show("pi_controller_jobs.slice", "MemoryMax")).toMatch(/^\d+$/);
+    });
+
+    it("blames memory when a run's files take all of it", async () => {
+      const program = onHost("exec dd if=/dev/zero of=file bs=4M count=25");
+      const limits = { memoryBytes: 16 * MIB, diskBytes: 100 * MIB };
+      expect(await runToEnd(runner, { program, limits })).toMatchObject({ reason: "out-of-memory" });
+    });
+
+    it("bounds the output of a run that prints without end while nobody reads it", async () => {
+      const id = await serve({ program: onHost("echo ready; exec yes") });
+      onTestFinished(() => runner.remove(id));
+      await waitFor(
+        "output is discarded",
+        async () => (await runner.readOutput(id, 200_000, 0)).skippedBytes > 0,
+        PATIENTLY,
+      );
+      await runner.stop(id);
+      await runner.wait(id);
+      expect(await runner.storedBytes(id)).toBeLessThan(2.1 * MIB);
+    });
+
+    it("runs as root only while a file that nobody else can write allows it", async () => {
+      onTestFinished(async () => void (await machine.run(["rm", SETTINGS])));
+      const request = { program: onHost("id -u; id -g"), asRoot: true };
+      writeFileSync(machine.path(SETTINGS), "allow-root: true\n", { mode: 0o644 });
+      expect(await runner.capabilities()).toEqual({
+        allowsRoot: true,
+        enforcesLimits: true,
+        hasPodman: true,
+      });
+      expect(await runToEnd(runner, request)).toMatchObject({ stdout: "0\n0\n" });
+      await machine.run(["chown", "pi-controller", SETTINGS]);
+      await expect(runToEnd(runner, request)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+    });
+
+    it("lends a job its pin across a restart of the peer, and frees it when the job ends", async () => {
+      const script = `
+          set_high() { until curl -sf --unix-socket "$GPIO17_SOCKET" http://pin/ -X PUT -d high; do sleep 0.2; done; }
+          trap set_high INT
+          set_high
+          while :; do sleep 0.2; done`;
+      const needs = { pins: ["GPIO17"], pinSettings: { GPIO17: { mode: "output", onExpire: "low" } } };
+      const reservations = async () => (await command<{ items: GpioView[] }>("GET", "gpio")).items;
+      const isHigh = async () => (await reservations())[0]?.observed.value?.level === "high";
+      const { id } = await command<{ id: string }>("POST", "jobs", {
+        script,
+        needs,
+        placement: { kind: "all" },
+      });
+      await waitFor("the job has set its pin", isHigh, PATIENTLY);
+
+      // This puts the pin back at its initial level.
+      await machine.run(["systemctl", "restart", "pi-controller"]);
+      await waitFor(
+        "the job has been signalled",
+        async () =>
+          (await command<{ signalled: number }>("POST", `jobs/${id}/signal`, { signal: "SIGINT" }))
+            .signalled > 0,
+        PATIENTLY,
+      );
+      await waitFor("the job has set its pin again", isHigh, PATIENTLY);
+
+      await command("POST", `jobs/${id}/cancel`, {});
+      await waitFor("the pin is free", async () => (await reservations()).length === 0, PATIENTLY);
+    });
+
+    it("gives the peer an unprivileged terminal, whose last output outlives the shell but stays off the disk", async () => {
+      const { items } = await command<NodePage>("GET", "nodes");
+      const terminals = `nodes/${items[0]?.id}/terminals`;
+      const { id, key } = await command<TerminalSession>("POST", terminals, {
+        columns: 90,
+        rows: 20,
+        password,
+      });
+      const data = btoa("id -un; stty size; exit 5\r");
+      await command("POST", `${terminals}/${id}/send`, { key, offset: 0, data });
+      await runner.wait(`terminal-${id}`);
+      const output = await command<TerminalOutput>("POST", `${terminals}/${id}/read`, { key, offset: 0 });
+      expect(atob(output.data)).toMatch(/pi-controller-job\r\n20 90\r\n/);
+      const stored = await machine.attempt(["grep", "-rl", "stty size", "/var/lib/pi-controller-jobs"]);
+      expect(stored).toMatchObject({ code: 1, stdout: "" });
+    });
+
+    it("keeps results and output across a reboot, and reports what was running as lost", async () => {
+      const finished = await runToEnd(runner, { program: onHost("exit 4") });
+      const running = await serve({ program: onHost("echo ready; exec sleep 600") });
+      await machine.reboot();
+      runner = newRunner();
+      expect(await runner.wait(finished.id)).toMatchObject({ exitCode: 4 });
+      expect(await runner.wait(running)).toMatchObject({ reason: "lost" });
+      expect(await outputOf(runner, running)).toMatchObject({ stdout: "ready\n" });
+    });
+
+    it("ends and deletes all runs when the machine leaves its mesh", async () => {
+      await serve({ program: onHost("echo ready; exec sleep 601") });
+      await jobActions.cleanUp(rootClient, silentLogger);
+      expect(await sleepers()).toBe("");
+      expect(await runner.list()).toEqual([]);
+    });
+  },
+);

@@ -1,0 +1,293 @@
+// Jobs on five machines with the Debian package, judged by what the jobs themselves have recorded.
+import {
+  hasJobEnded,
+  type Job,
+  type JobSpecInput,
+  type OutputPage,
+  type Run,
+} from "@pi-controller/jobs/contract";
+import type { Voters } from "@pi-controller/locks/contract";
+import type { NodePage } from "@pi-controller/schema";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { askItself, commandOver } from "../support/machines/installed-peer.ts";
+import {
+  exclusionViolations,
+  holdJobs,
+  installWitness,
+  releaseJobs,
+  type WitnessedRun,
+  witnessedCommand,
+  witnessedRuns,
+} from "../support/machines/job-witness.ts";
+import type { Machine } from "../support/machines/machine.ts";
+import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
+import { BUSYBOX_IMAGE, importTestImage, withPodman } from "../support/machines/podman.ts";
+import { Cleanup } from "../support/peer-process.ts";
+import { waitFor } from "../support/wait.ts";
+
+const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
+const PREPARED_WITHIN_MS = 900_000;
+const TEST_WITHIN_MS = 900_000;
+const PATIENTLY = { withinMs: 240_000, everyMs: 500 };
+/** Every rescheduling waits this long, but a shorter lease could expire on a healthy node of an overloaded computer. */
+const LEASE_MS = 20_000;
+const JOBS_PER_ROUND = 100;
+/** These are running when the faults begin. The others of a round are submitted during the faults. */
+const JOBS_BEFORE_FAULTS = 15;
+/** The machine that loses power in each round. */
+const POWERED_OFF: readonly [string, string] = ["pi-b", "pi-d"];
+const FAILURE_CODE = 3;
+
+/** `failing` exits with an error. `unmovable` must not be rescheduled. `pinned` names its node. */
+type Kind = "movable" | "failing" | "unmovable" | "pinned";
+
+interface Submitted {
+  readonly id: string;
+  readonly name: string;
+  readonly kind: Kind;
+}
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+let mesh: MachineMesh;
+let nodeIds: ReadonlyMap<string, string>;
+
+describe.skipIf(skipWithout(capabilities.machines))(
+  "jobs on five machines",
+  { timeout: TEST_WITHIN_MS },
+  () => {
+    beforeAll(async () => {
+      mesh = await startMachineMesh(cleanup, NAMES, { kubernetes: false, withLayers: withPodman });
+      await Promise.all(mesh.machines.map(installWitness));
+      const { items } = await mesh.command<NodePage>("GET", "nodes");
+      nodeIds = new Map(items.map(({ id, name }) => [name, id]));
+      // The first use of a lock chooses the voters.
+      await waitFor(
+        "a lock",
+        () => mesh.command("POST", "locks/first-use/acquire", { ttlMs: 1_000 }),
+        PATIENTLY,
+      );
+    }, PREPARED_WITHIN_MS);
+
+    afterEach(() => releaseJobs(mesh.machines.filter(({ isOn }) => isOn)));
+
+    it("keep running, with their output, while their peer is killed and restarts", async () => {
+      const machine = mesh.machine("pi-e");
+      await label(machine, "restarts");
+      holdJobs([machine]);
+      const jobs = [
+        await submit("restart-pinned", "pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } }),
+        await submit("restart-movable", "movable", { needs: { labels: "restarts" }, leaseMs: 300_000 }),
+      ];
+      await waitUntilHeld(jobs);
+
+      const before = await bootEpochOf(machine);
+      await signalPeer(machine, "KILL");
+      await waitFor("the peer is back", async () => (await bootEpochOf(machine)) > before, PATIENTLY);
+      releaseJobs([machine]);
+
+      expect(await waitUntilEnded(jobs)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
+      for (const job of jobs) {
+        const runs = runsOf([job]);
+        expect(runs).toMatchObject([{ state: "end" }]);
+        expect(await outputOf(job, runs[0] as WitnessedRun)).toBe(`${job.name} started\n${job.name} ended\n`);
+      }
+    });
+
+    it("are gone from a frozen peer's machine before their replacements start, containers included", async () => {
+      const [frozen, spare] = [mesh.machine("pi-b"), mesh.machine("pi-c")];
+      await Promise.all([importTestImage(frozen), importTestImage(spare), label(frozen, "freezes")]);
+      holdJobs([frozen, spare]);
+      const needs = { labels: "freezes" };
+      const jobs = [
+        await submit("frozen-unit", "movable", { needs }),
+        await submit("frozen-container", "movable", { needs, image: BUSYBOX_IMAGE }),
+      ];
+      await waitUntilHeld(jobs);
+      await label(spare, "freezes");
+
+      await waitUntilWhole();
+      await signalPeer(frozen, "STOP");
+      try {
+        await waitUntilHeld(jobs, [spare]);
+        expect((await frozen.attempt(["pgrep", "--full", "witness frozen-"])).stdout).toBe("");
+      } finally {
+        await signalPeer(frozen, "CONT");
+      }
+      releaseJobs([frozen, spare]);
+
+      expect(await waitUntilEnded(jobs)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
+      const runs = runsOf(jobs);
+      expect(exclusionViolations(runs)).toEqual([]);
+      expect(runs.filter(({ state }) => state === "end").map(({ machine }) => machine.name)).toEqual([
+        "pi-c",
+        "pi-c",
+      ]);
+    });
+
+    it("each end once, or are reported as failed with their output, while nodes are killed and cut off", async () => {
+      const jobs = [
+        ...(await runRound("first", POWERED_OFF[0], "pi-c")),
+        ...(await runRound("second", POWERED_OFF[1], "pi-e")),
+      ];
+      const reports = await waitUntilEnded(jobs);
+      const runs = runsOf(jobs);
+      expect(exclusionViolations(runs)).toEqual([]);
+
+      for (const [index, job] of jobs.entries()) {
+        const own = runs.filter(({ name }) => name === job.name);
+        await expectAgreement(job, reports[index] as Job, own);
+      }
+    });
+  },
+);
+
+/**
+ * Runs 100 jobs while one machine loses power and another its network. Jobs cannot end on those two meanwhile: nobody could
+ * know that such a run had finished, so it would rightly be repeated.
+ */
+async function runRound(round: string, killedName: string, cutOffName: string): Promise<Submitted[]> {
+  await waitUntilWhole();
+  const [killed, cutOff] = [mesh.machine(killedName), mesh.machine(cutOffName)];
+  const healthy = mesh.machines.filter((machine) => machine !== killed && machine !== cutOff);
+  const jobs: Submitted[] = [];
+  const add = async (kind: Kind, spec: JobSpecInput = {}) =>
+    void jobs.push(await submit(`${round}-${jobs.length}`, kind, spec));
+  const pinTo = (machine: Machine) =>
+    add("pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } });
+
+  holdJobs(mesh.machines);
+  for (const victim of [killed, cutOff]) {
+    // The label puts the first run there. Once all nodes have it, the job can move.
+    const key = `${round}-${victim.name}`;
+    await label(victim, key);
+    await add("movable", { needs: { labels: key } });
+    await add("unmovable", { needs: { labels: key } });
+    await pinTo(victim);
+  }
+  while (jobs.length < JOBS_BEFORE_FAULTS) await add("movable");
+  await waitUntilHeld(jobs);
+  for (const machine of healthy) await label(machine, `${round}-${killed.name}`, `${round}-${cutOff.name}`);
+
+  await killed.pullPlug();
+  cutOff.host.cut();
+  releaseJobs(healthy);
+  for (const victim of [killed, cutOff]) await pinTo(victim);
+  while (jobs.length < JOBS_PER_ROUND) await add(jobs.length % 10 === 0 ? "failing" : "movable");
+  const movable = jobs.filter(({ kind }) => kind === "movable" || kind === "failing");
+  const endedRuns = () => runsOf(movable, healthy).filter(({ state }) => state === "end");
+  await waitFor(
+    "the healthy nodes have run all that can move",
+    () => endedRuns().length >= movable.length,
+    PATIENTLY,
+  );
+
+  cutOff.host.plug();
+  await killed.powerOn();
+  releaseJobs([killed, cutOff]);
+  await waitUntilEnded(jobs);
+  return jobs;
+}
+
+/** Waits until all five nodes are working voters, so that locks survive the loss of two. */
+async function waitUntilWhole(): Promise<void> {
+  const isWhole = async () => {
+    const { summary, toleratedFailures } = await mesh.command<Voters>("GET", "lock-voters");
+    if (toleratedFailures < 2) throw new Error(summary);
+    return true;
+  };
+  await waitFor("two voters may fail", isWhole, PATIENTLY);
+}
+
+/** Compares the mesh's report of an ended job with the job's own records. */
+async function expectAgreement(job: Submitted, report: Job, runs: readonly WitnessedRun[]): Promise<void> {
+  const { kind, name } = job;
+  const context = `${name} (${kind}): ${JSON.stringify(report)}`;
+  const ends = runs.filter(({ state }) => state === "end").length;
+  if (kind === "movable" || kind === "failing") {
+    expect([report.state, ends], context).toEqual([kind === "movable" ? "succeeded" : "failed", 1]);
+  } else {
+    expect(runs.length, context).toBe(1);
+    expect(report.state, context).toBe(ends === 1 ? "succeeded" : "failed");
+  }
+  if (report.state === "succeeded") return;
+
+  const last = runs.at(-1) as WitnessedRun;
+  const { items } = await get<{ items: Run[] }>(`jobs/${job.id}/runs`);
+  const outcome = kind === "failing" ? { state: "failed", exitCode: FAILURE_CODE } : { state: "lost" };
+  expect(
+    items.find(({ id }) => id === last.id),
+    context,
+  ).toMatchObject(outcome);
+  // Output stays in RAM while a run lasts, so a power cut loses it.
+  if (last.state !== "end" && POWERED_OFF.includes(last.machine.name)) return;
+  expect(await outputOf(job, last), context).toContain(`${name} started\n`);
+}
+
+async function submit(name: string, kind: Kind, spec: JobSpecInput): Promise<Submitted> {
+  const { id } = await mesh.command<Job>("POST", "jobs", {
+    name,
+    command: witnessedCommand(name, kind === "failing" ? FAILURE_CODE : 0),
+    reschedule: kind !== "unmovable",
+    leaseMs: LEASE_MS,
+    startWithinMs: TEST_WITHIN_MS,
+    ...spec,
+  });
+  return { id, name, kind };
+}
+
+function runsOf(jobs: readonly Submitted[], machines: readonly Machine[] = mesh.machines): WitnessedRun[] {
+  return witnessedRuns(machines).filter((run) => jobs.some(({ name }) => name === run.name));
+}
+
+async function waitUntilHeld(jobs: readonly Submitted[], machines?: readonly Machine[]): Promise<void> {
+  const notHeld = () => {
+    const held = runsOf(jobs, machines).filter(({ state }) => state === "alive");
+    return jobs.filter((job) => !held.some(({ name }) => name === job.name)).map(({ name }) => name);
+  };
+  await expect.poll(notHeld, { timeout: PATIENTLY.withinMs, interval: PATIENTLY.everyMs }).toEqual([]);
+}
+
+/** @returns the mesh's reports, in the order of the jobs */
+async function waitUntilEnded(jobs: readonly Submitted[]): Promise<Job[]> {
+  const reports: Job[] = [];
+  for (const { id, name } of jobs) {
+    const report = async () => {
+      const job = await mesh.command<Job & { unreachable: unknown[] }>("GET", `jobs/${id}`);
+      if (hasJobEnded(job) && job.unreachable.length === 0) return job;
+      throw new Error(JSON.stringify(job));
+    };
+    reports.push(await waitFor(`${name} has ended`, report, PATIENTLY));
+  }
+  return reports;
+}
+
+async function outputOf(job: Submitted, run: WitnessedRun): Promise<string> {
+  const { chunks } = await get<OutputPage>(`jobs/${job.id}/runs/${run.id}/output`);
+  return chunks.map(({ base64 }) => Buffer.from(base64, "base64").toString()).join("");
+}
+
+/** Repeats a request that fails, as one can while the mesh is overloaded. */
+function get<Answer extends object>(path: string): Promise<Answer> {
+  return waitFor(path, () => mesh.command<Answer>("GET", path), PATIENTLY);
+}
+
+/** Replaces a node's labels with these keys. */
+async function label(machine: Machine, ...keys: readonly string[]): Promise<void> {
+  const labels = Object.fromEntries(keys.map((key) => [key, "yes"]));
+  await mesh.command("PUT", `nodes/${nodeOf(machine)}`, { labels });
+}
+
+function nodeOf({ name }: Machine): string {
+  return nodeIds.get(name) ?? name;
+}
+
+async function bootEpochOf(machine: Machine): Promise<number> {
+  return (await commandOver(askItself(machine), mesh.access)<{ bootEpoch: number }>("GET", "mesh")).bootEpoch;
+}
+
+function signalPeer(machine: Machine, signal: "KILL" | "STOP" | "CONT"): Promise<string> {
+  return machine.run(["systemctl", "kill", "--kill-whom=main", `--signal=${signal}`, "pi-controller"]);
+}

@@ -1,0 +1,120 @@
+import { jobKindOf } from "@pi-controller/jobs/contract";
+import { type Execution, hasSucceeded, type RunHistory } from "../jobs/run-history.ts";
+import type { Submission } from "../workload/job-submissions.ts";
+import type { World } from "../world/world.ts";
+import type { Invariant } from "./invariant.ts";
+
+interface JobRecords {
+  readonly history: RunHistory;
+  /** By the job's name. */
+  readonly submissions: ReadonlyMap<string, Submission>;
+}
+
+/** @returns why this execution should not have started; undefined if it is fine */
+type StartRule = (started: Execution, earlier: readonly Execution[], job: Submission) => string | undefined;
+
+/** At most one run, tokens only rise, a finished run never runs again, and no job is lost. */
+export function jobInvariants(records: JobRecords): readonly Invariant[] {
+  return [
+    checkedAtStart("job-overlap", records, overlapOf),
+    checkedAtStart("job-tokens", records, tokenFallOf),
+    checkedAtStart("job-repeats", records, repetitionOf),
+    {
+      name: "job-outcomes",
+      *settled() {
+        for (const [name, job] of records.submissions) {
+          const problem = job.id === undefined ? undefined : outcomeProblemOf(job, records.history.of(name));
+          if (problem !== undefined) yield `${name} ${problem}`;
+        }
+      },
+    },
+  ];
+}
+
+function checkedAtStart(name: string, { history, submissions }: JobRecords, rule: StartRule): Invariant {
+  const begin = (world: World): void => {
+    history.watchers.add((jobName, started, earlier) => {
+      const job = submissions.get(jobName);
+      const problem = job === undefined ? "although nobody submitted it" : rule(started, earlier, job);
+      if (problem !== undefined)
+        world.violation(name, `${jobName} starts on ${started.machine.name} ${problem}`);
+    });
+  };
+  return { name, begin };
+}
+
+/** The earlier executions that compete with this one: all for a job that runs anywhere, and else those on its machine. */
+function rivalsOf(
+  started: Execution,
+  earlier: readonly Execution[],
+  { spec }: Submission,
+): readonly Execution[] {
+  return spec.placement.kind === "anywhere"
+    ? earlier
+    : earlier.filter(({ machine }) => machine === started.machine);
+}
+
+const overlapOf: StartRule = (started, earlier, job) => {
+  const running = rivalsOf(started, earlier, job).find(({ exit }) => exit === undefined);
+  return running && `while it still runs on ${running.machine.name}`;
+};
+
+/** Retries on one machine share a lease, and so a token. */
+const tokenFallOf: StartRule = ({ machine, token }, earlier, { spec }) => {
+  if (spec.placement.kind !== "anywhere") return undefined;
+  if (token === undefined) return "without a token";
+  const last = earlier.at(-1);
+  if (last?.token === undefined || token > last.token || (token === last.token && machine === last.machine))
+    return undefined;
+  return `with token ${token}, after ${last.token} on ${last.machine.name}`;
+};
+
+/**
+ * A run that ends while its node is cut off has to be repeated, because nobody else can know its result. So on another machine,
+ * or after a power cut, a success counts as finished only once a user has been shown it.
+ */
+const repetitionOf: StartRule = (started, earlier, job) => {
+  const { placement, reschedule, retries, service } = job.spec;
+  if (earlier.some(({ runId }) => runId === started.runId))
+    return `as run ${started.runId}, which has run before`;
+  if (service) return undefined;
+  if (job.wasShownSucceeded) return "after it was shown as succeeded";
+  const attempts = rivalsOf(started, earlier, job).filter(
+    ({ scheduledFor }) => scheduledFor === started.scheduledFor,
+  );
+  const last = attempts.at(-1);
+  const isSameBoot = last?.machine === started.machine && last.bootId === started.bootId;
+  if (isSameBoot && hasSucceeded(last)) return "right after it succeeded there";
+  const mayMove = placement.kind === "anywhere" && reschedule;
+  return !mayMove && attempts.length > retries
+    ? `for attempt ${attempts.length + 1} of ${retries + 1}`
+    : undefined;
+};
+
+/** Describes what is still wrong with an accepted job, after everything has healed. */
+function outcomeProblemOf(
+  { isClosed, seen, spec }: Submission,
+  executions: readonly Execution[],
+): string | undefined {
+  const isRunning = executions.some(({ exit }) => exit === undefined);
+  const kind = jobKindOf(spec);
+  if (kind === "service") return isRunning ? undefined : "does not run";
+  if (kind === "schedule") return executions.length > 0 ? undefined : "has never run";
+  if (seen === undefined) return "is not found";
+  if (!isClosed) return `is ${seen.state}: ${seen.reason}`;
+  if (isRunning) return `is shown as ${seen.state}, but still runs`;
+  const successes = executions.filter(hasSucceeded).map(({ machine }) => machine.id);
+  const { placement } = spec;
+  if (seen.state === "succeeded") {
+    const isTrue =
+      placement.kind === "nodes"
+        ? placement.nodes.every((node) => successes.includes(node))
+        : successes.length > 0;
+    return isTrue ? undefined : "is shown as succeeded, but has not";
+  }
+  const hasFailed = executions.some(
+    (execution) => execution.exit?.reason === "exited" && !hasSucceeded(execution),
+  );
+  const mustSucceed = placement.kind === "anywhere" && spec.reschedule && !hasFailed;
+  return mustSucceed ? `was given up: ${seen.reason}` : undefined;
+}

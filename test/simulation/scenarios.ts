@@ -1,0 +1,64 @@
+import { documentParts } from "./document-parts.ts";
+import { jobParts } from "./job-parts.ts";
+import { lockParts } from "./lock-parts.ts";
+import type { Plan } from "./plan/fault.ts";
+import { type PlanOptions, planOf, usualPlan } from "./plan/plan-of.ts";
+import { type Parts, usualParts } from "./run.ts";
+import type { ScenarioName } from "./scenario-names.ts";
+import { trustParts } from "./trust-parts.ts";
+import { START_MS } from "./world/world.ts";
+
+/** A selection of workloads and invariants, with the faults that suit them. */
+export interface Scenario {
+  readonly parts: (plan: Plan) => Parts;
+  /** Overrides of the usual plan. */
+  readonly plan?: Partial<Omit<PlanOptions, "peers" | "durationMs">>;
+}
+
+/**
+ * For locks and jobs. Both rely on a disk keeping what it has acknowledged, so no disk lies, is damaged or is rolled back. Faults
+ * begin at once, to disturb the choice of the first voters too, and many are shorter than a lease.
+ */
+const COORDINATION_PLAN: Scenario["plan"] = {
+  strangers: 0,
+  beginning: "grown",
+  quietMs: 2_000,
+  maxFaultMs: 30_000,
+  faultsPerPeerMinute: 0.6,
+  weights: {
+    kill: 5,
+    stop: 2,
+    "power-off": 5,
+    pause: 5,
+    partition: 4,
+    "cut-links": 3,
+    "bad-link": 3,
+    "disk-full": 0.5,
+    "disk-broken": 0.5,
+    "disk-stall": 1,
+    "disk-slow": 1,
+    "clock-jump": 1,
+    drift: 1,
+    "no-clock": 1,
+  },
+};
+
+export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
+  usual: { parts: usualParts },
+  documents: { parts: documentParts },
+  trust: { parts: trustParts },
+  locks: { parts: lockParts, plan: COORDINATION_PLAN },
+  // Half past a minute, so that a schedule comes due in the midst of even a short run.
+  jobs: { parts: jobParts, plan: { ...COORDINATION_PLAN, startMs: START_MS + 30_000 } },
+};
+
+/** The size of a run, and any overrides of its scenario's plan. */
+export interface Scale extends Partial<Omit<PlanOptions, "peers" | "durationMs">> {
+  readonly peers: number;
+  readonly minutes: number;
+}
+
+/** Draws a scenario's faults from a seed. */
+export function scenarioPlan(name: ScenarioName, seed: number, { minutes, ...scale }: Scale): Plan {
+  return planOf(seed, { ...usualPlan, ...scenarios[name].plan, ...scale, durationMs: minutes * 60_000 });
+}

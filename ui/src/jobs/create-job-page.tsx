@@ -1,0 +1,191 @@
+import { submitJob } from "@pi-controller/jobs/contract";
+import { BackLink } from "../components/pages.tsx";
+import { useClient } from "../context.ts";
+import {
+  Checkbox,
+  choicesOf,
+  Field,
+  fieldsOf,
+  MultilineField,
+  SelectField,
+  toggledIn,
+  useDraft,
+} from "../forms/fields.tsx";
+import { Form } from "../forms/form.tsx";
+import { navigate } from "../route/location.ts";
+import { useNodes } from "../session/session-context.ts";
+import { emptyDraft, type JobDraft, mayLimitParallel, specOf, variablesOf } from "./job-draft.ts";
+import { jobPath } from "./parts.tsx";
+import { PlacementPreview } from "./placement-preview.tsx";
+
+const programs = choicesOf({ command: "A command", script: "A script", image: "A container" });
+const places = choicesOf({
+  anywhere: "Any node that fits",
+  all: "All nodes",
+  nodes: "Selected nodes",
+  selector: "Nodes with a label",
+  cluster: "A Kubernetes cluster",
+});
+const times = choicesOf({ once: "Once, now", schedule: "On a schedule", service: "Always, as a service" });
+const missedPolicies = choicesOf({ "run-once": "Catch up with one run", skip: "Wait for the next run" });
+const overlapPolicies = choicesOf({
+  skip: "Skip the new run",
+  queue: "Start it afterwards",
+  replace: "Stop the previous run",
+  allow: "Run both",
+});
+const actions = { once: "Run job", schedule: "Create schedule", service: "Start service" } as const;
+
+export function CreateJobPage() {
+  const client = useClient();
+  const [draft, , onChange] = useDraft(() => emptyDraft(Intl.DateTimeFormat().resolvedOptions().timeZone));
+  const submit = async () => {
+    const secrets = draft.secrets.trim() === "" ? undefined : variablesOf("secrets", draft.secrets);
+    navigate(jobPath((await client.call(submitJob, { ...specOf(draft), secrets })).id));
+  };
+  return (
+    <>
+      <BackLink href="jobs" text="All jobs" />
+      <div class="title">
+        <h1>New job</h1>
+      </div>
+      <div class="panel">
+        <Form action={actions[draft.when]} busyText="Submitting…" onSubmit={submit}>
+          <ProgramFields draft={draft} onChange={onChange} />
+          <PlacementFields draft={draft} onChange={onChange} />
+          <TimeFields draft={draft} onChange={onChange} />
+          <MoreFields draft={draft} onChange={onChange} />
+          <PlacementPreview draft={draft} />
+        </Form>
+      </div>
+    </>
+  );
+}
+
+interface Properties {
+  readonly draft: JobDraft;
+  readonly onChange: (draft: JobDraft) => void;
+}
+
+function ProgramFields({ draft, onChange }: Properties) {
+  const field = fieldsOf(draft, onChange);
+  return (
+    <>
+      <SelectField label="What to run" {...field("program")} choices={programs} />
+      {draft.program === "image" && (
+        <Field label="Image" {...field("image")} placeholder="docker.io/library/alpine:3" code />
+      )}
+      {draft.program === "script" ? (
+        <MultilineField
+          label="Script"
+          {...field("script")}
+          hint="/bin/sh runs it, unless it starts with #!"
+        />
+      ) : (
+        <Field
+          label="Command"
+          {...field("command")}
+          hint={
+            draft.program === "image"
+              ? "Leave it empty for the image’s own"
+              : "Such as df -h. For pipes, use a script"
+          }
+          code
+        />
+      )}
+    </>
+  );
+}
+
+function PlacementFields({ draft, onChange }: Properties) {
+  const field = fieldsOf(draft, onChange);
+  const nodes = useNodes()
+    .filter(({ kind }) => kind === "peer")
+    .toSorted((one, other) => one.name.localeCompare(other.name));
+  return (
+    <>
+      <SelectField label="Where" {...field("where")} choices={places} />
+      {draft.where === "selector" && (
+        <Field label="Labels" {...field("selector", "placement")} hint="Such as room=garden" />
+      )}
+      {draft.where === "cluster" && <Field label="Cluster" {...field("cluster", "placement")} />}
+      {draft.where === "nodes" && (
+        <fieldset>
+          <legend>Nodes</legend>
+          {nodes.map(({ id, name }) => (
+            <Checkbox
+              key={id}
+              value={draft.nodes.includes(id)}
+              onChange={() => onChange({ ...draft, nodes: toggledIn(draft.nodes, id) })}
+            >
+              {name}
+            </Checkbox>
+          ))}
+        </fieldset>
+      )}
+    </>
+  );
+}
+
+function TimeFields({ draft, onChange }: Properties) {
+  const field = fieldsOf(draft, onChange);
+  return (
+    <>
+      <SelectField label="When" {...field("when")} choices={times} />
+      {draft.when === "schedule" && (
+        <div class="job-fields">
+          <Field
+            label="Schedule"
+            {...field("cron", "schedule.cron")}
+            hint="In cron syntax: 30 2 * * * is 02:30 every day"
+            code
+          />
+          <Field label="Time zone" {...field("timeZone", "schedule.timeZone")} />
+          <SelectField label="After missed runs" {...field("missed")} choices={missedPolicies} />
+          <SelectField label="If it is still running" {...field("overlap")} choices={overlapPolicies} />
+        </div>
+      )}
+      <Field
+        label="Name"
+        {...field("name")}
+        hint={draft.when === "once" ? "Optional" : "Replaces the schedule or service of the same name"}
+      />
+    </>
+  );
+}
+
+function MoreFields({ draft, onChange }: Properties) {
+  const field = fieldsOf(draft, onChange);
+  return (
+    <details>
+      <summary>More settings</summary>
+      <div class="stack">
+        <div class="job-fields">
+          <Field
+            label="CPU cores"
+            {...field("cpuCores", "needs.cpuCores")}
+            hint="Reserved, and also the limit"
+          />
+          <Field
+            label="Memory in MiB"
+            {...field("memoryMib", "needs.memoryBytes")}
+            hint="Reserved, and also the limit"
+          />
+          <Field label="Required labels" {...field("labels", "needs.labels")} hint="Such as room=garden" />
+          <Field label="Free pins" {...field("pins", "needs.pins")} hint="Such as GPIO17, GPIO18" />
+          <Field label="Time limit in minutes" {...field("timeLimitMinutes", "timeLimitMs")} />
+          {draft.when !== "service" && <Field label="Retries" {...field("retries")} inputMode="numeric" />}
+          {mayLimitParallel(draft) && (
+            <Field label="Nodes at a time" {...field("maxParallel")} inputMode="numeric" />
+          )}
+        </div>
+        <MultilineField label="Environment" {...field("env")} hint="One NAME=VALUE on each line" />
+        <MultilineField
+          label="Secrets"
+          {...field("secrets")}
+          hint="Like the environment, but never shown again"
+        />
+      </div>
+    </details>
+  );
+}

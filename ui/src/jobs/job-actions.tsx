@@ -1,0 +1,54 @@
+import {
+  cancelJob,
+  deleteJob,
+  type Job,
+  pauseJob,
+  resumeJob,
+  triggerJob,
+} from "@pi-controller/jobs/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { useClient } from "../context.ts";
+import { FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { navigate } from "../route/location.ts";
+import { jobPath, useMayRunJobs } from "./parts.tsx";
+
+const cancelTexts = { once: "Cancel job", schedule: "Cancel run", service: "Restart" } as const;
+
+/** The buttons beside a job's title. */
+export function JobActions({ job, onChange }: { readonly job: Job; readonly onChange: () => void }) {
+  const client = useClient();
+  const submission = useSubmission(onChange);
+  const [isDeleting, setDeleting] = useState(false);
+  if (!useMayRunJobs()) return null;
+  const { id, kind, name, state } = job;
+  const button = (text: string, action: () => Promise<unknown>) => (
+    <Button text={text} disabled={submission.busy} onClick={() => void submission.run(action)} />
+  );
+  const isActive = state === "waiting" || state === "running";
+  return (
+    <div class="title-actions">
+      <SubmissionError of={submission} />
+      {kind === "schedule" &&
+        button("Run now", async () => navigate(jobPath((await client.call(triggerJob, { id })).id)))}
+      {isActive && button(cancelTexts[kind], () => client.call(cancelJob, { id }))}
+      {state === "paused" && button("Resume", () => client.call(resumeJob, { id }))}
+      {kind !== "once" && state !== "paused" && button("Pause", () => client.call(pauseJob, { id }))}
+      <Button text="Delete…" look="danger" onClick={() => setDeleting(true)} />
+      {isDeleting && (
+        <FormDialog
+          title={`Delete ${name}`}
+          action="Delete"
+          busyText="Deleting…"
+          danger
+          onSubmit={() => client.call(deleteJob, { id })}
+          onDone={() => navigate("jobs")}
+          onClose={() => setDeleting(false)}
+        >
+          <p>This stops the job, and deletes its history and output.</p>
+        </FormDialog>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,36 @@
+import { expect, it } from "vitest";
+import { emptyDraft, type JobDraft, specOf } from "./job-draft.ts";
+
+const spec = (typed: Partial<JobDraft>) => specOf({ ...emptyDraft("UTC"), command: "date", ...typed });
+
+it("splits a command at spaces, except within quotes", () => {
+  expect(spec({ command: ` grep -e "it's" --label='a | b' '' ` }).command).toEqual([
+    "grep",
+    "-e",
+    "it's",
+    "--label=a | b",
+    "",
+  ]);
+});
+
+it("converts units, and ignores fields that are hidden", () => {
+  expect(spec({ memoryMib: "64", timeLimitMinutes: "0.5", env: "A=b=c\n\n" })).toMatchObject({
+    needs: { memoryBytes: 64 * 1024 ** 2 },
+    timeLimitMs: 30_000,
+    env: { A: "b=c" },
+  });
+  expect(spec({ script: "reboot", cron: "@daily", maxParallel: "2" })).toEqual(spec({}));
+});
+
+it.each<[Partial<JobDraft>, string, string]>([
+  [{ command: "df | tail" }, "command", "“|” needs a shell"],
+  [{ command: "echo 'a" }, "command", "a quote is not closed"],
+  [{ cpuCores: "0,5" }, "needs.cpuCores", "must be a number"],
+  [{ env: "A=1\nB" }, "env", "line 2 must be NAME=VALUE"],
+  [{ where: "nodes" }, "placement.nodes", "choose at least one node"],
+])("refuses %j", (typed, field, message) => {
+  const fields = [{ field, message: expect.stringContaining(message) }];
+  expect(() => spec(typed)).toThrow(
+    expect.objectContaining({ details: expect.objectContaining({ fields }) }),
+  );
+});

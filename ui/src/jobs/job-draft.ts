@@ -1,0 +1,136 @@
+import { type JobSpec, jobSpecSchema, type Placement, type Schedule } from "@pi-controller/jobs/contract";
+import { fieldError, parseInput } from "@pi-controller/schema";
+
+/** The form for a new job, as typed. */
+export interface JobDraft {
+  readonly program: "command" | "script" | "image";
+  readonly command: string;
+  readonly script: string;
+  readonly image: string;
+  readonly where: Placement["kind"];
+  readonly nodes: readonly string[];
+  readonly selector: string;
+  readonly cluster: string;
+  readonly when: "once" | "schedule" | "service";
+  readonly name: string;
+  readonly cron: string;
+  readonly timeZone: string;
+  readonly missed: Schedule["missed"];
+  readonly overlap: Schedule["overlap"];
+  readonly cpuCores: string;
+  readonly memoryMib: string;
+  readonly labels: string;
+  readonly pins: string;
+  readonly timeLimitMinutes: string;
+  readonly retries: string;
+  readonly maxParallel: string;
+  /** One `NAME=VALUE` a line, like `secrets`. */
+  readonly env: string;
+  readonly secrets: string;
+}
+
+export function emptyDraft(timeZone: string): JobDraft {
+  return {
+    program: "command",
+    command: "",
+    script: "",
+    image: "",
+    where: "anywhere",
+    nodes: [],
+    selector: "",
+    cluster: "",
+    when: "once",
+    name: "",
+    cron: "",
+    timeZone,
+    missed: "run-once",
+    overlap: "skip",
+    cpuCores: "",
+    memoryMib: "",
+    labels: "",
+    pins: "",
+    timeLimitMinutes: "",
+    retries: "",
+    maxParallel: "",
+    env: "",
+    secrets: "",
+  };
+}
+
+/** The job that the visible fields describe. @throws MeshError INVALID_ARGUMENT naming the field */
+export function specOf(draft: JobDraft): JobSpec {
+  const { cron, missed, overlap, program, when } = draft;
+  const command = program === "script" ? [] : splitWords(draft.command);
+  if (program === "command" && command.length === 0) throw invalid("command", "enter a command");
+  const spec = {
+    name: draft.name.trim() || undefined,
+    command,
+    script: program === "script" ? draft.script : undefined,
+    image: program === "image" ? draft.image.trim() : undefined,
+    placement: placementOf(draft),
+    needs: {
+      cpuCores: numberOf("needs.cpuCores", draft.cpuCores),
+      memoryBytes: numberOf("needs.memoryBytes", draft.memoryMib, 1024 ** 2),
+      labels: draft.labels.trim() || undefined,
+      pins: draft.pins.toUpperCase().match(/[^\s,]+/g) ?? undefined,
+    },
+    schedule: when === "schedule" ? { cron, timeZone: draft.timeZone.trim(), missed, overlap } : undefined,
+    service: when === "service",
+    timeLimitMs: numberOf("timeLimitMs", draft.timeLimitMinutes, 60_000),
+    retries: when === "service" ? undefined : numberOf("retries", draft.retries),
+    maxParallel: mayLimitParallel(draft) ? numberOf("maxParallel", draft.maxParallel) : undefined,
+    env: variablesOf("env", draft.env),
+  };
+  return parseInput(jobSpecSchema, spec, "job");
+}
+
+export function mayLimitParallel({ when, where }: JobDraft): boolean {
+  return when !== "service" && where !== "anywhere" && where !== "cluster";
+}
+
+/** Reads lines of `NAME=VALUE`. @throws MeshError INVALID_ARGUMENT, which never quotes the line */
+export function variablesOf(field: string, text: string): Record<string, string> {
+  const entries = text.split("\n").flatMap((line, index) => {
+    if (line.trim() === "") return [];
+    const at = line.indexOf("=");
+    if (at < 1) throw invalid(field, `line ${index + 1} must be NAME=VALUE`);
+    return [[line.slice(0, at).trim(), line.slice(at + 1)] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+const QUOTED = /'([^']*)'|"([^"]*)"/g;
+const WORD = /(?:'[^']*'|"[^"]*"|[^\s'"])+/g;
+
+/** Splits at spaces outside of quotes. What only a shell understands is refused, since it would silently become an argument. */
+function splitWords(line: string): string[] {
+  const unquoted = line.replace(QUOTED, "");
+  if (/['"]/.test(unquoted)) throw invalid("command", "a quote is not closed");
+  const [special] = /[|&;<>$`*\\]/.exec(unquoted) ?? [];
+  if (special !== undefined) {
+    throw invalid(
+      "command",
+      `“${special}” needs a shell: choose “A script”, or put it in quotes to pass it on as it is`,
+    );
+  }
+  return (line.match(WORD) ?? []).map((word) => word.replace(QUOTED, "$1$2"));
+}
+
+function placementOf({ cluster, nodes, selector, where: kind }: JobDraft): Placement {
+  if (kind === "selector") return { kind, selector: selector.trim() };
+  if (kind === "cluster") return { kind, cluster: cluster.trim() };
+  if (kind !== "nodes") return { kind };
+  if (nodes.length === 0) throw invalid("placement.nodes", "choose at least one node");
+  return { kind, nodes: [...nodes] };
+}
+
+/** @param unit converts to the API's unit, in which it is a whole number */
+function numberOf(field: string, text: string, unit?: number): number | undefined {
+  if (text.trim() === "") return undefined;
+  if (!/^\d*\.?\d+$/.test(text.trim())) throw invalid(field, "must be a number, such as 2 or 0.5");
+  return unit === undefined ? Number(text) : Math.round(Number(text) * unit);
+}
+
+function invalid(field: string, message: string): Error {
+  return fieldError("Invalid job", field, message);
+}

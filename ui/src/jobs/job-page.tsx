@@ -1,4 +1,4 @@
-import { getJob, type JobDetails, listRuns, type Run } from "@pi-controller/jobs/contract";
+import { getJob, type JobDetails, listRuns, type Run, runDurationMs } from "@pi-controller/jobs/contract";
 import { commandText, exitText, placementText, scheduleText } from "@pi-controller/jobs/follow";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -128,10 +128,10 @@ interface TableProperties extends Pick<Properties, "runs"> {
 
 function RunTable({ isScheduled, onShow, runs }: TableProperties) {
   const time = (timestamp: string | null) => (timestamp === null ? "–" : <TimeOfDay timestamp={timestamp} />);
-  const took = ({ endedAt, startedAt }: Run) =>
-    startedAt === null || endedAt === null
-      ? "–"
-      : formatDuration(Date.parse(endedAt) - Date.parse(startedAt));
+  const took = (run: Run) => {
+    const durationMs = runDurationMs(run);
+    return durationMs === null ? "–" : formatDuration(durationMs);
+  };
   const showButton = (run: Run) =>
     run.startedAt !== null && (
       <Button text="Show output" of={`from ${run.nodeName}`} onClick={() => onShow?.(run)} />

@@ -10,6 +10,7 @@ export {
   forwardedError,
   invalidResponse,
   isAway,
+  isGone,
   type MeshNodes,
   whileAlive,
 } from "./mesh/mesh-nodes.ts";

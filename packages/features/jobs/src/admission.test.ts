@@ -55,16 +55,20 @@ describe("a one-off job from another node", () => {
     expect(mesh.node("pi-b").database).toBeUndefined();
   });
 
-  it("is not replayed on another node after its note was erased", async () => {
-    const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
-    const { id } = await mesh.submit({ command: ["true"] });
-    await mesh.clock.advance(10_000);
-    mesh.locks.notes.clear();
-    for (const { name } of mesh.nodes.slice(1))
-      await mesh.send("pi-a", name, "jobs.offer", storedJob(mesh, "pi-a", id));
-    await mesh.clock.advance(10_000);
-    expect(mesh.started).toHaveLength(1);
-  });
+  it.each(["alive", "suspect"] as const)(
+    "is not replayed after its note was erased, among %s nodes",
+    async (state) => {
+      const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+      const { id } = await mesh.submit({ command: ["true"] });
+      await mesh.clock.advance(10_000);
+      mesh.locks.notes.clear();
+      for (const node of mesh.nodes) node.seenAs = state;
+      for (const { name } of mesh.nodes.slice(1))
+        await mesh.send("pi-a", name, "jobs.offer", storedJob(mesh, "pi-a", id));
+      await mesh.clock.advance(10_000);
+      expect(mesh.started).toHaveLength(1);
+    },
+  );
 });
 
 describe("a standing job in the mesh document", () => {

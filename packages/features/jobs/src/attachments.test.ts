@@ -228,6 +228,12 @@ describe("the secrets of a job whose node is not known yet", () => {
     expect(await mesh.at(0).secrets.obtain("backup", binding)).toEqual(values);
   });
 
+  it("go to a suspected node if there is no other", async () => {
+    const mesh = await startMesh(2);
+    mesh.wires.suspects.add(mesh.at(1).id);
+    expect((await mesh.distribute(anywhere)).keepers).toHaveLength(2);
+  });
+
   it("are refused rather than left to a single keeper", async () => {
     const mesh = await startMesh(2);
     mesh.wires.unreachable.add(mesh.at(1).id);

@@ -1,5 +1,13 @@
 import { describe, expect, it, vi } from "vitest";
-import { cancelJob, deleteJob, listJobs, planJob, signalJob, submitJob } from "./contract/index.ts";
+import {
+  cancelJob,
+  deleteJob,
+  listJobs,
+  planJob,
+  runDurationMs,
+  signalJob,
+  submitJob,
+} from "./contract/index.ts";
 import { MIB, TestMesh } from "./testing/test-mesh.ts";
 import { testCall } from "./testing/test-users.ts";
 
@@ -49,6 +57,25 @@ describe("a job for named nodes", () => {
     expect(await statesOf(mesh, id)).toEqual(["pi-a succeeded", "pi-b succeeded", "pi-c lost"]);
   });
 
+  it.each(["suspect", "unknown"] as const)("keeps trying a node that is only %s", async (state) => {
+    const mesh = await TestMesh.start(ABC);
+    mesh.node("pi-c").seenAs = state;
+    await mesh.kill("pi-c");
+    const { id } = await mesh.submit({ command: ["true"], placement: on(mesh, "pi-c") });
+    await mesh.clock.advance(5_000);
+    await mesh.boot("pi-c");
+    await mesh.clock.advance(10_000);
+    expect(await statesOf(mesh, id)).toEqual(["pi-c succeeded"]);
+  });
+
+  it("waits its turn behind a node whose state is not known yet", async () => {
+    const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+    mesh.node("pi-a").seenAs = "unknown";
+    await mesh.submit({ command: ["sleep", "10"], placement: ALL, maxParallel: 1 });
+    await mesh.clock.advance(30_000);
+    expect(mesh.started).toMatchObject([{ overlaps: 0 }, { overlaps: 0 }]);
+  });
+
   it("reaches a node that is back in time, and is reported lost on one that is not", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.kill("pi-b");
@@ -93,6 +120,7 @@ describe("a job for named nodes", () => {
     await mesh.boot("pi-b");
     await mesh.clock.advance(60_000);
     expect(await statesOf(mesh, id)).toEqual(["pi-b lost"]);
+    expect((await mesh.runs(id)).map(runDurationMs)).toEqual([null]);
     expect(mesh.started).toHaveLength(1);
   });
 
@@ -114,6 +142,7 @@ describe("a job for named nodes", () => {
     const { id } = await mesh.submit({ command: ["sleep", "60"], placement: ALL, timeLimitMs: 5_000 });
     await mesh.clock.advance(6_000);
     expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-a: exceeded its time limit" });
+    expect((await mesh.runs(id)).map(runDurationMs)).toEqual([5_000]);
   });
 
   it("runs on no more nodes at a time than it allows, also past a dead node", async () => {
@@ -262,6 +291,16 @@ describe("a job that runs anywhere", () => {
     mesh.setCutOff(node, false);
     await mesh.clock.advance(10_000);
     expect(await mesh.runs(id)).toMatchObject([{ state: "lost", exitCode: 0 }, { state: "succeeded" }]);
+  });
+
+  it("is not repeated after it ended on a cut-off node, if it asks not to be moved", async () => {
+    const { id, mesh, node } = await startLong({ command: ["sleep", "3"], reschedule: false });
+    mesh.setCutOff(node, true);
+    await mesh.clock.advance(60_000);
+    mesh.setCutOff(node, false);
+    await mesh.clock.advance(10_000);
+    expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
+    expect(mesh.started).toHaveLength(1);
   });
 
   it("keeps its result if no other node has taken over", async () => {

@@ -1,6 +1,13 @@
 // Tables and messages about jobs.
 import { ageText, type Column, plainText, tableText } from "@pi-controller/cli-kit";
-import type { Job, JobDetails, PlacementPreview, Run, Unreachable } from "../contract/index.ts";
+import {
+  type Job,
+  type JobDetails,
+  type PlacementPreview,
+  type Run,
+  runDurationMs,
+  type Unreachable,
+} from "../contract/index.ts";
 import { commandText, exitText, placementText, scheduleText, verdictText } from "../follow/describe.ts";
 
 export const jobColumns: readonly Column<Job>[] = [
@@ -22,7 +29,7 @@ export const runColumns: readonly Column<Run>[] = [
   { title: "Started", of: ({ startedAt }) => startedAt && `${ageText(startedAt)} ago` },
   {
     title: "Took",
-    of: ({ endedAt, startedAt }) => startedAt && endedAt && ageText(startedAt, Date.parse(endedAt)),
+    of: (run) => (runDurationMs(run) === null ? null : ageText(run.startedAt, Date.parse(run.endedAt ?? ""))),
   },
   { title: "Attempt", isWide: true, of: ({ attempt }) => attempt },
   { title: "Token", isWide: true, of: ({ fencingToken }) => fencingToken },

@@ -45,6 +45,7 @@ export const runSchema = z.object({
   scheduledFor: timestampSchema.nullable(),
   createdAt: timestampSchema,
   startedAt: timestampSchema.nullable(),
+  /** When its end was recorded. A lost run may have ended long before. */
   endedAt: timestampSchema.nullable(),
   /** Null unless it is a run of an “anywhere” job. */
   fencingToken: z.string().max(40).nullable(),
@@ -56,6 +57,19 @@ export type Run = z.infer<typeof runSchema>;
 export function hasRunEnded({ state }: Pick<Run, "state">): boolean {
   return state !== "waiting" && state !== "running";
 }
+
+/** @returns null unless the run has started and was seen to end, which a lost run was not */
+export function runDurationMs({
+  endedAt,
+  startedAt,
+  state,
+}: Pick<Run, "endedAt" | "startedAt" | "state">): number | null {
+  if (startedAt === null || endedAt === null || state === "lost") return null;
+  return Math.max(Date.parse(endedAt) - Date.parse(startedAt), 0);
+}
+
+/** A target that is silent for this long has lost its run. A peer that merely restarts is back sooner. */
+export const LOST_AFTER_MS = 60_000;
 
 /** Only one-off jobs end. `scheduled`: it has a schedule, and no run is due. */
 export const jobStateSchema = z.enum([

@@ -1,6 +1,7 @@
 // The custodian's part in a one-off job with named targets, and in any one-off job that has been cancelled.
+import { isGone } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { hasRunEnded } from "../contract/views.ts";
+import { hasRunEnded, LOST_AFTER_MS } from "../contract/views.ts";
 import type { JobStore } from "../history/job-store.ts";
 import { type Journal, NODE_LOST } from "../history/journal.ts";
 import type { Loop } from "../job-loops.ts";
@@ -9,8 +10,6 @@ import type { RunRecord } from "../model/runs.ts";
 import { failureOf, type Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
 
-/** A node that is silent for this long has lost its run. A peer that merely restarts is back sooner. */
-export const LOST_AFTER_MS = 60_000;
 const RETRY_MS = 1_000;
 /** Nodes report by themselves; asking only makes up for lost messages and notices silence. */
 const POLL_MS = 5_000;
@@ -18,7 +17,7 @@ const POLL_MS = 5_000;
 const CANCEL_FOR_MS = 86_400_000;
 const FIRST_ATTEMPT = { slot: 0, attempt: 1, failures: 0 };
 
-export interface DeliveryComponents extends Pick<SchedulerContext, "clock" | "nodes" | "now"> {
+export interface DeliveryComponents extends Pick<SchedulerContext, "clock" | "membership" | "nodes" | "now"> {
   readonly journal: Journal;
   readonly peers: Pick<Peers, "ask">;
   readonly store: JobStore;
@@ -108,9 +107,9 @@ export class Delivery {
 
   /** A node that is known to be down is waited for only on request, or one Pi that is off would hold up every `run --all`. */
   #isWorthRetrying(job: AcceptedJob, node: NodeId): boolean {
-    const { nodes, now } = this.#components;
+    const { membership, now } = this.#components;
     if (job.state !== "active" || hasExpired(job, now())) return false;
-    return job.spec.startWithinMs !== undefined || nodes.isAlive(node);
+    return job.spec.startWithinMs !== undefined || !isGone(membership, node);
   }
 
   #latestRun(job: AcceptedJob, node: NodeId): RunRecord | undefined {

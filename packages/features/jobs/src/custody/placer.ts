@@ -1,6 +1,7 @@
 // The custodian's part in a job that runs anywhere. The job's lock makes it safe; custodians only make it happen.
 import { abortable } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { LOST_AFTER_MS } from "../contract/views.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Journal } from "../history/journal.ts";
 import type { Loop } from "../job-loops.ts";
@@ -13,7 +14,6 @@ import { parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { isSameReason, shortened } from "../model/runs.ts";
 import { failureOf, type Peers } from "../peers.ts";
 import type { LocksPort, SchedulerContext } from "../ports.ts";
-import { LOST_AFTER_MS } from "./delivery.ts";
 import type { WaitingLines } from "./waiting-lines.ts";
 
 /** How much later than the custodian before it each one steps in. */

@@ -1,4 +1,5 @@
 // "N nodes at a time" without a coordinator: the targets form N lanes, and each node waits for those before it in its lane.
+import { isGone } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { Wakeup } from "../job-loops.ts";
 import type { Members } from "../members.ts";
@@ -12,7 +13,7 @@ const POLL_MS = 3_000;
 /** How long to wait for a node that has not begun its part, or does not answer. */
 const PATIENCE_MS = 30_000;
 
-export interface TurnComponents extends Pick<SchedulerContext, "clock" | "nodes"> {
+export interface TurnComponents extends Pick<SchedulerContext, "clock" | "membership" | "nodes"> {
   readonly members: Members;
   readonly peers: Pick<Peers, "tryAsk">;
 }
@@ -40,13 +41,13 @@ export async function awaitTurn(components: TurnComponents, turn: Turn, signal: 
 
 /** @returns true once the node has had its turn; false if it takes no part */
 async function awaitNode(
-  { clock, members, nodes, peers }: TurnComponents,
+  { clock, membership, nodes, peers }: TurnComponents,
   { job, onBlocked, slot, wakeup }: Turn,
   node: NodeId,
   signal: AbortSignal,
 ): Promise<boolean> {
   let patientUntilMs = clock.monotonic() + PATIENCE_MS;
-  while (members.isPresent(node) && clock.monotonic() < patientUntilMs) {
+  while (!isGone(membership, node) && clock.monotonic() < patientUntilMs) {
     const status = await peers.tryAsk(node, "jobs.status", { job: job.id }, signal);
     const part = status && partOf(status, slot);
     if (part === "done" || part === "none") return part === "done";

@@ -163,9 +163,12 @@ export class JobSecrets {
 
   async #depositShares(whole: Deposit, call: CallContext): Promise<NodeId[]> {
     const { nodes } = this.#components;
-    const alive = nodes.all().filter((node) => nodes.isAlive(node));
+    // Nodes that are not known to be alive come last: a suspect may well answer, and a call to a dead one fails at once.
+    const ordered = rendezvousOrder(`${whole.digest}/`, nodes.all()).toSorted(
+      (one, other) => Number(nodes.isAlive(other)) - Number(nodes.isAlive(one)),
+    );
     // One iterator for all shares: no node is offered two, not even one whose answer was lost.
-    const candidates = rendezvousOrder(`${whole.digest}/`, alive).values();
+    const candidates = ordered.values();
     const stored = await Promise.all(
       sharesOf(whole.share).map((share) => this.#depositAtFirst(candidates, { ...whole, share }, call)),
     );

@@ -14,7 +14,7 @@ import {
   ulidFactory,
 } from "@pi-controller/runtime";
 import { sampleNodeId, VirtualClock } from "@pi-controller/runtime/testing";
-import type { NodeId, NodeView } from "@pi-controller/schema";
+import type { MembershipState, NodeId, NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
 import { getJob, listRuns, submitJob } from "../contract/jobs.ts";
 import type { Job, JobDetails, Run } from "../contract/views.ts";
@@ -41,6 +41,8 @@ export interface TestNode {
   memoryBytes: number;
   ports: Partial<SchedulerPorts>;
   isCutOff: boolean;
+  /** What the other nodes believe about it, whatever the truth. */
+  seenAs?: MembershipState | undefined;
   joinedAtMs: number;
   database?: DatabaseSync;
   peer?: { dispatcher: Dispatcher; scheduler: Scheduler; network: SchedulerContext["network"] } | undefined;
@@ -230,19 +232,20 @@ export class TestMesh {
   #viewFrom(
     self: TestNode,
   ): Pick<SchedulerContext, "documents" | "events" | "membership" | "nodes" | "roster" | "trust"> {
-    const isAlive = (id: NodeId): boolean => {
+    const stateOf = (id: NodeId): MembershipState => {
       const node = this.node(id);
-      return node === self || (node.peer !== undefined && !node.isCutOff && !self.isCutOff);
+      if (node === self) return "alive";
+      return node.seenAs ?? (node.peer !== undefined && !node.isCutOff && !self.isCutOff ? "alive" : "dead");
     };
     const known = {
       all: () => this.nodes.map(({ id }) => id),
       nameOf: (id: NodeId) => this.nodes.find((node) => node.id === id)?.name ?? id,
     };
     return {
-      nodes: { ...known, self: self.id, isAlive },
+      nodes: { ...known, self: self.id, isAlive: (id) => stateOf(id) === "alive" },
       membership: {
         ...known,
-        stateOf: (id) => (isAlive(id) ? "alive" : "dead"),
+        stateOf,
         observe: (listener) => this.#membership.on(listener),
       },
       roster: {

@@ -37,6 +37,8 @@ export class WiredNodes {
   readonly ids: readonly NodeId[];
   /** Nodes that do not answer, although the others still believe them to be alive. */
   readonly unreachable = new Set<NodeId>();
+  /** Nodes that the others do not believe to be alive, although they answer. */
+  readonly suspects = new Set<NodeId>();
   /** Every request between nodes, as text. */
   readonly requests: { readonly to: NodeId; readonly text: string }[] = [];
   readonly #handlers = new Map<string, RequestHandler>();
@@ -49,7 +51,12 @@ export class WiredNodes {
   start(id: NodeId): WiredNode {
     const { clock } = this;
     const network = this.#networkOf(id);
-    const nodes: KnownNodes = { self: id, all: () => this.ids, nameOf: (node) => node, isAlive: () => true };
+    const nodes: KnownNodes = {
+      self: id,
+      all: () => this.ids,
+      nameOf: (node) => node,
+      isAlive: (node) => !this.suspects.has(node),
+    };
     const audited: string[] = [];
     const calls = new Dispatcher({
       clock,

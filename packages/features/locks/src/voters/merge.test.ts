@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { PromiseReport, Snapshot } from "../protocol/messages.ts";
+import { PromiseTable } from "../voter/promise-table.ts";
 import { mergeSnapshots } from "./merge.ts";
 
 const promise = (token: number, remainingMs: number, isRenewable = true): PromiseReport => ({
@@ -33,9 +34,16 @@ it("lets a lease without a majority block its lock, but not be renewed", () => {
   expect(merged([promise(1, 500)], [promise(1, 500, false)])).toEqual([promise(1, 500, false)]);
 });
 
-it("blocks a lock for several such leases under an id that none of them can release", () => {
-  const [blocker] = merged([promise(1, 500)], [promise(2, 100)]);
-  expect(blocker).toEqual({ ...promise(1, 500, false), id: expect.stringMatching(/^[0-9a-f]{32}$/) });
+it.each([
+  ["one change", () => merged([promise(1, 500)], [promise(2, 100)])],
+  ["two changes", () => merged(merged([promise(1, 500)], [promise(2, 100)]), [promise(1, 900)])],
+])("keeps a lock blocked if one of several such leases is released after %s of voters", (_, promises) => {
+  for (const released of ["lease-1", "lease-2"]) {
+    const table = new PromiseTable(2, promises(), 0);
+    table.release("door", released);
+    expect(table.grant("door", promise(3, 0), 99)).toBe(false);
+    expect(table.grant("door", promise(3, 0), 1_000)).toBe(true);
+  }
 });
 
 it("recovers until a majority has forgotten nothing", () => {

@@ -17,6 +17,12 @@ it("ignores a request that its own release has overtaken", () => {
   expect(table.grant("door", terms(1), 0)).toBe(false);
 });
 
+it("ignores a request that its revocation has overtaken", () => {
+  const table = new PromiseTable(0, [], 0);
+  table.revoke("door", 7);
+  expect(table.grant("door", terms(7), 0)).toBe(false);
+});
+
 it("adopts a lease only if it has granted none since its report", () => {
   const table = new PromiseTable(0, [], 0);
   const reported = table.highestToken("door");

@@ -98,8 +98,8 @@ export class PromiseTable {
   revoke(name: string, token: number): void {
     const promise = this.#promises.get(name);
     if (promise?.token === token) this.#promises.set(name, { ...promise, isRenewable: false });
-    // This stops an adoption that is under way.
-    else this.#record(name, { highestToken: this.highestToken(name) + 1 });
+    // This stops an adoption that is under way, and the lease's own request if that is delayed.
+    else this.#record(name, { highestToken: Math.max(this.highestToken(name) + 1, token) });
   }
 
   /** Removes the expired promises. @returns them by name */

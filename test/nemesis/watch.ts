@@ -50,8 +50,6 @@ export class Watch {
     this.#calls++;
     // Only a peer that nothing was done to meanwhile has no excuse.
     if (machine.calmSinceMs > call.sentMs) return;
-    // Acquiring a lock has no deadline, and may take several rounds while voters are cut off.
-    if (call.what.endsWith("/acquire") && call.status !== 500) return;
     const tookMs = call.endedMs - call.sentMs;
     this.#most.requestMs = Math.max(this.#most.requestMs, tookMs);
     const took = `after ${tookMs.toFixed(0)} ms`;

@@ -1,6 +1,10 @@
 import type { CallContext } from "@pi-controller/procedures";
+import { type Clock, unlessLate } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import type { HeldLock } from "./contract/index.ts";
 import type { AcquireRequest, Lease, LeaseKey } from "./locks.ts";
+
+const RETRY_AFTER_MS = 1_000;
 
 /**
  * Port: where users' locks are kept, which is the mesh's voters or a Kubernetes cluster. Input is already validated and
@@ -24,3 +28,23 @@ export interface LockBackend {
 
 /** Port: the backend for the locks of one cluster, on behalf of a caller. Its methods throw NOT_FOUND for an unknown cluster. */
 export type ClusterLocks = (cluster: string, call: CallContext) => LockBackend;
+
+/**
+ * Acquires a lock, and releases a grant that comes too late for its caller to learn of it.
+ *
+ * @throws MeshError UNAVAILABLE after `timeoutMs`; otherwise as `LockBackend.acquire`
+ */
+export function acquireWithin(
+  clock: Clock,
+  timeoutMs: number,
+  backend: Pick<LockBackend, "acquire" | "release">,
+  request: AcquireRequest,
+): Promise<Lease | undefined> {
+  const acquiring = backend.acquire(request);
+  return unlessLate(clock, timeoutMs, acquiring, async () => {
+    // If the release fails, the lease expires.
+    acquiring.then((lease) => lease && backend.release(lease)).catch(() => {});
+    const message = `Lock ${request.name} could not be acquired within ${Math.round(timeoutMs)} ms`;
+    throw new MeshError("UNAVAILABLE", message, { retryAfterMs: RETRY_AFTER_MS });
+  });
+}

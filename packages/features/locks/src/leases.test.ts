@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { acquireWithin } from "./backend.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
 
 const writesOf = (mesh: TestMesh) =>
@@ -104,6 +105,30 @@ describe("a lock", () => {
     await expect(mesh.acquire("a", { name: "other" })).rejects.toMatchObject({ code: "UNAVAILABLE" });
     await mesh.hold("b", { waitMs: 20_000 });
     expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
+  });
+
+  it("is refused after two rounds if a voter that has promised it is cut off", async () => {
+    const mesh = new TestMesh(3);
+    await mesh.release("a", await mesh.hold("a"));
+    await mesh.stop("c");
+    await mesh.hold("a", { ttlMs: 60_000 });
+    mesh.start("c");
+    mesh.network.partition([["a"], ["b", "c"]]);
+    const startMs = mesh.clock.monotonic();
+    expect(await mesh.acquire("b")).toBeUndefined();
+    expect(mesh.clock.monotonic() - startMs).toBeLessThan(2.5 * mesh.timing.requestTimeoutMs);
+  });
+
+  it("is released again if the grant comes after the caller's deadline", async () => {
+    const mesh = new TestMesh(3, { links: { latencyMs: 500 } });
+    await mesh.release("a", await mesh.hold("a"));
+    const { acquirer, leases } = mesh.at("a");
+    const backend = { acquire: acquirer.acquire.bind(acquirer), release: leases.release.bind(leases) };
+    const request = { name: "door", ttlMs: 60_000, holder: "a", waitMs: 0 };
+    const acquiring = acquireWithin(mesh.clock, 500, backend, request);
+    await expect(mesh.run(acquiring)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    await mesh.clock.advance(5_000);
+    expect(await mesh.acquire("b")).toBeDefined();
   });
 
   it("cannot be renewed once revoked, and stays closed until its lease has run out", async () => {

@@ -1,7 +1,7 @@
 import type { FeatureContext, MeshContext } from "@pi-controller/feature";
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement, within } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { ClusterLocks, LockBackend } from "./backend.ts";
+import { acquireWithin, type ClusterLocks, type LockBackend } from "./backend.ts";
 import {
   acquireLock,
   type Grant,
@@ -48,9 +48,13 @@ export function lockProcedures(components: ProcedureComponents): readonly Implem
       const arrivedMs = clock.monotonic();
       requireUnreserved(name);
       const backend = backendOf(cluster, call);
-      const lease = await backend.acquire({ name, ttlMs, waitMs, holder: holderText(call, holder) });
+      // The dispatcher's deadline is off for this procedure, because it would not allow for the wait.
+      const timeoutMs = waitMs + call.timeoutMs;
+      const request = { name, ttlMs, waitMs, holder: holderText(call, holder) };
+      const lease = await acquireWithin(clock, timeoutMs, backend, request);
       if (lease !== undefined) return grantOf(lease, arrivedMs);
-      const held = await backend.get(name).catch(() => undefined);
+      const leftMs = Math.max(arrivedMs + timeoutMs - clock.monotonic(), 0);
+      const held = await within(clock, leftMs, "Reading the lock", backend.get(name)).catch(() => undefined);
       const isVisible = call.requester.refusal({ verb: "get", resource: "locks", name }) === undefined;
       throw new MeshError("ABORTED", `Lock ${name} is held by ${(isVisible && held?.holder) || "another"}`);
     }),

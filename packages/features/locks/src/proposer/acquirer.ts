@@ -28,6 +28,8 @@ type Outcome =
 
 /** Attempts in a row that may split the votes before the lock counts as held. */
 const MAX_CONTENDED_ATTEMPTS = 6;
+/** Ends those attempts sooner if each has to wait for a voter that is cut off. */
+const MAX_CONTENDED_MS = 2_000;
 const CONTENTION_BACKOFF = { initialMs: 8, maximumMs: 200, jitterFraction: 1 };
 /** Waiters try again this often, in case a wake-up was lost. */
 const POLL_MS = 1_000;
@@ -66,12 +68,15 @@ export class Acquirer {
 
   async #contend(request: AcquireRequest): Promise<Outcome> {
     const { clock, random } = this.#components;
+    const giveUpAtMs = clock.monotonic() + MAX_CONTENDED_MS;
     for (let attempt = 1; ; attempt++) {
       request.signal?.throwIfAborted();
       const outcome = await this.#attempt(request).catch(unavailable);
-      if (outcome.result !== "contended" || attempt === MAX_CONTENDED_ATTEMPTS) return outcome;
+      if (outcome.result !== "contended") return outcome;
       // The first failure is usually just a low token.
-      if (attempt > 1) await sleep(clock, backoffMs(attempt - 1, CONTENTION_BACKOFF, random), request.signal);
+      if (attempt === 1) continue;
+      if (attempt === MAX_CONTENDED_ATTEMPTS || clock.monotonic() >= giveUpAtMs) return outcome;
+      await sleep(clock, backoffMs(attempt - 1, CONTENTION_BACKOFF, random), request.signal);
     }
   }
 

@@ -8,11 +8,12 @@ import {
   plainText,
   trappingSignals,
 } from "@pi-controller/cli-kit";
-import { errorCode, errorMessage, systemClock } from "@pi-controller/runtime";
+import { errorMessage, systemClock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { acquireLock, type Grant, releaseLock, renewLock } from "../contract/index.ts";
-import { type CommandLine, GuardedCommand } from "./guarded-command.ts";
+import { GuardedCommand } from "./guarded-command.ts";
 import { keepLease } from "./keep-lease.ts";
+import type { CommandLine } from "./watchdog.ts";
 
 export interface LockRequest {
   readonly name: string;
@@ -33,29 +34,27 @@ const WAIT_PER_CALL_MS = 2_000;
 const RETRY_MS = 500;
 /** The command is killed with this fraction of the TTL left. */
 const KILL_WITH_LEFT = 0.1;
-/** As shells report them. */
-const EXIT_NOT_FOUND = 127;
-const EXIT_NOT_EXECUTABLE = 126;
+/** How long processes that outlive the command get to clean up. */
+const LEFTOVER_GRACE_MS = 5_000;
 
 /** Acquires a lock, runs a command while renewing it, and releases it. @returns the exit code */
 export async function runLocked(
   mesh: Caller,
   request: LockRequest,
-  commandLine: CommandLine,
+  commandLine: Omit<CommandLine, "env">,
   environment: Environment,
 ): Promise<number> {
   const { cluster, name } = request;
   const held = await acquire(mesh, request, environment);
+  // If this throws, the command may still be running, so the lock is left to expire.
+  const code = await supervise(mesh, { ...held, cluster }, commandLine, environment);
   try {
-    return await supervise(mesh, { ...held, cluster }, commandLine, environment);
-  } finally {
-    await mesh
-      .call(releaseLock, { name, lease: held.lease, cluster }, { timeoutMs: held.ttlMs })
-      .catch((error: unknown) => {
-        const reason = plainText(errorMessage(error));
-        environment.terminal.note(`Could not release lock ${name}, so it will expire: ${reason}\n`);
-      });
+    await mesh.call(releaseLock, { name, lease: held.lease, cluster }, { timeoutMs: held.ttlMs });
+  } catch (error) {
+    const reason = plainText(errorMessage(error));
+    environment.terminal.note(`Could not release lock ${name}, so it will expire: ${reason}\n`);
   }
+  return code;
 }
 
 async function acquire(mesh: Caller, request: LockRequest, { terminal }: Environment): Promise<Held> {
@@ -87,53 +86,41 @@ async function freshen(mesh: Caller, held: Held, cluster: string | undefined): P
   return freshen(mesh, { ...grant, validUntilMs: sentAtMs + grant.validForMs }, cluster);
 }
 
+/** @returns the exit code, once the command's process group has ended */
 async function supervise(
   mesh: Caller,
   held: Held & Pick<LockRequest, "cluster">,
-  commandLine: CommandLine,
+  commandLine: Omit<CommandLine, "env">,
   { env, terminal }: Environment,
 ): Promise<number> {
   const { cluster, lease, name, token, ttlMs } = held;
   const killAtMs = (validUntilMs: number) => validUntilMs - ttlMs * KILL_WITH_LEFT;
   const variables = { PI_CONTROLLER_LOCK_NAME: name, PI_CONTROLLER_FENCING_TOKEN: String(token) };
-  const command = await GuardedCommand.start(
-    commandLine,
-    { ...env, ...variables },
-    killAtMs(held.validUntilMs),
+  const command = new GuardedCommand(
+    { ...commandLine, env: { ...env, ...variables } },
+    { graceMs: LEFTOVER_GRACE_MS, onProblem: (text) => terminal.note(`${text}\n`) },
   );
   const finished = new AbortController();
-  const losing = keepLease(
-    {
-      clock: systemClock(),
-      renew: async (timeoutMs) =>
-        (await mesh.call(renewLock, { name, lease, cluster }, { timeoutMs, signal: finished.signal }))
-          .validForMs,
-      onRenewed: (validUntilMs) => command.setDeadline(killAtMs(validUntilMs)),
-    },
-    held,
-    finished.signal,
-  );
+  const { signal } = finished;
+  const renewals = {
+    clock: systemClock(),
+    renew: async (timeoutMs: number) =>
+      (await mesh.call(renewLock, { name, lease, cluster }, { timeoutMs, signal })).validForMs,
+    onRenewed: (validUntilMs: number) => command.setDeadline(killAtMs(validUntilMs)),
+  };
   async function outcome(): Promise<number> {
-    const first = await Promise.race([command.exited, losing]);
-    if (typeof first === "number" && !command.isOverdue) return first;
-    const reason = typeof first === "string" ? plainText(first) : "it was not renewed in time";
-    terminal.note(`Lost lock ${name}, so the command is being stopped: ${reason}\n`);
+    const ended = command.run(killAtMs(held.validUntilMs));
+    const overdue = command.overdue.then(() => "it was not renewed in time");
+    const codeOrReason = await Promise.race([ended, overdue, keepLease(renewals, held, signal)]);
+    if (typeof codeOrReason === "number") return codeOrReason;
+    terminal.note(`Lost lock ${name}, so the command is being stopped: ${plainText(codeOrReason)}\n`);
     command.signal("SIGTERM");
-    await command.exited;
-    command.signal("SIGKILL");
+    await ended;
     return exitCodes.conflict;
   }
   try {
-    return await trappingSignals((signal) => command.signal(signal), outcome);
-  } catch (error) {
-    const code = errorCode(error);
-    if (code !== "ENOENT" && code !== "EACCES") throw error;
-    terminal.note(
-      `Cannot run ${commandLine.program}: ${code === "ENOENT" ? "not found" : "permission denied"}\n`,
-    );
-    return code === "ENOENT" ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE;
+    return await trappingSignals((received) => command.signal(received), outcome);
   } finally {
     finished.abort();
-    command.close();
   }
 }

@@ -104,7 +104,7 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly operations: Operations;
 
   /** The verified members, users and roles. */
-  readonly trust: Pick<Trust, "clock" | "now" | "view">;
+  readonly trust: Pick<Trust, "clock" | "now" | "observe" | "view">;
   /** Signs as this node, and verifies the signatures of others. */
   readonly signer: SelfReportSigner;
   /** Verifies which user is behind a forwarded call or a signed intent. */

@@ -38,7 +38,9 @@ export function flagsBackupPart(store: Pick<FlagStore, "read">, nodes: Nodes): B
         const current = histories.get(name)?.[0].definition ?? null;
         if (isDeepStrictEqual(current, definition)) return [];
         const change = current === null ? "Create the flag" : "Replace its value, description and overrides";
-        return [{ name, change, apply: () => calls.call(setFlag, { name, ...definition }, context) }];
+        // The backup has the whole flag, so nothing depends on a revision that this node cannot verify.
+        const input = { name, ...definition, force: true };
+        return [{ name, change, apply: () => calls.call(setFlag, input, context) }];
       });
       return { names: flags.map(({ name }) => name), differences };
     },

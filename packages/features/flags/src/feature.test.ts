@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   deleteFlag,
   getFlag,
@@ -30,6 +30,17 @@ async function historyAt(peer: FlagsPeer): Promise<unknown[]> {
 async function twoPeers(): Promise<{ mesh: FlagsMesh; a: FlagsPeer; b: FlagsPeer }> {
   const mesh = new FlagsMesh();
   return { mesh, a: await mesh.add("a"), b: await mesh.add("b", { room: "garden" }) };
+}
+
+/** Only `a` has accepted the flag's two revisions. The second one adds an override for `b`. */
+async function withLapsedFlag(): ReturnType<typeof twoPeers> {
+  const { mesh, a, b } = await twoPeers();
+  mesh.grant("otto", mayWriteFlags);
+  await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
+  await a.call(overrideFlag, { name, labels: "room=garden", value: 2 }, mesh.as("otto"));
+  mesh.grant("otto", []);
+  await mesh.connectAll();
+  return { mesh, a, b };
 }
 
 describe("changes", () => {
@@ -160,7 +171,47 @@ describe("signatures", () => {
       ]),
     );
     expect(await a.call(listFlags, {})).toMatchObject({ items: [{ value: 1 }], unverified: [name] });
-    expect(await a.call(setFlag, { name, value: 2 })).toMatchObject({ revision: 3 });
+    expect(await a.call(setFlag, { name, value: 2, force: true })).toMatchObject({ revision: 3 });
+    expect(await a.call(listFlags, {})).toMatchObject({ unverified: [] });
+  });
+
+  it("that a new node rejects keep it from changing the flag, unless that is forced", async () => {
+    const { mesh, a, b } = await withLapsedFlag();
+    for (const change of [() => b.call(setFlag, { name, value: 3 }), () => b.call(deleteFlag, { name })]) {
+      await expect(change()).rejects.toThrow("cannot verify the last change");
+    }
+    await b.call(setFlag, { name, value: 3, force: true });
+    await mesh.world.run(1_000);
+    expect(await historyAt(a)).toEqual([
+      [3, 3, "current"],
+      [2, 1, "replaced"],
+      [1, 1, "replaced"],
+    ]);
+    await a.call(undoFlag, { name });
+    await mesh.world.run(1_000);
+    expect(await valuesAt(b)).toEqual({ [name]: 2 });
+  });
+
+  it("that a new node rejects stay in the history of the others, until they are too old", async () => {
+    const { mesh, a, b } = await withLapsedFlag();
+    await a.call(signFlags, {});
+    await mesh.world.run(1_000);
+    await b.call(setFlag, { name, value: 4 });
+    await mesh.world.run(1_000);
+    expect(await historyAt(a)).toHaveLength(4);
+    for (let value = 5; value <= 12; value++) await b.call(setFlag, { name, value });
+    expect(recordsAt(b).all()).toHaveLength(HISTORY_LENGTH);
+  });
+
+  it("that are rejected cause no work until users or rights change", async () => {
+    const { mesh, b } = await withLapsedFlag();
+    const onChange = vi.fn();
+    b.feature.observe(onChange);
+    await mesh.world.run(30_000);
+    expect(onChange).not.toHaveBeenCalled();
+    mesh.grant("otto", mayWriteFlags);
+    await mesh.world.run(1_000);
+    expect(onChange).toHaveBeenCalled();
   });
 
   it("count once the peer has learned of their user", async () => {

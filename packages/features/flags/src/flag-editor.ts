@@ -8,7 +8,7 @@ import type { FlagState, FlagStore } from "./flag-store.ts";
 import type { History } from "./history.ts";
 import type { manifest } from "./manifest.ts";
 import { accessFor, type Revision, signRevision } from "./revision.ts";
-import { existingFlags } from "./views.ts";
+import { existingFlags, unverifiedNames } from "./views.ts";
 
 export interface FlagEditorComponents extends Pick<MeshContext<typeof manifest>, "now"> {
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
@@ -38,19 +38,23 @@ export class FlagEditor {
   /**
    * Changes one flag. Nothing is written if it stays the same and its signature is still current.
    *
+   * @param options.force overrides a newer revision that this node cannot verify
    * @returns the revision that is current afterwards
-   * @throws MeshError FAILED_PRECONDITION if `call.ifMatch` names another revision; RESOURCE_EXHAUSTED if there are too many
-   *   flags; PERMISSION_DENIED; what `edit` throws
+   * @throws MeshError FAILED_PRECONDITION if `call.ifMatch` names another revision, or if the latest revision is unverified;
+   *   RESOURCE_EXHAUSTED if there are too many flags; PERMISSION_DENIED; what `edit` throws
    */
-  async change(name: string, edit: Edit, call: CallContext): Promise<Revision> {
-    const revision = await this.#queue.run(() => this.#change(name, edit, call));
+  async change(name: string, edit: Edit, call: CallContext, { force = false } = {}): Promise<Revision> {
+    const revision = await this.#queue.run(async () => {
+      const state = await this.#components.store.read();
+      if (!force && unverifiedNames(state).includes(name)) throw unverifiedError(name);
+      return this.#change(state, name, edit, call);
+    });
     call.tell?.({ revision: revision.id });
     return revision;
   }
 
-  async #change(name: string, edit: Edit, call: CallContext): Promise<Revision> {
+  async #change(state: FlagState, name: string, edit: Edit, call: CallContext): Promise<Revision> {
     const { events, now, self, store } = this.#components;
-    const state = await store.read();
     const history = state.histories.get(name);
     const current = history?.[0];
     const definition = edit(history);
@@ -59,8 +63,11 @@ export class FlagEditor {
     if (call.ifMatch !== undefined && !call.ifMatch.some((id) => id === current?.id)) {
       throw new MeshError("FAILED_PRECONDITION", `The flag ${name} has changed since you read it`);
     }
-    const number = nextNumber(state, name);
-    const isUnchanged = current?.number === number - 1 && isDeepStrictEqual(definition, current.definition);
+    const latest = latestRevision(state, name);
+    const isUnchanged =
+      current !== undefined &&
+      !unverifiedNames(state).includes(name) &&
+      isDeepStrictEqual(definition, current.definition);
     if (isUnchanged && (await store.hasCurrentSignature(current))) return current;
     if (definition !== null && !current?.definition && existingFlags(state).length >= MAX_FLAGS) {
       throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_FLAGS} flags`);
@@ -68,7 +75,8 @@ export class FlagEditor {
 
     const changedBy = call.requester.userName;
     const changedAt = new Date(now()).toISOString();
-    const parent = current?.id ?? null;
+    const number = (latest?.number ?? 0) + 1;
+    const parent = latest?.id ?? null;
     const revision = await signRevision(
       { name, number, parent, definition, changedAt, changedBy, node: self },
       call,
@@ -83,8 +91,19 @@ export class FlagEditor {
   }
 }
 
-/** Also passes the revisions that this node rejects, because older nodes may have accepted them. */
-function nextNumber({ histories, rejected }: FlagState, name: string): number {
+/** Includes the revisions that this node rejects, because older nodes may have accepted them. */
+function latestRevision({ histories, rejected }: FlagState, name: string): Revision | undefined {
   const unverified = rejected.filter((each) => each.name === name && each.number <= MAX_UNVERIFIED_NUMBER);
-  return Math.max(histories.get(name)?.[0].number ?? 0, ...unverified.map(({ number }) => number)) + 1;
+  return [...(histories.get(name) ?? []), ...unverified].toSorted(
+    (one, other) => other.number - one.number,
+  )[0];
+}
+
+/** A revision holds the whole flag, so one that is based on an older state would discard the newer one on every node. */
+function unverifiedError(name: string): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `This node cannot verify the last change of the flag ${name}. Run "pictl flags sign" on an older node, ` +
+      'or discard that change with "pictl flags set --force"',
+  );
 }

@@ -1,7 +1,7 @@
 import type { Collection, WritableDocument } from "@pi-controller/document";
 import type { MeshContext, UserSignatures } from "@pi-controller/feature";
-import { Emitter, Reconciler, type Service, type Unsubscribe } from "@pi-controller/runtime";
-import { expiredIn, type History, historiesOf, overruledIn } from "./history.ts";
+import { Emitter, Reconciler, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import { displacedBy, expiredIn, type History, historiesOf, overruledIn } from "./history.ts";
 import {
   accessFor,
   keyOf,
@@ -15,7 +15,7 @@ export interface FlagStoreComponents extends Pick<MeshContext, "clock" | "logger
   readonly document: WritableDocument;
   readonly signatures: Pick<UserSignatures, "accepted" | "current">;
   /** `view` is replaced whenever users, rights or members change. */
-  readonly trust: { readonly view: object };
+  readonly trust: { readonly view: object; observe(listener: () => void): Unsubscribe };
   /** Called when a revision that was current on this node loses to a concurrent one. */
   readonly onOverruled: (revision: Revision) => void;
 }
@@ -41,9 +41,9 @@ export class FlagStore implements Service {
   readonly #reconciler: Reconciler;
   readonly #changed: Emitter<void>;
   readonly #parsed = new WeakMap<RevisionRecord, Revision | undefined>();
+  readonly #subscriptions = new Subscriptions();
   #checks: SignatureChecks | undefined;
   #state: FlagState = { histories: new Map(), rejected: [] };
-  #unsubscribe: Unsubscribe | undefined;
 
   constructor(components: FlagStoreComponents) {
     const { clock, document, logger } = components;
@@ -60,19 +60,20 @@ export class FlagStore implements Service {
 
   /** Verifies revisions as they arrive, while their signers are still valid. */
   async start(): Promise<void> {
-    this.#unsubscribe = this.#records.observe(() => this.#reconciler.trigger());
+    const verify = () => this.#reconciler.trigger();
+    // The statement that introduces a signer may arrive after their revision.
+    this.#subscriptions.add(this.#records.observe(verify), this.#components.trust.observe(verify));
     this.#reconciler.trigger();
   }
 
   async stop(): Promise<void> {
-    this.#unsubscribe?.();
+    this.#subscriptions.end();
     this.#reconciler.stop();
     await this.#reconciler.settled();
   }
 
   /** @returns the state after everything that has arrived so far is verified */
   async read(): Promise<FlagState> {
-    if (this.#checks?.view !== this.#components.trust.view) this.#reconciler.trigger();
     await this.#reconciler.settled();
     return this.#state;
   }
@@ -94,9 +95,8 @@ export class FlagStore implements Service {
   async add(revision: Revision): Promise<void> {
     const { histories, rejected } = await this.read();
     const expired = expiredIn(historiesOf([revision, ...[...histories.values()].flat()]));
-    const replaced = rejected.filter(({ name }) => name === revision.name);
     await this.#components.document.transact((transaction) => {
-      for (const old of [...expired, ...replaced]) {
+      for (const old of [...expired, ...displacedBy(revision, rejected)]) {
         // Its writer may have reused the key meanwhile.
         const stored = transaction.get(revisionsCollection, keyOf(old));
         if (stored?.signature === old.signature) transaction.delete(revisionsCollection, keyOf(old));
@@ -123,8 +123,6 @@ export class FlagStore implements Service {
     this.#state = { histories: historiesOf(accepted), rejected };
     this.#reportOverruled(before);
     this.#changed.emit();
-    // The statement that introduces the signer may still be on its way.
-    if (rejected.length > 0) this.#reconciler.retryLater();
   }
 
   #reportOverruled(before: FlagState["histories"]): void {

@@ -69,6 +69,17 @@ export function expiredIn(histories: ReadonlyMap<string, History>): readonly Rev
   ];
 }
 
+/**
+ * The rejected revisions that are dropped when `added` is stored. Other nodes may have accepted them, so those that fit into its
+ * history stay. A higher number than its own can only be forged.
+ */
+export function displacedBy(added: Revision, rejected: readonly Revision[]): readonly Revision[] {
+  return rejected.filter(
+    ({ name, number }) =>
+      name === added.name && (number > added.number || number <= added.number - HISTORY_LENGTH),
+  );
+}
+
 /** The number comes before the time, so that a change always wins over those that its author saw, whatever the clocks say. */
 function winnerFirst(one: Revision, other: Revision): number {
   return other.number - one.number || latestFirst(one, other);

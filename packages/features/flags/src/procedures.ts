@@ -78,9 +78,10 @@ export function writeProcedures({ editor, nodeOf, store }: FlagProceduresCompone
     flagView(requireFlag(name, await editor.change(name, edit, call)));
 
   return [
-    implement(contract.setFlag, ({ name, ...update }, call) =>
-      change(name, call, (history) => withUpdate(history?.[0].definition ?? undefined, update)),
-    ),
+    implement(contract.setFlag, async ({ force = false, name, ...update }, call) => {
+      const set: Edit = (history) => withUpdate(history?.[0].definition ?? undefined, update);
+      return flagView(requireFlag(name, await editor.change(name, set, call, { force })));
+    }),
     implement(contract.overrideFlag, ({ name, ...override }, call) => {
       if (override.node !== undefined) nodeOf(override.node);
       return change(name, call, (history) => withOverride(definitionIn(name, history), override));

@@ -80,6 +80,7 @@ export const setFlag = procedure({
     type: flagTypeSchema.optional().describe("The type of all its values; json is an object or an array"),
     description: definitionSchema.shape.description.optional().describe("What the flag is for"),
     overrides: definitionSchema.shape.overrides.optional().describe("Replace all of its overrides"),
+    force: z.boolean().optional().describe("Discard a newer change that this node cannot verify"),
   }),
   output: flagSchema,
   right: mayUpdate,
@@ -87,7 +88,7 @@ export const setFlag = procedure({
   errors: ["FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
   http: { method: "PUT", path: `${path}/{name}` },
 });
-export type FlagUpdate = Omit<z.infer<typeof setFlag.input>, "name">;
+export type FlagUpdate = Omit<z.infer<typeof setFlag.input>, "name" | "force">;
 
 export const overrideFlag = procedure({
   name: "flags.override",

@@ -2,7 +2,7 @@ import { Fixture, type Peer } from "@pi-controller/document/testing";
 import type { SignatureCheck } from "@pi-controller/feature";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { nodesCollection } from "@pi-controller/roster";
-import { silentLogger, startAll } from "@pi-controller/runtime";
+import { Emitter, silentLogger, startAll } from "@pi-controller/runtime";
 import {
   type Access,
   type Labels,
@@ -30,13 +30,17 @@ export interface FlagsPeer extends Peer {
 /** Peers with real documents on a simulated network. They are cut off from each other until `connectAll`. */
 export class FlagsMesh {
   readonly world = new Fixture();
-  readonly #trust = { view: {} };
+  readonly #trustChanged = new Emitter<void>((error) => {
+    throw error;
+  });
+  readonly #trust = { view: {}, observe: (listener: () => void) => this.#trustChanged.on(listener) };
   readonly #users = new Map<string, readonly Rule[]>([["ada", [{ verbs: ["*"], resources: ["*"] }]]]);
 
   /** Sets a user's rights, which also decide whether their signatures are valid. */
   grant(user: string, rules: readonly Rule[]): void {
     this.#users.set(user, rules);
     this.#trust.view = {};
+    this.#trustChanged.emit();
   }
 
   as(userName: string): CallContext {

@@ -68,7 +68,7 @@ export interface Locks {
   setNote(lease: LeaseKey, note: string, keepMs: number): Promise<void>;
   /** Reads from a majority. It shows every valid lease, and may show one that is just being granted or has just ended. */
   inspect(name: string): Promise<LockState>;
-  /** The held locks by name, according to the voters that answer. Never throws, and asks nobody before the first use of locks. */
+  /** The held locks by name, read from a majority. It asks nobody before the first use of locks. */
   list(): Promise<readonly HeldLock[]>;
   /** Calls back when `list` may have changed, a few times a second at most. Best effort. */
   observe(listener: () => void): Unsubscribe;

@@ -88,11 +88,8 @@ export class MeshLocks implements Locks {
     return { holder: held[0]?.holder, token: held[0]?.token, note };
   }
 
-  async list(): Promise<readonly HeldLock[]> {
-    return this.#held().catch((error: unknown) => {
-      this.#components.logger.debug({ error }, "Could not list the locks");
-      return [];
-    });
+  list(): Promise<readonly HeldLock[]> {
+    return this.#held();
   }
 
   observe(listener: () => void): Unsubscribe {

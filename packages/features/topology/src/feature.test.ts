@@ -1,6 +1,6 @@
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import type { Access, Labels, MembershipState } from "@pi-controller/schema";
+import { type Access, type Labels, type MembershipState, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { getRing, getTopology, lookUpKey, watchTopology } from "./contract/index.ts";
@@ -28,6 +28,7 @@ function peer() {
     ],
     liveness: "alive" as MembershipState,
     locks: [{ name: "door", holder: "ada", token: 7, expiresInMs: 900 }],
+    hasMajority: true,
     flags: [flag("minutes", 10)],
   };
   const observer = (source: string) => (listener: () => void) => {
@@ -41,8 +42,12 @@ function peer() {
     membership: { nameOf: (id: string) => id, stateOf: () => state.liveness, observe: observer("liveness") },
     documents: { mesh: { collection: () => ({ observe: observer("nodes") }) } },
   } as unknown as TopologyContext;
+  const listLocks = async () => {
+    if (!state.hasMajority) throw new MeshError("UNAVAILABLE", "Only 1 of 3 lock voters answered");
+    return state.locks;
+  };
   const { procedures = [] } = topologyFeature(context, {
-    locks: { list: async () => state.locks, observe: observer("locks") },
+    locks: { list: listLocks, observe: observer("locks") },
     flags: { list: async () => state.flags, observe: observer("flags") },
   });
   return {
@@ -125,6 +130,20 @@ describe("the snapshot", () => {
     expect(await call(getTopology, {})).toEqual(before);
     change({ locks: [] });
     expect((await call(getTopology, {})).version).not.toBe(before.version);
+  });
+
+  it("says that the locks are unknown while there is no majority", async () => {
+    const { call, change } = peer();
+    const { cursor } = await call(watchTopology, {});
+    change({ hasMajority: false });
+    const unknown = { locks: null, unknown: ["locks"] };
+    expect(await call(getTopology, {})).toMatchObject({ ...unknown, flags: [{ name: "minutes" }] });
+    expect(await call(getTopology, {}, ["locks"])).toMatchObject({ locks: null, unknown: [] });
+    const during = await call(watchTopology, { cursor });
+    expect(during.changes).toMatchObject([unknown]);
+    change({ hasMajority: true });
+    const after = await call(watchTopology, { cursor: during.cursor });
+    expect(after.changes).toMatchObject([{ locks: [{ name: "door" }], unknown: [] }]);
   });
 
   it("hides what the user may not list, even from its version and stream", async () => {

@@ -2,7 +2,7 @@ import type { Feature, MeshContext } from "@pi-controller/feature";
 import { implement, pollState, type Requester } from "@pi-controller/procedures";
 import { announcementsCollection, labelMatcher, nodesCollection } from "@pi-controller/roster";
 import { RecentMap, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId, NodeView } from "@pi-controller/schema";
+import { MeshError, type NodeId, type NodeView } from "@pi-controller/schema";
 import {
   getRing,
   getTopology,
@@ -43,15 +43,27 @@ export function topologyFeature(context: TopologyContext, { flags, locks }: Topo
     return ring;
   }
 
+  /** @returns undefined without a majority of voters */
+  async function heldLocks(): Promise<readonly object[] | undefined> {
+    try {
+      return await locks.list();
+    } catch (error) {
+      if (error instanceof MeshError && error.code === "UNAVAILABLE") return undefined;
+      throw error;
+    }
+  }
+
   async function sectionsFor(requester: Requester): Promise<Sections> {
     const mayList = (resource: string) => requester.refusal({ verb: "list", resource }) === undefined;
     const nodes = () => members().map(({ apiUrls, id, labels }) => ({ ...summaryOf(id), labels, apiUrls }));
+    const held = mayList("locks") ? await heldLocks() : null;
     // Parsing drops other fields, such as a lease's remaining time, which would change the version all the time.
     return {
       nodes: mayList("nodes") ? nodes() : null,
       ring: mayList("nodes") ? await layoutOf({}) : null,
-      locks: mayList("locks") ? sectionSchemas.locks.parse(await locks.list()) : null,
+      locks: held ? sectionSchemas.locks.parse(held) : null,
       flags: mayList("flags") ? sectionSchemas.flags.parse(await flags.list()) : null,
+      unknown: held === undefined ? ["locks"] : [],
     };
   }
 

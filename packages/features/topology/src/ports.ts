@@ -3,6 +3,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Sections } from "./contract/index.ts";
 
 export interface TopologyPorts {
+  /** Its `list` throws MeshError UNAVAILABLE while the locks are unknown. */
   readonly locks: Source<NonNullable<Sections["locks"]>[number]>;
   readonly flags: Source<NonNullable<Sections["flags"]>[number]>;
 }

@@ -2,7 +2,13 @@
 import type { Sections, Topology, TopologyChange } from "./contract/index.ts";
 import { versionOf } from "./version.ts";
 
-const SECTION_NAMES = ["nodes", "ring", "locks", "flags"] as const satisfies readonly (keyof Sections)[];
+const SECTION_NAMES = [
+  "nodes",
+  "ring",
+  "locks",
+  "flags",
+  "unknown",
+] as const satisfies readonly (keyof Sections)[];
 
 export function snapshotOf(sections: Sections): Topology {
   return { version: versionOf(sectionVersions(sections)), ...sections };

@@ -43,12 +43,15 @@ export const sectionSchemas = {
   ),
 };
 
-/** A section is null if the user may not list what is in it. */
+/** A section is null if the user may not list what is in it, or if it is unknown. */
 const sectionsSchema = z.object({
   nodes: sectionSchemas.nodes.nullable(),
   ring: sectionSchemas.ring.nullable(),
   locks: sectionSchemas.locks.nullable(),
   flags: sectionSchemas.flags.nullable(),
+  unknown: z
+    .array(z.string())
+    .describe("The sections that this node cannot determine now, such as locks without a majority of voters"),
 });
 export type Sections = z.infer<typeof sectionsSchema>;
 

@@ -1,5 +1,4 @@
-import type { ClusterAccess } from "@pi-controller/kube";
-import type { CallContext, Procedures } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Job, JobDetails, JobProgress, JobSignal, OutputPage, Run } from "../contract/index.ts";
@@ -12,15 +11,14 @@ import {
   type Snapshot,
   triggerOnServer,
 } from "./procedures.ts";
+import { type SenderComponents, sendSigned } from "./signed-requests.ts";
 
 /** Each poll lists the job's objects, so it is not much shorter. */
 const POLL_MS = 1_000;
 const STOPPING_SIGNALS: readonly JobSignal[] = ["SIGINT", "SIGTERM", "SIGKILL"];
 
-export interface ClusterJobComponents {
+export interface ClusterJobComponents extends SenderComponents {
   readonly clock: Clock;
-  readonly calls: Pick<Procedures, "call">;
-  readonly clusters: Pick<ClusterAccess, "askServer">;
 }
 
 interface Target {
@@ -66,9 +64,8 @@ export class ClusterJob {
   }
 
   async change(action: JobAction): Promise<void> {
-    await this.#ask((target) =>
-      this.#components.calls.call(changeOnServer, { ...target, action }, this.#call),
-    );
+    const request = { cluster: this.#cluster, id: this.details.id };
+    await sendSigned(this.#components, changeOnServer[action], request, this.#call);
   }
 
   /**
@@ -89,9 +86,8 @@ export class ClusterJob {
   }
 
   trigger(copyId: string): Promise<Job> {
-    return this.#ask((target) =>
-      this.#components.calls.call(triggerOnServer, { ...target, copyId }, this.#call),
-    );
+    const request = { cluster: this.#cluster, id: this.details.id, body: { copyId } };
+    return sendSigned(this.#components, triggerOnServer, request, this.#call);
   }
 
   /** @throws MeshError NOT_FOUND if the job has been deleted */

@@ -1,7 +1,7 @@
 import type { ClusterAccess } from "@pi-controller/kube";
 import { type CallContext, within } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { Job, Unreachable } from "../contract/index.ts";
+import type { Job } from "../contract/index.ts";
 import { ClusterJob, type ClusterJobComponents } from "./cluster-job.ts";
 import { findOnServer, listOnServer } from "./procedures.ts";
 
@@ -12,10 +12,15 @@ export interface ClusterSearchComponents extends ClusterJobComponents {
   readonly clusters: Pick<ClusterAccess, "askServer" | "names">;
 }
 
+interface SilentCluster {
+  readonly cluster: string;
+  readonly reason: string;
+}
+
 export interface Gathered<T> {
   readonly found: readonly T[];
   /** The clusters that did not answer. */
-  readonly unreachable: Unreachable;
+  readonly silent: readonly SilentCluster[];
 }
 
 /** The jobs of all clusters. */
@@ -32,28 +37,28 @@ export async function findInClusters(
   id: string,
   call: CallContext,
 ): Promise<Gathered<ClusterJob>> {
-  const { found, unreachable } = await gather(components, async ({ cluster, node }) => {
+  const { found, silent } = await gather(components, async ({ cluster, node }) => {
     const snapshot = await components.calls.call(findOnServer, { node, cluster, id }, call);
     return snapshot === null ? [] : [new ClusterJob(components, { cluster, snapshot }, call)];
   });
   const rank = ({ details }: ClusterJob) => `${Number(details.kind !== "once")}${details.id}`;
-  return { found: found.toSorted((a, b) => (rank(a) < rank(b) ? 1 : -1)), unreachable };
+  return { found: found.toSorted((a, b) => (rank(a) < rank(b) ? 1 : -1)), silent };
 }
 
 async function gather<T>(
   { clock, clusters }: ClusterSearchComponents,
   ask: (target: { readonly node: NodeId; readonly cluster: string }) => Promise<readonly T[]>,
 ): Promise<Gathered<T>> {
-  const unreachable: Unreachable = [];
+  const silent: SilentCluster[] = [];
   const askCluster = async (cluster: string) => {
     try {
       const answer = clusters.askServer(cluster, (node) => ask({ node, cluster }));
       return await within(clock, SEARCH_TIMEOUT_MS, `Cluster ${cluster}`, answer, "UNAVAILABLE");
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      unreachable.push({ id: `cluster-${cluster}`, name: `cluster ${cluster}`, reason: error.message });
+      silent.push({ cluster, reason: error.message });
       return [];
     }
   };
-  return { found: (await Promise.all(clusters.names().map(askCluster))).flat(), unreachable };
+  return { found: (await Promise.all(clusters.names().map(askCluster))).flat(), silent };
 }

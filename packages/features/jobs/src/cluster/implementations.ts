@@ -8,7 +8,6 @@ import {
   deleteJob,
   followJob,
   getJob,
-  type Job,
   type JobSpec,
   jobKindOf,
   listJobs,
@@ -27,19 +26,17 @@ import type { ClusterJob, ClusterJobComponents } from "./cluster-job.ts";
 import { findInClusters, listInClusters } from "./cluster-search.ts";
 import { CURSOR_PREFIX } from "./follow.ts";
 import { mergePage } from "./merge-pages.ts";
+import { type NameSearch, refuseMove } from "./name-conflicts.ts";
 import { type JobAction, submitOnServer } from "./procedures.ts";
 import { firstFound, route } from "./route.ts";
-import { serverProcedures } from "./server.ts";
+import { type ServerComponents, serverProcedures } from "./server.ts";
+import { sendSigned } from "./signed-requests.ts";
 import { checkClusterSpec } from "./unsupported.ts";
 
 const PREVIEWED_RUNS = 5;
 
-export interface ClusterJobsComponents extends ClusterJobComponents {
+export interface ClusterJobsComponents extends ClusterJobComponents, ServerComponents {
   readonly clusters: ClusterAccess;
-  /** Creates a ULID. */
-  readonly newId: () => string;
-  /** Unix time in ms. */
-  readonly now: () => number;
 }
 
 /** Runs the mesh's own implementation of a procedure. */
@@ -62,10 +59,15 @@ export function implementClusterJobs(
     ...submitProcedures(components, inMesh),
     ...existingJobProcedures(components, inMesh),
     implement(listJobs, async (query, call) => {
-      const [page, { found, unreachable }] = await Promise.all([
+      const [page, { found, silent }] = await Promise.all([
         inMesh(listJobs, query, call),
         listInClusters(components, call),
       ]);
+      const unreachable = silent.map(({ cluster, reason }) => ({
+        id: `cluster-${cluster}`,
+        name: `cluster ${cluster}`,
+        reason,
+      }));
       return { ...mergePage(page, found, query), unreachable: [...page.unreachable, ...unreachable] };
     }),
     ...serverProcedures(components),
@@ -73,25 +75,18 @@ export function implementClusterJobs(
 }
 
 function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Implementation[] {
-  const { calls, clusters, newId, now } = components;
+  const { clusters, newId, now } = components;
   const check = (spec: JobSpec, cluster: string, secretNames: readonly string[]) => {
     checkClusterSpec(spec);
     checkSpec(spec, secretNames, now());
     if (!clusters.names().includes(cluster)) throw new MeshError("NOT_FOUND", `Cluster ${cluster} not found`);
   };
-  /** A standing job replaces the one of the same name, which is impossible if that is stored elsewhere. */
-  const refuseMove = async (id: string, cluster: string | undefined, call: CallContext) => {
-    const { found } = await findInClusters(components, id, call);
-    const others: (Job | undefined)[] = found
-      .filter((job) => job.cluster !== cluster)
-      .map(({ details }) => details);
-    if (cluster !== undefined) others.push(await inMesh(getJob, { id }, call).catch(unlessUnknown));
-    if (others.some((job) => job?.id === id)) {
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `Job ${id} cannot move into or out of a cluster; delete it first`,
-      );
-    }
+  const searchName = async (id: string, call: CallContext): Promise<NameSearch> => {
+    const [inClusters, job] = await Promise.all([
+      findInClusters(components, id, call),
+      inMesh(getJob, { id }, call).catch(unlessUnknown),
+    ]);
+    return { inClusters, isInMesh: job?.id === id };
   };
   return [
     implement(submitJob, async (input, call) => {
@@ -99,7 +94,9 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
       const cluster = spec.placement.kind === "cluster" ? spec.placement.cluster : undefined;
       const standingName = jobKindOf(spec) === "once" ? undefined : spec.name;
       if (cluster !== undefined) check(spec, cluster, Object.keys(secrets));
-      if (standingName !== undefined) await refuseMove(standingName, cluster, call);
+      if (standingName !== undefined && clusters.names().length > 0) {
+        refuseMove(standingName, cluster, await searchName(standingName, call));
+      }
       if (cluster === undefined) return inMesh(submitJob, input, call);
       if (paused === true) {
         throw fieldError(
@@ -109,9 +106,7 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
         );
       }
       const id = standingName ?? newId();
-      return clusters.askServer(cluster, (node) =>
-        calls.call(submitOnServer, { node, cluster, id, spec, secrets }, call),
-      );
+      return sendSigned(components, submitOnServer, { cluster, id, body: { spec, secrets } }, call);
     }),
     implement(planJob, (spec, call) => {
       if (spec.placement.kind !== "cluster") return inMesh(planJob, spec, call);

@@ -2,7 +2,7 @@
 import type { Implementation } from "@pi-controller/procedures";
 import * as contract from "../contract/jobs.ts";
 import type { ClusterJobsComponents } from "./implementations.ts";
-import * as internal from "./procedures.ts";
+import { serverDefinitions } from "./procedures.ts";
 
 const ROUTED = new Set<Implementation["definition"]>([
   contract.submitJob,
@@ -44,6 +44,6 @@ export function withClusterJobs(
   });
   return [
     ...mesh.map((each) => (ROUTED.has(each.definition) ? lazily(each.definition) : each)),
-    ...Object.values(internal).map(lazily),
+    ...serverDefinitions.map(lazily),
   ];
 }

@@ -36,13 +36,13 @@ export async function route<Output>(
 
 /** @throws `notFound` if every cluster has answered; otherwise MeshError UNAVAILABLE */
 export function firstFound(
-  { found: [job], unreachable: [silent] }: Gathered<ClusterJob>,
+  { found: [job], silent: [silent] }: Gathered<ClusterJob>,
   notFound: MeshError,
 ): ClusterJob {
   if (job !== undefined) return job;
   if (silent === undefined) throw notFound;
   throw new MeshError(
     "UNAVAILABLE",
-    `${notFound.message}, but ${silent.name} did not answer: ${silent.reason}`,
+    `${notFound.message}, but cluster ${silent.cluster} did not answer: ${silent.reason}`,
   );
 }

@@ -1,6 +1,8 @@
 import type { ClusterAccess } from "@pi-controller/kube";
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
-import { MeshError } from "@pi-controller/schema";
+import { type Answer, type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
+import type * as z from "zod";
 import {
   hasRunEnded,
   type Job,
@@ -14,43 +16,62 @@ import { JobStore } from "./job-store.ts";
 import type { CronJob, StoredJob } from "./kube-objects.ts";
 import { formatPosition, LOG_START, parsePosition } from "./log-pages.ts";
 import {
+  challengeOnServer,
   changeOnServer,
   findOnServer,
   type JobAction,
   listOnServer,
   readOutputOnServer,
+  type SignedRequest,
   type Snapshot,
+  type signedRequestSchema,
+  submitBodySchema,
   submitOnServer,
+  triggerBodySchema,
   triggerOnServer,
 } from "./procedures.ts";
+import { RequestVerifier, type VerifierComponents } from "./signed-requests.ts";
 import { checkClusterSpec } from "./unsupported.ts";
 import { jobViewOf, runsOf } from "./views.ts";
 
 const MAX_RUNS = 200;
 
-export function serverProcedures({
-  clusters,
-  now,
-}: {
+export interface ServerComponents extends VerifierComponents {
   readonly clusters: Pick<ClusterAccess, "withApi">;
+  /** Unix time in ms. */
   readonly now: () => number;
-}): Implementation[] {
+}
+
+export function serverProcedures(components: ServerComponents): Implementation[] {
+  const { clusters, now } = components;
+  const verifier = new RequestVerifier(components);
   const withServer = <T>(
     { cluster }: { readonly cluster: string },
     work: (server: ClusterJobServer) => Promise<T>,
   ) => clusters.withApi(cluster, (kube) => work(new ClusterJobServer(new JobStore(kube), cluster, now())));
+  const signed = <Output extends z.ZodType>(
+    definition: ProcedureDefinition<typeof signedRequestSchema, Output>,
+    work: (server: ClusterJobServer, request: SignedRequest, call: CallContext) => Promise<Answer<Output>>,
+  ): Implementation =>
+    implement(definition, async (request, call) => {
+      await verifier.verify(definition.name, request, call);
+      return withServer(request, (server) => work(server, request, call));
+    });
   return [
-    implement(submitOnServer, (input, call) => withServer(input, (server) => server.submit(input, call))),
-    implement(triggerOnServer, (input, call) =>
-      withServer(input, (server) => server.trigger(input.id, input.copyId, call)),
-    ),
     implement(listOnServer, (input) => withServer(input, (server) => server.list())),
     implement(findOnServer, (input, call) => withServer(input, (server) => server.find(input.id, call))),
     implement(readOutputOnServer, (input) =>
       withServer(input, (server) => server.readOutput(input.id, input.run, input.cursor)),
     ),
-    implement(changeOnServer, (input) =>
-      withServer(input, (server) => server.change(input.id, input.action)),
+    implement(challengeOnServer, () => verifier.issueChallenge()),
+    signed(submitOnServer, (server, { body, id }, call) =>
+      server.submit({ id, ...parseInput(submitBodySchema, parseJson(body), "job") }, call),
+    ),
+    signed(triggerOnServer, (server, { body, id }, call) =>
+      server.trigger(id, parseInput(triggerBodySchema, parseJson(body), "trigger").copyId, call),
+    ),
+    ...(Object.keys(changeOnServer) as JobAction[]).map((action) =>
+      signed(changeOnServer[action], (server, { id }) => server.change(id, action)),
     ),
   ];
 }

@@ -1,14 +1,16 @@
+import { listAuditRecords } from "@pi-controller/access/contract";
 import { meshMethods } from "@pi-controller/client/procedures";
-import type { JobDetails, JobProgress, JobSpecInput } from "@pi-controller/jobs/contract";
+import type { Job, JobDetails, JobProgress, JobSpecInput, SecretValues } from "@pi-controller/jobs/contract";
 import { describe, expect, it } from "vitest";
 import type { KubeMesh } from "../support/kube-mesh.ts";
 import { TEST_IMAGE } from "../support/kubernetes-tools.ts";
 import type { MachineCluster } from "../support/machines/machine-cluster.ts";
 import type { PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf } from "../support/pins.ts";
-import { waitFor } from "../support/wait.ts";
+import { retryTransient, waitFor } from "../support/wait.ts";
 
 const PATIENTLY = { withinMs: 180_000, everyMs: 250 };
+const POLL = { timeout: PATIENTLY.withinMs, interval: PATIENTLY.everyMs };
 const NAMESPACE = "--namespace=pi-controller-jobs";
 const inCluster = {
   image: TEST_IMAGE,
@@ -19,44 +21,59 @@ const inCluster = {
 export function describeClusterJobObjects(mesh: () => KubeMesh): void {
   describe("jobs in the cluster, through an agent", () => {
     const jobs = () => meshMethods(clientOf(mesh().peers[1] as PeerProcess)).jobs;
+    const submit = (spec: JobSpecInput & { readonly secrets?: SecretValues }) =>
+      retryTransient(() => jobs().submit(spec));
     const read = (object: string, path: string) =>
       mesh().kubectl(["get", object, NAMESPACE, `--output=jsonpath={${path}}`]);
+
+    /** A list lacks the jobs of a cluster that is slow to answer, so this waits for a complete one. */
+    async function listAll(): Promise<readonly Job[]> {
+      const completeList = async () => {
+        const { items, unreachable } = await jobs().list({});
+        return unreachable.length === 0 && items;
+      };
+      return waitFor("the cluster lists its jobs", completeList, PATIENTLY);
+    }
 
     it("keep a schedule in a CronJob, which can be replaced, paused, triggered and deleted", async () => {
       const id = "nightly";
       // Due in about half a year, whenever the test runs.
       const cron = `30 2 1 ${((new Date().getMonth() + 6) % 12) + 1} *`;
       const spec = { ...inCluster, name: id, schedule: { cron, timeZone: "Europe/Berlin" } };
-      await jobs().submit({ ...spec, secrets: { OLD: "first-secret" } });
-      const job = await jobs().submit({ ...spec, command: ["true"], secrets: { KEY: "second-secret" } });
+      await submit({ ...spec, secrets: { OLD: "first-secret" } });
+      const job = await submit({ ...spec, command: ["true"], secrets: { KEY: "second-secret" } });
       expect(job).toMatchObject({ id, kind: "schedule", state: "scheduled", nextRunAt: expect.any(String) });
       expect(await read("cronjob/nightly", ".spec.timeZone")).toBe("Europe/Berlin");
       expect(await read("cronjob/nightly", "@")).not.toContain("-secret");
       expect(await read("secret/nightly", ".data")).toBe(JSON.stringify({ KEY: btoa("second-secret") }));
-      expect(await codeOf(jobs().submit({ ...spec, placement: { kind: "all" } }))).toBe(
-        "FAILED_PRECONDITION",
-      );
+      expect(await codeOf(submit({ ...spec, placement: { kind: "all" } }))).toBe("FAILED_PRECONDITION");
 
-      expect(await jobs().pause({ id })).toMatchObject({ state: "paused", nextRunAt: null });
-      expect(await jobs().resume({ id })).toMatchObject({ state: "scheduled" });
+      const paused = await retryTransient(() => jobs().pause({ id }));
+      expect(paused).toMatchObject({ state: "paused", nextRunAt: null });
+      expect(await retryTransient(() => jobs().resume({ id }))).toMatchObject({ state: "scheduled" });
 
-      const copy = await jobs().trigger({ id });
+      // An attempt that timed out may have left another copy.
+      const copy = await retryTransient(() => jobs().trigger({ id }));
       expect(await read(`secret/job-${copy.id.toLowerCase()}`, ".data.KEY")).toBe(btoa("second-secret"));
-      expect(await jobs().list({})).toMatchObject({
-        items: [{ id }, { id: copy.id, name: id }],
-        unreachable: [],
-      });
-      expect(await jobs().get({ id })).toMatchObject({
+      const listed = await listAll();
+      expect(listed.slice(0, 2)).toMatchObject([{ id }, { id: copy.id, name: id }]);
+      expect(await retryTransient(() => jobs().get({ id }))).toMatchObject({
         id,
         spec: { command: ["true"] },
         secretNames: ["KEY"],
       });
 
-      await jobs().delete({ id });
-      await jobs().delete({ id: copy.id });
-      expect(await codeOf(jobs().get({ id }))).toBe("NOT_FOUND");
-      const isGone = async () => (await read("cronjobs,jobs,secrets", ".items[*].metadata.name")) === "";
-      await waitFor("Kubernetes has deleted their objects", isGone, PATIENTLY);
+      for (const each of listed) {
+        const code = await codeOf(retryTransient(() => jobs().delete({ id: each.id })));
+        expect(code).toBeOneOf([undefined, "NOT_FOUND"]);
+      }
+      expect(await codeOf(retryTransient(() => jobs().get({ id })))).toBe("NOT_FOUND");
+      await expect.poll(() => read("cronjobs,jobs,secrets", ".items[*].metadata.name"), POLL).toBe("");
+
+      const auditedOnServer = async () =>
+        (await clientOf(mesh().peers[0] as PeerProcess).call(listAuditRecords, {})).items;
+      const record = { action: "cluster-jobs.submit", target: id, outcome: "allowed" };
+      await expect.poll(auditedOnServer, POLL).toContainEqual(expect.objectContaining(record));
     });
 
     it("are refused, and leave nothing behind, if Kubernetes cannot run them", async () => {
@@ -67,7 +84,7 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
         schedule: { cron: "0 0 L * *" },
         secrets: { KEY: "x" },
       };
-      expect(await codeOf(jobs().submit(lastOfMonth))).toBe("INVALID_ARGUMENT");
+      expect(await codeOf(submit(lastOfMonth))).toBe("INVALID_ARGUMENT");
       expect(await read("cronjobs,secrets", ".items[*].metadata.name")).toBe("");
     });
   });

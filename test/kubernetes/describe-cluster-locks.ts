@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { KubeMesh } from "../support/kube-mesh.ts";
 import type { PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf } from "../support/pins.ts";
+import { retryTransient } from "../support/wait.ts";
 
 const ttlMs = 300_000;
 const NAMESPACE = "--namespace=pi-controller-locks";
@@ -30,22 +31,31 @@ export function describeClusterLocks(mesh: () => KubeMesh): void {
 
     it("are acquired through an agent, and renewed, revoked and released through any node", async () => {
       const [viaServer, viaAgent] = [locksAt(0), locksAt(1)];
-      const lock = { name: "Backup/nightly:1", cluster };
-      const { lease, token } = await viaAgent.acquire({ ...lock, ttlMs, holder: "first" });
+      // An attempt that timed out may hold its lock, so each takes another name.
+      let attempts = 0;
+      const { lease, name, token } = await retryTransient(() =>
+        viaAgent.acquire({ name: `Backup/nightly:${++attempts}`, cluster, ttlMs, holder: "first" }),
+      );
+      const lock = { name, cluster };
+      const failureOf = (call: () => Promise<unknown>) => codeOf(retryTransient(call));
       const stored = await mesh().kubectl(["get", "leases", NAMESPACE, "--output=yaml"]);
       expect(stored).toMatch(/holderIdentity: .*first/);
       expect(stored).not.toContain(lease);
-      expect(await codeOf(viaServer.acquire(lock))).toBe("ABORTED");
-      expect(await viaServer.renew({ ...lock, lease })).toMatchObject({ token });
-      expect(await viaAgent.list({ cluster })).toMatchObject({ items: [{ name: lock.name, token }] });
+      expect(await failureOf(() => viaServer.acquire(lock))).toBe("ABORTED");
+      expect(await retryTransient(() => viaServer.renew({ ...lock, lease }))).toMatchObject({ token });
+      const { items } = await retryTransient(() => viaAgent.list({ cluster }));
+      expect(items).toContainEqual(expect.objectContaining({ name, token }));
 
-      await viaAgent.revoke(lock);
-      expect(await codeOf(viaAgent.renew({ ...lock, lease }))).toBe("ABORTED");
-      expect(await codeOf(viaAgent.acquire(lock))).toBe("ABORTED");
+      await retryTransient(() => viaAgent.revoke(lock));
+      expect(await failureOf(() => viaAgent.renew({ ...lock, lease }))).toBe("ABORTED");
+      expect(await failureOf(() => viaAgent.acquire(lock))).toBe("ABORTED");
 
-      const waiting = viaAgent.acquire({ ...lock, waitMs: 30_000 });
-      await viaServer.release({ ...lock, lease });
-      expect((await waiting).token).toBeGreaterThan(token);
+      // The short TTL lets the next attempt outwait one that timed out.
+      const [next] = await Promise.all([
+        retryTransient(() => viaAgent.acquire({ ...lock, ttlMs: 15_000, waitMs: 30_000 })),
+        retryTransient(() => viaServer.release({ ...lock, lease })),
+      ]);
+      expect(next.token).toBeGreaterThan(token);
       expect((await viaAgent.voters()).epoch).toBe(0);
       expect(await codeOf(viaAgent.acquire({ ...lock, cluster: "unknown" }))).toBe("NOT_FOUND");
     });

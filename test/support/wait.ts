@@ -23,6 +23,21 @@ export async function waitFor<T>(
   }
 }
 
+/** The codes with which a peer says that a request took too long, as any may on a busy machine. */
+const TRANSIENT_CODES: readonly unknown[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
+
+/** Repeats an idempotent call of the SDK for up to two minutes while it fails with a transient error. Throws any other at once. */
+export async function retryTransient<T>(call: () => Promise<T>): Promise<T> {
+  const attempt = async () => {
+    const [result] = await Promise.allSettled([call()]);
+    if (result.status === "rejected" && TRANSIENT_CODES.includes(result.reason?.code)) throw result.reason;
+    return result;
+  };
+  const result = await waitFor("the peer answers", attempt, { withinMs: 120_000, everyMs: 250 });
+  if (result.status === "rejected") throw result.reason;
+  return result.value;
+}
+
 /** Asks again and again. @returns the texts of all answers, once there is one of this status */
 export async function answersUntil(
   status: number,

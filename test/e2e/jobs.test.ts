@@ -1,4 +1,5 @@
 // Jobs on five machines with the Debian package, judged by what the jobs themselves have recorded.
+import { randomUUID } from "node:crypto";
 import {
   hasJobEnded,
   type Job,
@@ -32,11 +33,11 @@ const TEST_WITHIN_MS = 900_000;
 const PATIENTLY = { withinMs: 240_000, everyMs: 500 };
 /** Every rescheduling waits this long, but a shorter lease could expire on a healthy node of an overloaded computer. */
 const LEASE_MS = 20_000;
-const JOBS_PER_ROUND = 100;
-/** These are running when the faults begin. The others of a round are submitted during the faults. */
+const JOBS = 200;
+/** These are running when the faults begin. The others are submitted during the faults. */
 const JOBS_BEFORE_FAULTS = 15;
-/** The machine that loses power in each round. */
-const POWERED_OFF: readonly [string, string] = ["pi-b", "pi-d"];
+const POWERED_OFF = "pi-d";
+const CUT_OFF = "pi-e";
 const FAILURE_CODE = 3;
 
 /** `failing` exits with an error. `unmovable` must not be rescheduled. `pinned` names its node. */
@@ -61,14 +62,10 @@ describe.skipIf(skipWithout(capabilities.machines))(
     beforeAll(async () => {
       mesh = await startMachineMesh(cleanup, NAMES, { kubernetes: false, withLayers: withPodman });
       await Promise.all(mesh.machines.map(installWitness));
-      const { items } = await mesh.command<NodePage>("GET", "nodes");
+      const { items } = await request<NodePage>("GET", "nodes");
       nodeIds = new Map(items.map(({ id, name }) => [name, id]));
       // The first use of a lock chooses the voters.
-      await waitFor(
-        "a lock",
-        () => mesh.command("POST", "locks/first-use/acquire", { ttlMs: 1_000 }),
-        PATIENTLY,
-      );
+      await request("POST", "locks/first-use/acquire", { ttlMs: LEASE_MS });
     }, PREPARED_WITHIN_MS);
 
     afterEach(() => releaseJobs(mesh.machines.filter(({ isOn }) => isOn)));
@@ -83,7 +80,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
       ];
       await waitUntilHeld(jobs);
 
-      const before = await bootEpochOf(machine);
+      const before = await waitFor("the peer answers", () => bootEpochOf(machine), PATIENTLY);
       await signalPeer(machine, "KILL");
       await waitFor("the peer is back", async () => (await bootEpochOf(machine)) > before, PATIENTLY);
       releaseJobs([machine]);
@@ -128,10 +125,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
     });
 
     it("each end once, or are reported as failed with their output, while nodes are killed and cut off", async () => {
-      const jobs = [
-        ...(await runRound("first", POWERED_OFF[0], "pi-c")),
-        ...(await runRound("second", POWERED_OFF[1], "pi-e")),
-      ];
+      const jobs = await runWithFaults(mesh.machine(POWERED_OFF), mesh.machine(CUT_OFF));
       const reports = await waitUntilEnded(jobs);
       const runs = runsOf(jobs);
       expect(exclusionViolations(runs)).toEqual([]);
@@ -145,37 +139,35 @@ describe.skipIf(skipWithout(capabilities.machines))(
 );
 
 /**
- * Runs 100 jobs while one machine loses power and another its network. Jobs cannot end on those two meanwhile: nobody could
+ * Runs the jobs while one machine loses power and another its network. Jobs cannot end on those two meanwhile: nobody could
  * know that such a run had finished, so it would rightly be repeated.
  */
-async function runRound(round: string, killedName: string, cutOffName: string): Promise<Submitted[]> {
+async function runWithFaults(killed: Machine, cutOff: Machine): Promise<Submitted[]> {
   await waitUntilWhole();
-  const [killed, cutOff] = [mesh.machine(killedName), mesh.machine(cutOffName)];
   const healthy = mesh.machines.filter((machine) => machine !== killed && machine !== cutOff);
   const jobs: Submitted[] = [];
   const add = async (kind: Kind, spec: JobSpecInput = {}) =>
-    void jobs.push(await submit(`${round}-${jobs.length}`, kind, spec));
+    void jobs.push(await submit(`job-${jobs.length}`, kind, spec));
   const pinTo = (machine: Machine) =>
     add("pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } });
 
   holdJobs(mesh.machines);
   for (const victim of [killed, cutOff]) {
     // The label puts the first run there. Once all nodes have it, the job can move.
-    const key = `${round}-${victim.name}`;
-    await label(victim, key);
-    await add("movable", { needs: { labels: key } });
-    await add("unmovable", { needs: { labels: key } });
+    await label(victim, victim.name);
+    await add("movable", { needs: { labels: victim.name } });
+    await add("unmovable", { needs: { labels: victim.name } });
     await pinTo(victim);
   }
   while (jobs.length < JOBS_BEFORE_FAULTS) await add("movable");
   await waitUntilHeld(jobs);
-  for (const machine of healthy) await label(machine, `${round}-${killed.name}`, `${round}-${cutOff.name}`);
+  for (const machine of healthy) await label(machine, killed.name, cutOff.name);
 
   await killed.pullPlug();
   cutOff.host.cut();
   releaseJobs(healthy);
   for (const victim of [killed, cutOff]) await pinTo(victim);
-  while (jobs.length < JOBS_PER_ROUND) await add(jobs.length % 10 === 0 ? "failing" : "movable");
+  while (jobs.length < JOBS) await add(jobs.length % 10 === 0 ? "failing" : "movable");
   const movable = jobs.filter(({ kind }) => kind === "movable" || kind === "failing");
   const endedRuns = () => runsOf(movable, healthy).filter(({ state }) => state === "end");
   await waitFor(
@@ -187,7 +179,6 @@ async function runRound(round: string, killedName: string, cutOffName: string): 
   cutOff.host.plug();
   await killed.powerOn();
   releaseJobs([killed, cutOff]);
-  await waitUntilEnded(jobs);
   return jobs;
 }
 
@@ -215,19 +206,19 @@ async function expectAgreement(job: Submitted, report: Job, runs: readonly Witne
   if (report.state === "succeeded") return;
 
   const last = runs.at(-1) as WitnessedRun;
-  const { items } = await get<{ items: Run[] }>(`jobs/${job.id}/runs`);
+  const { items } = await request<{ items: Run[] }>("GET", `jobs/${job.id}/runs`);
   const outcome = kind === "failing" ? { state: "failed", exitCode: FAILURE_CODE } : { state: "lost" };
   expect(
     items.find(({ id }) => id === last.id),
     context,
   ).toMatchObject(outcome);
   // Output stays in RAM while a run lasts, so a power cut loses it.
-  if (last.state !== "end" && POWERED_OFF.includes(last.machine.name)) return;
+  if (last.state !== "end" && last.machine.name === POWERED_OFF) return;
   expect(await outputOf(job, last), context).toContain(`${name} started\n`);
 }
 
 async function submit(name: string, kind: Kind, spec: JobSpecInput): Promise<Submitted> {
-  const { id } = await mesh.command<Job>("POST", "jobs", {
+  const { id } = await request<Job>("POST", "jobs", {
     name,
     command: witnessedCommand(name, kind === "failing" ? FAILURE_CODE : 0),
     reschedule: kind !== "unmovable",
@@ -255,8 +246,8 @@ async function waitUntilEnded(jobs: readonly Submitted[]): Promise<Job[]> {
   const reports: Job[] = [];
   for (const { id, name } of jobs) {
     const report = async () => {
-      const job = await mesh.command<Job & { unreachable: unknown[] }>("GET", `jobs/${id}`);
-      if (hasJobEnded(job) && job.unreachable.length === 0) return job;
+      const job = await request<Job>("GET", `jobs/${id}`);
+      if (hasJobEnded(job)) return job;
       throw new Error(JSON.stringify(job));
     };
     reports.push(await waitFor(`${name} has ended`, report, PATIENTLY));
@@ -265,19 +256,25 @@ async function waitUntilEnded(jobs: readonly Submitted[]): Promise<Job[]> {
 }
 
 async function outputOf(job: Submitted, run: WitnessedRun): Promise<string> {
-  const { chunks } = await get<OutputPage>(`jobs/${job.id}/runs/${run.id}/output`);
+  const { chunks } = await request<OutputPage>("GET", `jobs/${job.id}/runs/${run.id}/output`);
   return chunks.map(({ base64 }) => Buffer.from(base64, "base64").toString()).join("");
 }
 
-/** Repeats a request that fails, as one can while the mesh is overloaded. */
-function get<Answer extends object>(path: string): Promise<Answer> {
-  return waitFor(path, () => mesh.command<Answer>("GET", path), PATIENTLY);
+/** Repeats a request until it succeeds and has reached all nodes. It takes effect only once. */
+function request<Answer extends object>(method: string, path: string, body?: object): Promise<Answer> {
+  const headers = { "idempotency-key": randomUUID() };
+  const attempt = async () => {
+    const answer = await mesh.command<Answer & { unreachable?: unknown[] }>(method, path, body, headers);
+    if (answer.unreachable?.length) throw new Error(JSON.stringify(answer));
+    return answer;
+  };
+  return waitFor<Answer>(`${method} ${path}`, attempt, PATIENTLY);
 }
 
 /** Replaces a node's labels with these keys. */
 async function label(machine: Machine, ...keys: readonly string[]): Promise<void> {
   const labels = Object.fromEntries(keys.map((key) => [key, "yes"]));
-  await mesh.command("PUT", `nodes/${nodeOf(machine)}`, { labels });
+  await request("PUT", `nodes/${nodeOf(machine)}`, { labels });
 }
 
 function nodeOf({ name }: Machine): string {

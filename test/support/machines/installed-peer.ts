@@ -38,13 +38,18 @@ export function askItself({ host }: Machine): AskApi {
 }
 
 /** Asks for a path below `/api/v1/` as the mesh's admin. Throws an Error with what the peer says against it. */
-export type Command = <Answer>(method: string, path: string, body?: object) => Promise<Answer>;
+export type Command = <Answer>(
+  method: string,
+  path: string,
+  body?: object,
+  headers?: Readonly<Record<string, string>>,
+) => Promise<Answer>;
 
 export function commandOver(ask: AskApi, access: MeshAccess): Command {
-  return async <Answer>(method: string, path: string, body?: object) => {
+  return async <Answer>(method: string, path: string, body?: object, headers = {}) => {
     const answer = await ask(`/api/v1/${path}`, {
       method,
-      headers: { ...bearer(access), "content-type": "application/json" },
+      headers: { ...bearer(access), "content-type": "application/json", ...headers },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
     if (answer.status >= 300) throw new Error(`${method} ${path}: ${JSON.stringify(answer.body)}`);

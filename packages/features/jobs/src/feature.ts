@@ -51,19 +51,19 @@ export function jobsFeature(
     },
     directory,
   );
-  const scheduling = serveScheduler(context, loader);
+  const procedures = serveScheduler(context, loader);
   const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
   const pinSockets = { name: "pins of jobs", start: async () => undefined, stop: () => pins.stop() };
 
   return {
     procedures: [
-      ...withClusterJobs(scheduling.procedures, { ...context, clusters: ports.clusters }),
+      ...withClusterJobs(procedures, { ...context, clusters: ports.clusters }),
       ...attachments.procedures,
       ...terminals.procedures,
     ],
     uploads: attachments.uploads,
     downloads: attachments.downloads,
-    services: [pinSockets, ...attachments.services, loader, ...scheduling.services, ...terminals.services],
+    services: [pinSockets, ...attachments.services, loader, ...terminals.services],
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
   };

@@ -94,6 +94,15 @@ describe("a job for named nodes", () => {
     expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: unreachable" });
   });
 
+  it("does not take a peer that is still starting for a version without jobs", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.kill("pi-b");
+    const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 120_000 });
+    await mesh.boot("pi-b", 30_000);
+    await mesh.clock.advance(30_000);
+    expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
+  });
+
   it("survives a restart of its peer", async () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "20"], placement: on(mesh, "pi-b") });

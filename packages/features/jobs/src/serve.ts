@@ -1,5 +1,4 @@
 import type { Feature } from "@pi-controller/feature";
-import { backgroundService } from "@pi-controller/runtime";
 import { jobProcedures } from "./api/procedures.ts";
 import { type Method, requests } from "./messages.ts";
 import type { SchedulerContext } from "./ports.ts";
@@ -9,17 +8,13 @@ import type { SchedulerLoader } from "./scheduler-loader.ts";
 export function serveScheduler(
   { network }: Pick<SchedulerContext, "network">,
   loader: Pick<SchedulerLoader, "hasJobs" | "load">,
-): Required<Pick<Feature, "procedures" | "services">> {
-  const handlers = backgroundService("requests about jobs", (subscriptions) => {
-    for (const method of Object.keys(requests) as Method[]) {
-      subscriptions.add(
-        network.handle(method, async (request) => (await loader.load()).answer(method, request)),
-      );
-    }
-  });
-  const procedures = jobProcedures(
+): Required<Feature>["procedures"] {
+  // Registered for good. Without a handler, a peer that is starting or stopping would look like a version without jobs.
+  for (const method of Object.keys(requests) as Method[]) {
+    network.handle(method, async (request) => (await loader.load()).answer(method, request));
+  }
+  return jobProcedures(
     async () => (await loader.load()).api,
     () => loader.hasJobs,
   );
-  return { procedures, services: [handlers] };
 }

@@ -1,4 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
+import { backgroundService } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import type { SchedulerContext } from "../ports.ts";
 import { Scheduler, type SchedulerPorts } from "../scheduler.ts";
 import { serveScheduler } from "../serve.ts";
@@ -9,6 +11,17 @@ export function createScheduler(
   ports: SchedulerPorts,
 ): Required<Pick<Feature, "procedures" | "services">> & { readonly scheduler: Scheduler } {
   const scheduler = new Scheduler(context, ports);
-  const { procedures, services } = serveScheduler(context, { hasJobs: true, load: async () => scheduler });
-  return { procedures, scheduler, services: [scheduler, ...services] };
+  let isRunning = false;
+  const availability = backgroundService("requests about jobs", (subscriptions) => {
+    isRunning = true;
+    subscriptions.add(() => {
+      isRunning = false;
+    });
+  });
+  async function load(): Promise<Scheduler> {
+    if (!isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or stopping");
+    return scheduler;
+  }
+  const procedures = serveScheduler(context, { hasJobs: true, load });
+  return { procedures, scheduler, services: [scheduler, availability] };
 }

@@ -159,8 +159,8 @@ export class TestMesh {
     for (const { id } of this.nodes) this.#membership.emit(id);
   }
 
-  /** Starts a node's peer. */
-  async boot(name: string): Promise<void> {
+  /** Starts a node's peer. @param startupMs how long it is reachable before its scheduler starts */
+  async boot(name: string, startupMs = 0): Promise<void> {
     const node = this.node(name);
     const note = (fields: object, message: string): void => void this.problems.push({ ...fields, message });
     const logger: Logger = { ...silentLogger, warn: note, error: note };
@@ -195,7 +195,9 @@ export class TestMesh {
     dispatcher.add(procedures);
     dispatcher.serve();
     node.peer = { dispatcher, scheduler, network };
-    await startAll([network, ...services], NEVER);
+    await network.start(NEVER);
+    if (startupMs > 0) await this.clock.advance(startupMs);
+    await startAll(services, NEVER);
     this.#membership.emit(node.id);
   }
 

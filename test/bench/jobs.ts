@@ -106,7 +106,10 @@ async function runJob({ command }: MachineMesh, argv: readonly string[]): Promis
   const { id } = await command<Job>("POST", "jobs", { command: argv, startWithinMs: 120_000 });
   const query = new URLSearchParams({ waitMs: "5000" });
   for (let output = ""; ; ) {
-    const { chunks, cursor, isDone, job } = await command<JobProgress>("GET", `jobs/${id}/follow?${query}`);
+    const { chunks, cursor, isDone, job } = await command<JobProgress>(
+      "GET",
+      `jobs/${id}/follow?${query.toString()}`,
+    );
     output += chunks.map(({ base64 }) => Buffer.from(base64, "base64").toString()).join("");
     query.set("cursor", cursor);
     if (!isDone) continue;

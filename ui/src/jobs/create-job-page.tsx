@@ -179,7 +179,11 @@ function MoreFields({ draft, onChange }: Properties) {
             <Field label="Nodes at a time" {...field("maxParallel")} inputMode="numeric" />
           )}
         </div>
-        <MultilineField label="Environment" {...field("env")} hint="One NAME=VALUE on each line" />
+        <MultilineField
+          label="Environment"
+          {...field("env")}
+          hint="One NAME=VALUE on each line, as in a .env file"
+        />
         <MultilineField
           label="Secrets"
           {...field("secrets")}

@@ -22,11 +22,21 @@ it("converts units, and ignores fields that are hidden", () => {
   expect(spec({ script: "reboot", cron: "@daily", maxParallel: "2" })).toEqual(spec({}));
 });
 
+it("reads variables that are pasted from a .env file, and labels with spaces between them", () => {
+  expect(spec({ env: `# Logging\nexport A = b  \nB="c #d "\nC='e'\nD=f#g`, labels: "a=b, c" })).toMatchObject(
+    {
+      env: { A: "b", B: "c #d ", C: "e", D: "f#g" },
+      needs: { labels: "a=b,c" },
+    },
+  );
+});
+
 it.each<[Partial<JobDraft>, string, string]>([
   [{ command: "df | tail" }, "command", "“|” needs a shell"],
   [{ command: "echo 'a" }, "command", "a quote is not closed"],
   [{ cpuCores: "0,5" }, "needs.cpuCores", "must be a number"],
   [{ env: "A=1\nB" }, "env", "line 2 must be NAME=VALUE"],
+  [{ env: "A=1 # one" }, "env", "line 1 has a #"],
   [{ where: "nodes" }, "placement.nodes", "choose at least one node"],
 ])("refuses %j", (typed, field, message) => {
   const fields = [{ field, message: expect.stringContaining(message) }];

@@ -71,7 +71,7 @@ export function specOf(draft: JobDraft): JobSpec {
     needs: {
       cpuCores: numberOf("needs.cpuCores", draft.cpuCores),
       memoryBytes: numberOf("needs.memoryBytes", draft.memoryMib, 1024 ** 2),
-      labels: draft.labels.trim() || undefined,
+      labels: selectorOf(draft.labels) || undefined,
       pins: draft.pins.toUpperCase().match(/[^\s,]+/g) ?? undefined,
     },
     schedule: when === "schedule" ? { cron, timeZone: draft.timeZone.trim(), missed, overlap } : undefined,
@@ -88,13 +88,21 @@ export function mayLimitParallel({ when, where }: JobDraft): boolean {
   return when !== "service" && where !== "anywhere" && where !== "cluster";
 }
 
-/** Reads lines of `NAME=VALUE`. @throws MeshError INVALID_ARGUMENT, which never quotes the line */
+/**
+ * Reads lines of `NAME=VALUE`, as pasted from a `.env` file: with comment lines, `export` and quotes.
+ *
+ * @throws MeshError INVALID_ARGUMENT, which never quotes the line
+ */
 export function variablesOf(field: string, text: string): Record<string, string> {
   const entries = text.split("\n").flatMap((line, index) => {
-    if (line.trim() === "") return [];
-    const at = line.indexOf("=");
-    if (at < 1) throw invalid(field, `line ${index + 1} must be NAME=VALUE`);
-    return [[line.slice(0, at).trim(), line.slice(at + 1)] as const];
+    if (/^\s*(#|$)/.test(line)) return [];
+    const [, name, value = ""] = /^(?:export\s+)?([^=]+?)\s*=\s*(.*)$/.exec(line.trim()) ?? [];
+    if (name === undefined) throw invalid(field, `line ${index + 1} must be NAME=VALUE`);
+    const [, , quoted] = /^(["'])(.*)\1$/.exec(value) ?? [];
+    if (quoted === undefined && /\s#/.test(value)) {
+      throw invalid(field, `line ${index + 1} has a #: remove the comment, or put the value in quotes`);
+    }
+    return [[name, quoted ?? value] as const];
   });
   return Object.fromEntries(entries);
 }
@@ -117,11 +125,15 @@ function splitWords(line: string): string[] {
 }
 
 function placementOf({ cluster, nodes, selector, where: kind }: JobDraft): Placement {
-  if (kind === "selector") return { kind, selector: selector.trim() };
+  if (kind === "selector") return { kind, selector: selectorOf(selector) };
   if (kind === "cluster") return { kind, cluster: cluster.trim() };
   if (kind !== "nodes") return { kind };
   if (nodes.length === 0) throw invalid("placement.nodes", "choose at least one node");
   return { kind, nodes: [...nodes] };
+}
+
+function selectorOf(text: string): string {
+  return text.trim().replace(/\s*,\s*/g, ",");
 }
 
 /** @param unit converts to the API's unit, in which it is a whole number */

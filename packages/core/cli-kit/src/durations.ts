@@ -1,14 +1,15 @@
 import { UsageError } from "./usage-error.ts";
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-};
-const PART = /(\d+(?:\.\d+)?)(ms|[smhdw])/g;
+/** Lower case only, because `1M` may mean a month. */
+const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
+  [/^ms$/, 1],
+  [/^(s|sec(ond)?s?)$/, 1_000],
+  [/^(m|min(ute)?s?)$/, 60_000],
+  [/^(h|h(ou)?rs?)$/, 3_600_000],
+  [/^(d|days?)$/, 86_400_000],
+  [/^(w|weeks?)$/, 604_800_000],
+];
+const PART = /(\d+(?:\.\d+)?)\s*([a-z]+)\s*/g;
 
 /** The API puts the unit at the end of a field's name, as in `ttl-ms`. */
 const FIELD_UNITS: ReadonlyMap<string, number> = new Map([
@@ -33,13 +34,16 @@ export function durationField(flag: string): DurationField | undefined {
   return unitMs === undefined ? undefined : { flag: name, unit, unitMs };
 }
 
-/** Parses `30s` or `1h30m`. @returns milliseconds; undefined for any other text */
+/** Parses `30s`, `1h30m` or `1 hour 30 min`. @returns milliseconds; undefined for any other text */
 export function parseDuration(text: string): number | undefined {
   if (text === "" || text.replace(PART, "") !== "") return undefined;
-  const parts = [...text.matchAll(PART)];
-  return Math.round(
-    parts.reduce((sum, [, count, unit = ""]) => sum + Number(count) * (UNIT_MS[unit] ?? 0), 0),
-  );
+  let totalMs = 0;
+  for (const [, count, unit = ""] of text.matchAll(PART)) {
+    const [, unitMs] = UNITS.find(([names]) => names.test(unit)) ?? [];
+    if (unitMs === undefined) return undefined;
+    totalMs += Number(count) * unitMs;
+  }
+  return Math.round(totalMs);
 }
 
 /** @returns the duration in the field's unit. @throws UsageError */

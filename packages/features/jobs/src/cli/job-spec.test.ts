@@ -34,7 +34,19 @@ describe("the flags of a job", () => {
     });
   });
 
+  it("take values as people type them", () => {
+    expect(
+      spec({ "time-limit": "1 hour 30 min", memory: ".5\u00a0GB", cpu: "5e-1", selector: ["a=b, c=d,"] }),
+    ).toEqual(spec({ "time-limit": "90m", memory: "512M", cpu: "0.5", selector: ["a=b", "c=d"] }));
+  });
+
   it.each<[JobOptions, string]>([
+    [{ memory: "1M" }, "--memory: must be at least 4M"],
+    [{ cpu: "0" }, "--cpu: must be at least 0.01"],
+    [{ lease: "1h" }, "--lease: must be at most 5m"],
+    [{ "time-limit": "1 0m" }, "--time-limit must be a duration"],
+    [{ "time-limit": "1M" }, "--time-limit must be a duration"],
+    [{ "time-limit": "1 month" }, "--time-limit must be a duration"],
     [{ all: true, cluster: "home" }, "Choose either --all or --cluster"],
     [{ memory: "64" }, "--memory must be a size"],
     [{ cpu: "0,5" }, "--cpu must be a number"],

@@ -1,5 +1,6 @@
 // From the options of `pictl run` to the specification of a job.
 import { parseDuration, plainText, requireUnit, UsageError } from "@pi-controller/cli-kit";
+import type * as z from "zod";
 import { type JobSpec, jobSpecSchema, type Placement } from "../contract/index.ts";
 import type { JobOptions } from "./flags.ts";
 
@@ -18,6 +19,13 @@ const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
   pins: "pin",
   pinSettings: "pin",
 };
+
+/** Largest first. */
+const UNITS_OF_FIELD: readonly (readonly [field: RegExp, units: Readonly<Record<string, number>>])[] = [
+  [/^memoryBytes$/, { G: 1024 ** 3, M: 1024 ** 2 }],
+  [/^cpuCores$/, {}],
+  [/[a-z]Ms$/, { d: 86_400_000, m: 60_000, s: 1_000 }],
+];
 
 /** Combines a job file with the command line, which wins. Variables, secrets and files add up. */
 export function mergeOptions(file: JobOptions, typed: JobOptions): JobOptions {
@@ -50,7 +58,7 @@ export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec
       cpuCores: numberOf("cpu", options.cpu),
       memoryBytes: options.memory === undefined ? undefined : bytesOf(options.memory),
       architecture: options.arch,
-      labels: options.label?.join(","),
+      labels: options.label && listOf(options.label).join(","),
       ...(options.pin && pinsOf(listOf(options.pin))),
       devices: options.device && listOf(options.device).map((device) => device.toLowerCase()),
     },
@@ -69,10 +77,9 @@ export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec
     outputs: options["output-file"],
   });
   if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map((issue) => {
-    const message = issue.code === "invalid_key" ? issue.issues[0]?.message : issue.message;
-    return plainText(`${flagOf(issue.path)}: ${message}`);
-  });
+  const problems = parsed.error.issues.map((issue) =>
+    plainText(`${flagOf(issue.path)}: ${problemOf(issue)}`),
+  );
   throw new UsageError(problems.join("\n"));
 }
 
@@ -98,7 +105,8 @@ function placementOf(options: JobOptions, nodes: readonly string[]): Placement {
   if (other !== undefined) throw new UsageError(`Choose either --${flag} or --${other}`);
   if (flag === "all") return { kind: "all" };
   if (flag === "node") return { kind: "nodes", nodes: [...new Set(nodes)] };
-  if (options.selector !== undefined) return { kind: "selector", selector: options.selector.join(",") };
+  if (options.selector !== undefined)
+    return { kind: "selector", selector: listOf(options.selector).join(",") };
   return options.cluster === undefined ? { kind: "anywhere" } : { kind: "cluster", cluster: options.cluster };
 }
 
@@ -140,14 +148,16 @@ function variableOf(entry: string, env: NodeJS.ProcessEnv): readonly [string, st
 
 function numberOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (!/^[-+]?\d*\.?\d+$/.test(text)) throw new UsageError(`--${flag} must be a number, not “${text}”`);
+  if (!/^[-+]?\d*\.?\d+(e[-+]?\d+)?$/i.test(text)) {
+    throw new UsageError(`--${flag} must be a number such as ${flag === "cpu" ? 0.5 : 2}, not “${text}”`);
+  }
   return Number(text);
 }
 
 function millisecondsOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   requireUnit(`--${flag}`, text);
-  const ms = text === "0" ? 0 : parseDuration(text.replaceAll(" ", ""));
+  const ms = text === "0" ? 0 : parseDuration(text);
   if (ms === undefined)
     throw new UsageError(`--${flag} must be a duration such as 30s or 1h30m, not “${text}”`);
   return ms;
@@ -155,9 +165,20 @@ function millisecondsOf(flag: string, text: string | undefined): number | undefi
 
 /** Units are powers of 1024, as in systemd and podman. */
 function bytesOf(text: string): number {
-  const [, amount, unit] = /^(\d+(?:\.\d+)?) ?([kmgt])i?b?$/i.exec(text) ?? [];
+  const [, amount, unit] = /^(\d*\.?\d+)\s?([kmgt])i?b?$/i.exec(text) ?? [];
   if (unit === undefined) throw new UsageError(`--memory must be a size such as 64M or 1.5G, not “${text}”`);
   return Math.round(Number(amount) * 1024 ** ("kmgt".indexOf(unit.toLowerCase()) + 1));
+}
+
+/** The schema states its limits in bytes and milliseconds, which nobody types. */
+function problemOf(issue: z.core.$ZodIssue): string | undefined {
+  if (issue.code === "invalid_key") return issue.issues[0]?.message;
+  const units = UNITS_OF_FIELD.find(([field]) => field.test(String(issue.path.at(-1))))?.[1];
+  if (units === undefined || (issue.code !== "too_small" && issue.code !== "too_big")) return issue.message;
+  const [bound, limit] =
+    issue.code === "too_small" ? ["least", Number(issue.minimum)] : ["most", Number(issue.maximum)];
+  const [unit, size] = Object.entries(units).find(([, each]) => limit >= each) ?? ["", 1];
+  return `must be at ${bound} ${limit / size}${unit}`;
 }
 
 function flagOf(path: readonly PropertyKey[]): string {

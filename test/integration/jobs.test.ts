@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
-import { waitFor } from "../support/wait.ts";
 
-const WITHIN = { withinMs: 45_000 };
+const PATIENTLY = { timeout: 45_000 };
+const PRINT_PID_AND_SLEEP = "echo $$; exec sleep 600";
 const SECRET = "correct horse battery";
 
 const cleanup = new Cleanup();
@@ -34,10 +34,16 @@ function start(line: string, ...command: readonly string[]) {
   const ended = new Promise<typeof output & { readonly code: number | null }>((resolve) => {
     child.on("close", (code) => resolve({ ...output, code }));
   });
-  return { child, ended, output };
+  const prints = (stream: keyof typeof output, pattern: RegExp | string) =>
+    expect.poll(() => output[stream], PATIENTLY).toMatch(pattern);
+  return { child, ended, output, prints };
 }
 
 const pictl = (line: string, ...command: readonly string[]) => start(line, ...command).ended;
+/** For queries, which leave out a node that takes more than a few seconds to answer. */
+const eventually = (line: string, ...command: readonly string[]) =>
+  expect.poll(() => pictl(line, ...command), PATIENTLY);
+const pidIn = (line: string): number => Number(line.split("|")[1]);
 const sortedLines = (text: string): string[] => text.trimEnd().split("\n").toSorted();
 
 beforeAll(async () => {
@@ -55,7 +61,7 @@ beforeAll(async () => {
   expect(await pictl(`login ${first.url} --user ${first.access.userName}`)).toMatchObject({ code: 0 });
 }, 120_000);
 
-describe("pictl run", { timeout: 60_000 }, () => {
+describe("pictl run", () => {
   it("passes arguments unchanged to all nodes, and prefixes every line", async () => {
     const { code, stderr, stdout } = await pictl(
       "run --all",
@@ -80,8 +86,10 @@ describe("pictl run", { timeout: 60_000 }, () => {
     );
     expect(code).toBe(3);
     expect(stderr).toContain("pi-b | oops\n");
-    expect(stderr).toMatch(/pi-b: failed \(.*3.*\)\npi-c: failed \(.*3.*\)\nSucceeded on 0 of 2 nodes\n$/);
-    expect(await pictl("jobs logs failing --node pi-c")).toEqual({
+    expect(stderr).toMatch(
+      /\nSummary:\n {2}pi-b: failed \(.*3.*\)\n {2}pi-c: failed \(.*3.*\)\nSucceeded on 0 of 2 nodes\n$/,
+    );
+    await eventually("jobs logs failing --node pi-c").toEqual({
       code: 0,
       stdout: "pi-c | out\n",
       stderr: "pi-c | oops\n",
@@ -105,31 +113,58 @@ describe("pictl run", { timeout: 60_000 }, () => {
   it("passes Ctrl-C on to a job that runs anywhere", async () => {
     const script =
       'trap "echo bye; exit 7" INT; echo "token $PI_CONTROLLER_FENCING_TOKEN"; while :; do sleep 0.2; done';
-    const { child, ended, output } = start("run --shell", script);
-    await waitFor("the job's first line", () => /token \d+\n/.test(output.stdout), WITHIN);
+    const { child, ended, prints } = start("run --shell", script);
+    await prints("stdout", /token \d+\n/);
     child.kill("SIGINT");
     expect(await ended).toMatchObject({ code: 7, stdout: expect.stringMatching(/^pi-. \| bye$/m) });
   });
 
   it("says why a job fits nowhere, and cancels it at Ctrl-C", async () => {
-    const { child, ended, output } = start("run --memory 900G", "true");
-    const plan = await pictl("run --memory 900G --dry-run", "true");
-    expect(plan).toMatchObject({ code: 1, stdout: expect.stringMatching(/^pi-c .*not enough memory/m) });
-    await waitFor("the reason", () => output.stderr.includes("pi-c: not enough memory"), WITHIN);
+    const { child, ended, prints } = start("run --memory 900G", "true");
+    await eventually("run --memory 900G --dry-run", "true").toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/^pi-c .*not enough memory/m),
+    });
+    await prints("stderr", "pi-c: not enough memory");
+    await prints("stderr", "--dry-run");
     child.kill("SIGINT");
     expect(await ended).toMatchObject({ code: 130 });
   });
 
+  it("names the flag that a command line lacks", async () => {
+    const [piped, unmatched] = await Promise.all([
+      pictl("run pi-a", "df | tail"),
+      pictl("run -l room=cellar", "true"),
+    ]);
+    expect(piped).toMatchObject({ code: 127, stderr: expect.stringContaining("Add --shell") });
+    expect(unmatched.stderr).toContain("No node matches -l room=cellar. With --label");
+  });
+
   it("starts a service, which runs until it is deleted", async () => {
-    expect(await pictl("run pi-c --service --name idle --shell", "echo up; exec sleep 600")).toMatchObject({
+    expect(await pictl("run pi-c --service --name idle --shell", PRINT_PID_AND_SLEEP)).toMatchObject({
       code: 0,
       stdout: "idle\n",
     });
-    const { child, ended, output } = start("jobs logs idle --follow");
-    await waitFor("the service's output", () => output.stdout === "pi-c | up\n", WITHIN);
+    const { child, output, prints } = start("jobs logs idle --follow");
+    await prints("stdout", /^pi-c \| \d+\n$/);
     child.kill("SIGINT");
-    await ended;
-    expect((await pictl("jobs list")).stdout).toMatch(/^idle +running +pi-c +always/m);
-    expect(await pictl("jobs delete idle --yes")).toMatchObject({ code: 0 });
+    await eventually("jobs list").toMatchObject({
+      stdout: expect.stringMatching(/^idle +running +pi-c +always/m),
+    });
+    await pictl("jobs delete idle --yes");
+    await expect.poll(() => existsSync(`/proc/${pidIn(output.stdout)}`), PATIENTLY).toBe(false);
+  });
+
+  // Last, because the mesh loses pi-c.
+  it("says that a node has died during its run, and does not take Ctrl-C for a cancellation then", async () => {
+    const { child, ended, output, prints } = start("run pi-c --shell", PRINT_PID_AND_SLEEP);
+    await prints("stdout", /^pi-c \| \d+\n$/);
+    await peers.at(-1)?.kill("SIGKILL");
+    process.kill(pidIn(output.stdout), "SIGKILL");
+    await prints("stderr", /^pi-c: no answer .* counts as lost after 60 s$/m);
+    child.kill("SIGINT");
+    await prints("stderr", /pi-c did not answer|reached no run/);
+    child.kill("SIGHUP");
+    expect(await ended).toMatchObject({ code: 129, stderr: expect.not.stringContaining("Cancelling") });
   });
 });

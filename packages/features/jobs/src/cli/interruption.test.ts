@@ -1,38 +1,56 @@
 import type { Caller, TerminationSignal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { expect, it } from "vitest";
+import type { Unreachable } from "../contract/index.ts";
 import { sampleJob, sampleRun } from "../testing/sample-views.ts";
 import { Interruption } from "./interruption.ts";
 
 const running = sampleJob([sampleRun("pi-a")]);
 
-async function effectsOf(
+async function send(
   signals: readonly TerminationSignal[],
-  job = running,
-  retries = 0,
-): Promise<string[]> {
+  { job = running, retries = 0, signalled = 1, unreachable = [] as Unreachable } = {},
+): Promise<{ effects: string[]; notes: string[] }> {
   const effects: string[] = [];
   const call = async ({ name }: { readonly name: string }) => {
-    if (name !== "jobs.get") effects.push(name);
-    return { ...job, signalled: 1 };
+    effects.push(name);
+    return { signalled, unreachable };
   };
-  const components = { mesh: { call } as Caller, terminal: testTerminal().terminal };
+  const { notes, terminal } = testTerminal();
+  const components = { mesh: { call } as Caller, terminal };
   const interruption = new Interruption(components, Promise.resolve(job), { retries });
+  interruption.observe(job);
   for (const signal of signals) await interruption.handle(signal);
-  return interruption.detached.aborted ? [...effects, "detach"] : effects;
+  if (interruption.detached.aborted) effects.push("detach");
+  return { effects, notes };
 }
 
 it("goes a step further with each Ctrl-C", async () => {
-  expect(await effectsOf(["SIGINT", "SIGINT", "SIGINT"])).toEqual(["jobs.signal", "jobs.cancel", "detach"]);
+  const { effects } = await send(["SIGINT", "SIGINT", "SIGINT"]);
+  expect(effects).toEqual(["jobs.signal", "jobs.cancel", "detach"]);
 });
 
 it("cancels at the first Ctrl-C if another run could start", async () => {
   const rolling = sampleJob([sampleRun("pi-a"), sampleRun("pi-b", { state: "waiting" })]);
-  expect(await effectsOf(["SIGINT"], rolling)).toEqual(["jobs.cancel"]);
-  expect(await effectsOf(["SIGINT"], running, 2)).toEqual(["jobs.cancel"]);
+  for (const options of [{ job: rolling }, { job: sampleJob([], { state: "waiting" }) }, { retries: 2 }]) {
+    expect((await send(["SIGINT"], options)).effects).toEqual(["jobs.cancel"]);
+  }
+});
+
+it.each<[Unreachable, string]>([
+  [
+    [{ id: "id-pi-a", name: "pi-a", reason: "unreachable" }],
+    "pi-a did not answer, and may still run the job\n",
+  ],
+  [[], "The signal reached no run\n"],
+])("leaves it to the user to cancel a job that the signal did not reach (%#)", async (unreachable, note) => {
+  expect(await send(["SIGINT"], { signalled: 0, unreachable })).toEqual({
+    effects: ["jobs.signal"],
+    notes: ["Interrupting the job. Press Ctrl-C again to cancel it\n", note],
+  });
 });
 
 it("cancels at SIGTERM, and leaves the job running when the terminal closes", async () => {
-  expect(await effectsOf(["SIGTERM"])).toEqual(["jobs.cancel"]);
-  expect(await effectsOf(["SIGHUP"])).toEqual(["detach"]);
+  expect((await send(["SIGTERM"])).effects).toEqual(["jobs.cancel"]);
+  expect((await send(["SIGHUP"])).effects).toEqual(["detach"]);
 });

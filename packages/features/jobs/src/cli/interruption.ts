@@ -1,6 +1,6 @@
 import { type Caller, plainText, type Terminal, type TerminationSignal } from "@pi-controller/cli-kit";
 import { errorMessage } from "@pi-controller/runtime";
-import { cancelJob, getJob, type Job, type JobSpec, signalJob } from "../contract/index.ts";
+import { cancelJob, type Job, type JobSpec, signalJob, type Unreachable } from "../contract/index.ts";
 
 interface Components {
   readonly mesh: Caller;
@@ -17,6 +17,7 @@ export class Interruption {
   readonly #spec: Pick<JobSpec, "retries">;
   readonly #detach = new AbortController();
   #step: "none" | "interrupted" | "cancelled" = "none";
+  #isInterruptible = false;
 
   /** @param submitted a promise, because a signal can arrive before the job has an id */
   constructor(components: Components, submitted: Promise<Job>, spec: Pick<JobSpec, "retries">) {
@@ -30,31 +31,45 @@ export class Interruption {
     return this.#detach.signal;
   }
 
+  /** Records the job's latest state. Asking at Ctrl-C would not do: a run on a slow node would look as if it had not started. */
+  observe(job: Job): void {
+    this.#isInterruptible = this.#spec.retries === 0 && haveAllRunsStarted(job);
+  }
+
   async handle(signal: TerminationSignal): Promise<void> {
     if (signal === "SIGHUP" || this.#step === "cancelled") return this.#detach.abort(signal);
-    const isGentle = signal === "SIGINT" && this.#step === "none";
+    const isGentle = signal === "SIGINT" && this.#step === "none" && this.#isInterruptible;
     this.#step = isGentle ? "interrupted" : "cancelled";
-    const { mesh, terminal } = this.#components;
     try {
       const { id } = await this.#submitted;
-      if (isGentle && (await this.#interrupt(id))) {
-        return terminal.note("Interrupted the job. Press Ctrl-C again to cancel it\n");
-      }
-      this.#step = "cancelled";
-      terminal.note("Cancelling the job. Press Ctrl-C again to stop waiting\n");
-      await mesh.call(cancelJob, { id });
+      await (isGentle ? this.#interrupt(id) : this.#cancel(id));
     } catch (error) {
-      terminal.note(`Cannot stop the job: ${plainText(errorMessage(error))}\n`);
+      this.#note(`Cannot stop the job: ${errorMessage(error)}`);
     }
   }
 
-  /** Sends SIGINT. @returns false if that is not enough, because a retry or a node that still waits would start afterwards */
-  async #interrupt(id: string): Promise<boolean> {
-    const { mesh } = this.#components;
-    if (this.#spec.retries > 0) return false;
-    const { latestRuns, state, targets } = await mesh.call(getJob, { id });
-    const started = latestRuns.filter((run) => run.state !== "waiting");
-    if (state !== "running" || started.length < targets.length) return false;
-    return (await mesh.call(signalJob, { id, signal: "SIGINT" })).signalled > 0;
+  async #interrupt(id: string): Promise<void> {
+    this.#note("Interrupting the job. Press Ctrl-C again to cancel it");
+    const { signalled, unreachable } = await this.#components.mesh.call(signalJob, { id, signal: "SIGINT" });
+    if (signalled === 0 && unreachable.length === 0) this.#note("The signal reached no run");
+    this.#noteSilent(unreachable);
   }
+
+  async #cancel(id: string): Promise<void> {
+    this.#note("Cancelling the job. Press Ctrl-C again to stop waiting");
+    this.#noteSilent((await this.#components.mesh.call(cancelJob, { id })).unreachable);
+  }
+
+  #noteSilent(nodes: Unreachable): void {
+    for (const { name } of nodes) this.#note(`${name} did not answer, and may still run the job`);
+  }
+
+  #note(line: string): void {
+    this.#components.terminal.note(`${plainText(line)}\n`);
+  }
+}
+
+/** If not, SIGINT cannot stop the job, because a run would start afterwards. */
+function haveAllRunsStarted({ latestRuns, state, targets }: Job): boolean {
+  return state === "running" && latestRuns.filter((run) => run.state !== "waiting").length >= targets.length;
 }

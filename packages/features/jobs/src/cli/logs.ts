@@ -12,9 +12,9 @@ import { MeshError } from "@pi-controller/schema";
 import { getJob, type Job, listRuns, type Run } from "../contract/index.ts";
 import { readOutput } from "../follow/index.ts";
 import { logsFlags } from "./flags.ts";
-import { summaryOf } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
+import { StatusNotes } from "./status-notes.ts";
 import { unreachableText } from "./texts.ts";
 
 const MAX_RUNS = 200;
@@ -43,8 +43,9 @@ export function logs(args: readonly string[], { terminal, withMesh }: CommandEnv
     const selection = { follow, node, printer, run, signal };
     const problems: string[] = [];
     if (follow && run === undefined) {
-      const ended = await printJob({ mesh, terminal }, job, selection);
-      for (const line of summaryOf(ended)) terminal.note(`${line}\n`);
+      const notes = new StatusNotes();
+      const ended = await printJob({ mesh, terminal }, job, { ...selection, notes });
+      for (const line of notes.summary(ended)) terminal.note(`${line}\n`);
     } else {
       problems.push(...(await printRuns({ mesh, terminal }, job, selection)));
     }

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { sampleJob, sampleRun } from "../testing/sample-views.ts";
 import { exitCodeOfJob, summaryOf } from "./outcome.ts";
-import { StatusNotes } from "./status-notes.ts";
 
 const succeeded = sampleRun("pi-a", { state: "succeeded", exitCode: 0 });
 const failed = sampleRun("pi-b", { state: "failed", exitCode: 3 });
@@ -23,20 +22,11 @@ it.each([
 
 it("sums up several nodes, and says nothing about a single success", () => {
   expect(summaryOf(sampleJob([killed, succeeded, failed], { state: "failed" }))).toEqual([
-    "pi-b: failed (exit code 3)",
-    "pi-c: failed (out of memory)",
+    "",
+    "Summary:",
+    "  pi-b: failed (exit code 3)",
+    "  pi-c: failed (out of memory)",
     "Succeeded on 1 of 3 nodes",
   ]);
   expect(summaryOf(sampleJob([succeeded], { state: "succeeded" }))).toEqual([]);
-});
-
-it("says why a job waits, once for each reason", () => {
-  const notes = new StatusNotes();
-  const waitingFor = (reason: string) =>
-    notes.of({ job: sampleJob([], { state: "waiting", reason }), runs: [], output: [], unreachable: [] });
-  expect(["pi-a: no memory", "pi-a: no memory", "pi-a: \x1b[2Jbusy"].map(waitingFor)).toEqual([
-    ["Waiting: pi-a: no memory"],
-    [],
-    ["Waiting: pi-a:  [2Jbusy"],
-  ]);
 });

@@ -43,5 +43,6 @@ export function summaryOf({ latestRuns, reason, state }: Ended): string[] {
     .map(runText)
     .toSorted();
   if (latestRuns.length < 2) return others;
-  return [...others, `Succeeded on ${latestRuns.length - others.length} of ${latestRuns.length} nodes`];
+  const count = `Succeeded on ${latestRuns.length - others.length} of ${latestRuns.length} nodes`;
+  return others.length === 0 ? [count] : ["", "Summary:", ...others.map((line) => `  ${line}`), count];
 }

@@ -1,11 +1,14 @@
 import type { Caller, Terminal } from "@pi-controller/cli-kit";
-import { hasRunEnded, type Job, type Run } from "../contract/index.ts";
-import { watchJob } from "../follow/index.ts";
+import { hasJobEnded, hasRunEnded, type Job, type Run } from "../contract/index.ts";
+import { type JobOutput, type JobUpdate, watchJob } from "../follow/index.ts";
 import type { OutputPrinter } from "./output-printer.ts";
-import { StatusNotes } from "./status-notes.ts";
+import type { StatusNotes } from "./status-notes.ts";
 
 interface PrintOptions {
   readonly printer: OutputPrinter;
+  readonly notes: StatusNotes;
+  /** Called with each new state of the job, before anything about it is printed. */
+  readonly onUpdate?: (job: Job) => void;
   /** The id of the only node whose output is wanted. */
   readonly node?: string | undefined;
   readonly signal: AbortSignal;
@@ -15,22 +18,32 @@ interface PrintOptions {
 export async function printJob(
   { mesh, terminal }: { readonly mesh: Caller; readonly terminal: Terminal },
   started: Job,
-  { node, printer, signal }: PrintOptions,
+  { node, notes, onUpdate, printer, signal }: PrintOptions,
 ): Promise<Job> {
-  const notes = new StatusNotes();
   const isWanted = (run: Run): boolean => node === undefined || run.node === node;
   let job = started;
   try {
     for await (const update of watchJob(mesh, started.id, { signal })) {
       ({ job } = update);
+      onUpdate?.(job);
       const runs = update.runs.filter(isWanted);
       printer.align(job.targets.map(({ name }) => name));
       await printer.print(update.output.filter(({ run }) => isWanted(run)));
       for (const run of runs.filter(hasRunEnded)) await printer.flush(run);
+      await printer.print(cutOffNotices(update).filter(({ run }) => isWanted(run)));
       for (const line of notes.of({ ...update, runs })) terminal.note(`${line}\n`);
     }
   } finally {
     await printer.flush();
   }
   return job;
+}
+
+/** Another node may know how a run ended while its own node, which has the output, does not answer. */
+function cutOffNotices({ job, unreachable }: JobUpdate): JobOutput[] {
+  if (!hasJobEnded(job)) return [];
+  const bytes = Buffer.from("no answer, so its output may be incomplete\n");
+  return job.latestRuns
+    .filter(({ node, startedAt }) => startedAt !== null && unreachable.some(({ id }) => id === node))
+    .map((run) => ({ run, stream: "system", bytes }));
 }

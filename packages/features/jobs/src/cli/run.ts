@@ -14,14 +14,17 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { decodeTyped } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import { type Job, type JobSpec, jobKindOf, planJob, submitJob } from "../contract/index.ts";
 import { downloadOutputFiles, openInputFiles, readSecrets, uploadInputFiles } from "./attachments.ts";
 import { type JobOptions, runFlags } from "./flags.ts";
+import { noTargetsText, shellHint, WAITING_HINT } from "./hints.ts";
 import { Interruption } from "./interruption.ts";
 import { listOf, mergeOptions, specOf } from "./job-spec.ts";
-import { exitCodeOfJob, summaryOf } from "./outcome.ts";
+import { exitCodeOfJob } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
+import { StatusNotes } from "./status-notes.ts";
 import { previewProblem, previewText, submittedText } from "./texts.ts";
 
 type RunOptions = ReturnType<typeof readArguments<typeof runFlags>>["values"] & JobOptions;
@@ -94,11 +97,12 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   const files = await openInputFiles(options);
   const secrets = await readSecrets(options, session);
   const inputs = await uploadInputFiles(mesh, files);
-  const submitted = mesh.call(submitJob, {
-    ...spec,
-    inputs,
-    ...(Object.keys(secrets).length > 0 && { secrets }),
-  });
+  const submitted = mesh
+    .call(submitJob, { ...spec, inputs, ...(Object.keys(secrets).length > 0 && { secrets }) })
+    .catch((error: unknown) => {
+      const text = error instanceof MeshError && error.code === "NOT_FOUND" ? noTargetsText(spec) : null;
+      throw text === null ? error : new MeshError("NOT_FOUND", text);
+    });
   if (waits) return attend(session, submitted, { ...options, spec });
   const job = await submitted;
   await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
@@ -116,12 +120,14 @@ async function attend(
   const interruption = new Interruption(session, submitted, spec);
   const { detached } = interruption;
   const printer = new OutputPrinter(terminal, { isRaw: options.raw === true });
+  const notes = new StatusNotes(WAITING_HINT);
+  const onUpdate = (job: Job): void => interruption.observe(job);
   const ended = await trappingSignals(
     (signal) => void interruption.handle(signal),
     async () => {
       const job = await submitted;
       try {
-        return await printJob(session, job, { printer, signal: detached });
+        return await printJob(session, job, { notes, onUpdate, printer, signal: detached });
       } catch (error) {
         terminal.note(`The job may still be running. To follow it: pictl jobs logs ${job.id} --follow\n`);
         if (detached.aborted) return undefined;
@@ -137,7 +143,9 @@ async function attend(
   };
   const hasAllFiles =
     spec.outputs.length === 0 || (await downloadOutputFiles(session, ended.latestRuns, destination));
-  for (const line of summaryOf(ended)) terminal.note(`${line}\n`);
+  for (const line of [...notes.summary(ended), shellHint(spec, ended)]) {
+    if (line !== null) terminal.note(`${line}\n`);
+  }
   return exitCodeOfJob(ended) || (hasAllFiles && !printer.hasGap ? exitCodes.done : exitCodes.failed);
 }
 

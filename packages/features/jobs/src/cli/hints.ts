@@ -1,0 +1,26 @@
+// What to try next when `pictl run` does not do what its user probably meant.
+import type { Job, JobSpec } from "../contract/index.ts";
+
+const COMMAND_NOT_FOUND = 127;
+const SHELL_SYNTAX = /[\s|&;<>$`*=]/;
+
+export const WAITING_HINT = "Ctrl-C cancels the job. Add --dry-run to see where it fits without waiting";
+
+/** For a whole command line that was taken as the name of a program. */
+export function shellHint({ command: [program = ""], script }: JobSpec, { latestRuns }: Job): string | null {
+  const wasNotFound = latestRuns.some(({ exitCode }) => exitCode === COMMAND_NOT_FOUND);
+  return wasNotFound && script === undefined && SHELL_SYNTAX.test(program)
+    ? "There is no shell to split the command at spaces, or to handle pipes and variables. Add --shell for one"
+    : null;
+}
+
+/** Why a job for all nodes or a selector was refused for lack of nodes; null for other placements. */
+export function noTargetsText({ needs, placement }: JobSpec): string | null {
+  if (placement.kind === "all") {
+    return "No node has what the job needs; --dry-run shows why. Without --all, the job waits for one that does";
+  }
+  if (placement.kind !== "selector") return null;
+  const hasNeeds = Object.values(needs).some((need) => need !== undefined);
+  const needsText = hasNeeds ? " and has what the job needs; --dry-run shows why" : "";
+  return `No node matches -l ${placement.selector}${needsText}. With --label instead, the job waits for one that does`;
+}

@@ -1,0 +1,25 @@
+import type { Caller } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { expect, it } from "vitest";
+import { sampleJob, sampleRun } from "../testing/sample-views.ts";
+import { OutputPrinter } from "./output-printer.ts";
+import { printJob } from "./print-job.ts";
+import { StatusNotes } from "./status-notes.ts";
+
+it("says so if a job has succeeded but its output is out of reach", async () => {
+  const runs = [sampleRun("pi-a", { state: "succeeded", exitCode: 0 })];
+  const job = sampleJob(runs, { state: "succeeded" });
+  const unreachable = [{ id: "id-pi-a", name: "pi-a", reason: "unreachable" }];
+  const mesh = {
+    call: async () => ({ job, runs, chunks: [], unreachable, cursor: "", isDone: true }),
+  } as Caller;
+  const { notes, terminal } = testTerminal();
+  const printer = new OutputPrinter(terminal, { isRaw: true });
+  await printJob({ mesh, terminal }, job, {
+    printer,
+    notes: new StatusNotes(),
+    signal: new AbortController().signal,
+  });
+  expect(notes).toEqual(["pi-a: no answer, so its output may be incomplete\n"]);
+  expect(printer.hasGap).toBe(true);
+});

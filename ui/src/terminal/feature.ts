@@ -6,7 +6,7 @@ const TerminalPanel = lazyPage(async () => (await import("./terminal-panel.tsx")
 export const feature: UiFeature = {
   nodePanels: [
     {
-      order: 95,
+      order: 65,
       when: ({ may, node }) => node.kind === "peer" && may("create", "terminals", node.id),
       component: TerminalPanel,
     },

@@ -14,6 +14,10 @@ const PAGES = [
   "pins/limits",
   "clusters",
   "new-cluster",
+  "jobs",
+  "new-job",
+  "locks",
+  "flags",
   "nowhere",
   "security",
   ...[

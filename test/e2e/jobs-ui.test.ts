@@ -30,7 +30,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
 
   it("runs a script, shows its output as text while it runs, and cancels it", async () => {
     await page.getByRole("link", { name: "Jobs" }).click();
-    await button("New job").click();
+    await page.getByRole("link", { name: "New job" }).click();
     await field("What to run").selectOption("A script");
     await field("Script").fill(
       String.raw`printf '<b>bold</b>\n\033[31mred\033[0m\n'; echo oops >&2; exec sleep 600`,
@@ -44,16 +44,16 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
     await output.getByText("<b>bold</b>", { exact: true }).waitFor();
     await output.getByText("red", { exact: true }).waitFor();
     await page.getByText("limits are not enforced on pi-a").waitFor();
-    await expectFits(page, "job");
-    await expectAccessible(page, "job");
     await button("Cancel job").click();
     await region("Runs").getByText("cancelled").first().waitFor();
     await button("Show output from pi-a").click();
     await page.getByRole("heading", { name: "Output from pi-a" }).waitFor();
     await output.getByText("oops", { exact: true }).waitFor();
+    await expectFits(page, "job");
+    await expectAccessible(page, "job");
   });
 
-  it("previews a schedule that does not fit, then creates and pauses it", async () => {
+  it("previews a schedule that does not fit, creates and pauses it, and lists it beside a failed job", async () => {
     await page.goto(`${peer.url}/new-job`);
     await field("Command").fill("date");
     await field("When").selectOption("On a schedule");
@@ -70,13 +70,16 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
     await button("Resume").waitFor();
     await page.getByRole("link", { name: "All jobs" }).click();
     await page.getByRole("row", { name: /^nightly paused/ }).waitFor();
+    await peer.send("POST", "/api/v1/jobs", { command: ["false"], placement: { kind: "all" } });
+    await page.getByRole("row", { name: /^false failed pi-a: exited with code 1/ }).waitFor();
     await expectFits(page, "jobs");
+    await expectAccessible(page, "jobs");
   });
 
   it("revokes a lock", async () => {
-    expect(
-      await peer.send("POST", "/api/v1/locks/pump/acquire", { ttlMs: 300_000, waitMs: 10_000 }),
-    ).toMatchObject({ status: 200 });
+    // The first request in a mesh may be refused while the voters are chosen.
+    const acquire = () => peer.send("POST", "/api/v1/locks/pump/acquire", { ttlMs: 300_000, waitMs: 2_000 });
+    await expect.poll(acquire, { timeout: 30_000 }).toMatchObject({ status: 200 });
     await page.goto(`${peer.url}/locks`);
     await button("Revoke… pump").click();
     await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
@@ -93,6 +96,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
     await button("Edit… garden.minutes").click();
     await field("Value").fill("20");
     await button("Save").click();
+    await page.getByRole("cell", { name: "20", exact: true }).waitFor();
     await button("Undo garden.minutes").click();
     await page.getByRole("cell", { name: "10", exact: true }).waitFor();
     await expectFits(page, "flags");

@@ -23,7 +23,7 @@ const WITHOUT_NEWER_FUNCTIONS = `
   delete Array.fromAsync;
   delete globalThis.structuredClone;
 `;
-const PAGES = ["Pins", "Clusters", "Events", "Mesh", "Security", "Nodes"];
+const PAGES = ["Pins", "Clusters", "Jobs", "Events", "Mesh", "Security", "Nodes"];
 
 describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.nginx))(
   "the web UI behind nginx",

@@ -49,9 +49,10 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
       places.set(`log of ${peer.name}`, Buffer.from(peer.log));
       places.set(`audit log of ${peer.name}`, Buffer.from(await auditOf(peer)));
       places.set(`jobs of ${peer.name}`, Buffer.from(JSON.stringify(await peer.request("/api/v1/jobs"))));
-      for (const entry of await readdir(peer.dataDirectory, { recursive: true, withFileTypes: true })) {
+      // A running peer deletes temporary files, and directories too, which fails the listing.
+      const list = () => readdir(peer.dataDirectory, { recursive: true, withFileTypes: true });
+      for (const entry of await waitFor(`a list of the files of ${peer.name}`, list, PATIENTLY)) {
         const path = join(entry.parentPath, entry.name);
-        // A running peer deletes temporary files.
         if (entry.isFile()) places.set(path, (await ifThere(readFile(path))) ?? Buffer.alloc(0));
       }
     }
@@ -119,8 +120,8 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
     type("exit 7\r");
     expect(await exited).toEqual([7, null]);
 
-    expect(await auditOf(a)).toContain("terminals.open");
-    expect(await auditOf(b)).toContain("terminals.start");
+    await expect.poll(() => auditOf(a)).toContain("terminals.open");
+    await expect.poll(() => auditOf(b)).toContain("terminals.start");
     const events = async () => JSON.stringify((await a.request("/api/v1/events?limit=100")).body);
     await expect.poll(events, { timeout: PATIENTLY.withinMs }).toContain("jobs.terminal.closed");
     // Without systemd, the screen is in a file until the terminal has been removed.

@@ -33,6 +33,11 @@ describe("the routes of all features", () => {
     ["/clusters", "Clusters", "clusters", ""],
     ["/new-cluster", "Clusters", "new-cluster", ""],
     [clusterPath("my home"), "Clusters", "clusters/:id", "my home"],
+    ["/jobs", "Jobs", "jobs", ""],
+    ["/jobs/nightly", "Jobs", "jobs/:id", "nightly"],
+    ["/new-job", "Jobs", "new-job", ""],
+    ["/locks", "Jobs", "locks", ""],
+    ["/flags", "Jobs", "flags", ""],
   ])("%s opens %s", (path, title, route, id) => {
     expect(matchRoute(pages, path)).toMatchObject({ page: { title }, route: { path: route }, id });
   });

@@ -5,7 +5,6 @@ import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Panel, Section } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
-import { navigate } from "../route/location.ts";
 import { usePages } from "../session/session-context.ts";
 import { JobBadge, jobPath, UnreachableWarning, useJobChanges, useMayRunJobs } from "./parts.tsx";
 
@@ -42,7 +41,13 @@ export function JobsSection() {
       <Section
         title="Recent jobs"
         lead="Run a command, a script or a container on your nodes: now, on a schedule, or always."
-        actions={mayRun && <Button text="New job" look="primary" onClick={() => navigate("new-job")} />}
+        actions={
+          mayRun && (
+            <a class="button primary" href="new-job">
+              New job
+            </a>
+          )
+        }
       >
         <LoadedContent loaded={loaded}>
           {({ items, unreachable }) => (

@@ -29,6 +29,10 @@ export function userEvidence(
       requesterOf(
         await (isLasting ? intents.verifyLasting(signature, digest) : intents.verify(signature, digest)),
       ),
+    recallIntent(signature) {
+      const { isNodeMember, signer } = intents.recall(signature);
+      return { isNodeMember, signer: signer && requesterOf(signer) };
+    },
   };
 }
 

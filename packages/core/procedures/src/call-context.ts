@@ -70,6 +70,15 @@ export interface UserEvidence {
     digest: string,
     options?: { readonly isLasting: boolean },
   ): Promise<Requester>;
+  /** Looks up a signature that this node has verified before, even if its password, login or API token has ended since. */
+  recallIntent(signature: string): RecalledIntent;
+}
+
+export interface RecalledIntent {
+  /** With the user's current rights, which an API token's scope does not limit. Undefined if disabled or deleted. */
+  readonly signer: Requester | undefined;
+  /** Whether the node on which it was signed is still a member. */
+  readonly isNodeMember: boolean;
 }
 
 export interface Implementation {

@@ -1,5 +1,5 @@
 import { demand } from "@pi-controller/procedures";
-import { MeshError } from "@pi-controller/schema";
+import { type Access, MeshError } from "@pi-controller/schema";
 import { RUN_JOBS } from "./contract/jobs.ts";
 import type { Duty, JobStore } from "./history/job-store.ts";
 import {
@@ -12,7 +12,12 @@ import {
   type SignedJob,
   supersedes,
 } from "./model/definition.ts";
+import { resourcesOf } from "./model/placement.ts";
 import type { SchedulerContext } from "./ports.ts";
+import { demandNotRevoked, isRevoked } from "./revocation.ts";
+
+/** Checked on admission, because the scope of the API token that signed a job is not known for as long as the job runs. */
+const RESERVE_PINS: Access = { verb: "create", resource: "gpio", namespace: "default" };
 
 export interface AdmissionComponents extends Pick<SchedulerContext, "evidence" | "nodes" | "now"> {
   readonly store: JobStore;
@@ -44,7 +49,19 @@ export class Admission {
     }
     // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
     await this.#checkSignature(job, !startsOnce);
+    if (job.state === "active") demandNotRevoked(this.#components, job);
     return job;
+  }
+
+  /** Whether a node that has not seen this standing job yet would still accept its signature. */
+  async isSignatureValid(job: AcceptedJob): Promise<boolean> {
+    try {
+      await this.#checkSignature(job, true);
+      return !isRevoked(this.#components, job);
+    } catch (error) {
+      if (error instanceof MeshError) return false;
+      throw error;
+    }
   }
 
   /**
@@ -80,7 +97,9 @@ export class Admission {
     const { signature, text } = job.signed;
     const signer = await this.#components.evidence.verifyIntent(signature, digestOf(text), { isLasting });
     demand(signer, RUN_JOBS);
-    if (signer.userName !== job.submittedBy && job.state === "active") {
+    if (job.state !== "active") return;
+    if (resourcesOf(job.spec).length > 0) demand(signer, RESERVE_PINS);
+    if (signer.userName !== job.submittedBy) {
       throw new MeshError("PERMISSION_DENIED", "The job names another user than the one who signed it");
     }
   }

@@ -18,7 +18,7 @@ export interface SchedulerContext
     "calls" | "clock" | "events" | "logger" | "membership" | "network" | "newId" | "nodes" | "now"
   > {
   readonly documents: { readonly mesh: Pick<Context["documents"]["mesh"], "collection"> };
-  readonly evidence: Pick<Context["evidence"], "verifyIntent">;
+  readonly evidence: Pick<Context["evidence"], "recallIntent" | "verifyIntent">;
   readonly roster: Pick<Context["roster"], "all" | "get">;
   readonly trust: {
     readonly clock: Pick<NodeClock, "status">;

@@ -122,6 +122,28 @@ describe("an intent", () => {
     expect(await refusal(intents.verifyFormer(text, hash("sha256", "another")))).toContain("something else");
   });
 
+  it("is recalled with the user's current rights, whatever became of the credentials", async () => {
+    await addAdmin(mesh);
+    const { made, owner, principal } = await withToken();
+    const text = await intents.sign(acting(owner), { bearer: made.token }, digest, 60_000);
+    await here.apiTokens.revoke(made.id, { password: TEST_PASSWORD }, acting(principal));
+    await changeAda({ roles: ["monitor"] });
+    expect(intents.recall(text)).toMatchObject({
+      signer: { userName: "ada", roles: ["monitor"] },
+      isNodeMember: true,
+    });
+    await changeAda({ disabled: true });
+    expect(intents.recall(text).signer).toBeUndefined();
+  });
+
+  it("is recalled as that of a stranger once its node is no member", async () => {
+    const { text } = await signed();
+    const trust = { view: { ...mesh.trust.view, members: new Map() }, now: () => mesh.trust.now() };
+    expect(new Intents({ trust, store: here.store, nodeKey: mesh.node.key }).recall(text).isNodeMember).toBe(
+      false,
+    );
+  });
+
   it("outlives the session that it was signed in", async () => {
     const { text, secret } = await signed();
     await here.sessions.logout(secret);

@@ -1,7 +1,8 @@
 import { type Jwt, MeshError, sha256Schema } from "@pi-controller/schema";
 import type { Envelope, NodeKey, StatementOf, TrustView, UserKey } from "@pi-controller/trust";
-import { decodeJwt } from "jose";
+import { decodeJwt, type JWTPayload } from "jose";
 import { principalOfJwt } from "../authentication/bearer.ts";
+import { principalOf } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource, type UnableToSign } from "../sessions/jwt-source.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
@@ -114,6 +115,24 @@ export class Intents {
     const apiTokens = new Map([...view.apiTokens].map(([id, token]) => [id, { ...token, revoked: false }]));
     return signerOf(text, digest, { ...view, apiTokens }, madeAtMs(text));
   }
+
+  /**
+   * Looks up who is behind a signature that this node has verified before. It verifies nothing, so the answer survives a change
+   * of password, and the end of the login or API token.
+   *
+   * @returns `signer` with the user's current rights, without a token's scope; undefined if the user is disabled or deleted
+   * @throws MeshError UNAUTHENTICATED if the signature cannot be read
+   */
+  recall(text: string): { readonly signer: Principal | undefined; readonly isNodeMember: boolean } {
+    const { view } = this.#components.trust;
+    const { cred, node, sub = "" } = claimsOf(text);
+    const user = view.users.get(sub);
+    const facts = { via: "jwt", credentialId: String(cred), expiresAtMs: Number.POSITIVE_INFINITY } as const;
+    return {
+      signer: user === undefined || user.disabled ? undefined : principalOf(user, view, facts),
+      isNodeMember: view.members.has(String(node)),
+    };
+  }
 }
 
 async function signerOf(text: string, digest: string, view: TrustView, nowMs: number): Promise<Principal> {
@@ -122,10 +141,14 @@ async function signerOf(text: string, digest: string, view: TrustView, nowMs: nu
   throw new MeshError("UNAUTHENTICATED", "The signature is not valid: nobody stands behind it any more");
 }
 
-/** @throws MeshError UNAUTHENTICATED */
 function madeAtMs(text: string): number {
+  return (claimsOf(text).iat ?? 0) * 1_000;
+}
+
+/** Does not verify them. @throws MeshError UNAUTHENTICATED */
+function claimsOf(text: string): JWTPayload {
   try {
-    return (decodeJwt(text).iat ?? 0) * 1_000;
+    return decodeJwt(text);
   } catch (error) {
     throw new MeshError("UNAUTHENTICATED", "The signature cannot be read", { cause: error });
   }

@@ -117,6 +117,7 @@ export class MemorySecurity implements SecurityUseCases {
     },
     verifyLasting: (text, digest) => this.intents.verify(text, digest),
     verifyFormer: (text, digest) => this.intents.verify(text, digest),
+    recall: (text) => ({ signer: this.#known(text.split("/")[0] ?? "", "jwt", text), isNodeMember: true }),
   };
 
   readonly oidc: SecurityUseCases["oidc"] = {

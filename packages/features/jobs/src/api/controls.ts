@@ -12,7 +12,7 @@ import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
 export interface ControlComponents extends GatherComponents {
-  readonly admission: Pick<Admission, "authenticate">;
+  readonly admission: Pick<Admission, "authenticate" | "isSignatureValid">;
   readonly peers: Pick<Peers, "ask">;
   readonly queries: Pick<Queries, "find">;
   readonly store: JobStore;
@@ -66,13 +66,13 @@ export class Controls {
     return this.#signal(await this.#find(id, call), signal, call);
   }
 
-  /** Pauses or resumes a schedule or service. */
+  /** Pauses or resumes a schedule or service. One that is in that state already is signed again if its signature has ended. */
   async setState(id: string, state: "active" | "paused", call: CallContext): Promise<Job> {
-    const job = this.#standing(id);
+    const { admission, submissions } = this.#components;
+    const seen = this.#standing(id);
     call.tell?.({ target: id });
-    return this.localView(
-      job.state === state ? job : await this.#components.submissions.revise(job, state, call),
-    );
+    if (seen.state === state && (await admission.isSignatureValid(seen))) return this.localView(seen);
+    return this.localView(await submissions.revise(this.#standing(id), state, call));
   }
 
   async trigger(id: string, call: CallContext): Promise<Job> {

@@ -173,7 +173,8 @@ export const pauseJob = procedure({
 export const resumeJob = procedure({
   name: "jobs.resume",
   summary: "Resume a paused schedule or service",
-  description: "Runs that were due during the pause are not made up for.",
+  description:
+    "Runs that were due during the pause are not made up for. A job whose signature has ended is signed again, even if it is not paused.",
   input: z.strictObject({ id }),
   output: jobSchema,
   right: RUN_JOBS,

@@ -7,6 +7,7 @@ import { mismatches } from "../model/placement.ts";
 import { type Progress, unfinishedAttempt } from "../model/progress.ts";
 import { type Ending, endRun, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
+import { isRevoked, REVOKED } from "../revocation.ts";
 import type { JobLock } from "./job-lock.ts";
 import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";
 
@@ -182,6 +183,7 @@ export class JobWorker {
   #reasonToStop(job: AcceptedJob, task: Task, isSelected: boolean): Ending | undefined {
     if (job.state === "cancelled" || job.state === "deleted") return cancelled(`the job was ${job.state}`);
     if (this.#lock?.isLost) return LOCK_LOST;
+    if (task.hasStarted && isRevoked(this.#components, task.job)) return cancelled(REVOKED);
     if (runsAnywhere(job) !== (this.#lock !== undefined)) return cancelled("the job's placement has changed");
     if (!task.job.spec.service && !job.spec.service) return undefined;
     if (task.slot !== job.revision)

@@ -89,7 +89,7 @@ it("waits for a pin, holds it across a restart, and frees it when the run ends",
   expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
 });
 
-it("says to submit a job with pins again once its signature has ended", async () => {
+it("keeps running a schedule with pins after its author's password has changed, but not without the author", async () => {
   const none = async () => ({});
   const mesh = await meshWith({
     pins: { taken: async () => [], hold: none, resume: none, release: async () => undefined },
@@ -100,11 +100,12 @@ it("says to submit a job with pins again once its signature has ended", async ()
     schedule: { cron: "* * * * *" },
     needs: { pins: ["GPIO17"] },
   });
-  await mesh.kill("pi-a");
-  mesh.node("pi-a").database?.exec("UPDATE jobs SET signature = 'ended'");
-  await mesh.boot("pi-a");
+  mesh.signers.passwordChangedAtMs = mesh.clock.now();
   await mesh.clock.advance(70_000);
+  mesh.signers.userRemovedAtMs = mesh.clock.now();
+  await mesh.clock.advance(60_000);
   expect(await mesh.runs(id)).toMatchObject([
-    { state: "failed", reason: expect.stringContaining("submit the job again") },
+    { state: "succeeded" },
+    { state: "failed", reason: expect.stringContaining("admin, who has been disabled or removed") },
   ]);
 });

@@ -1,8 +1,7 @@
 // What a run is given besides its program: input files, secrets and pins.
-import type { Requester } from "@pi-controller/procedures";
 import { abortable, sleep } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
-import { type AcceptedJob, digestOf, lockNameOf, runsAnywhere } from "../model/definition.ts";
+import { type AcceptedJob, lockNameOf, runsAnywhere } from "../model/definition.ts";
 import { resourcesOf } from "../model/placement.ts";
 import type { AttachmentsPort, PinsPort, SchedulerContext } from "../ports.ts";
 import type { RunRequest } from "../runner/runner.ts";
@@ -72,22 +71,13 @@ async function holdPins(components: SupplyComponents, { job, runId }: SupplyRequ
   const pins = pinsFor(components, job);
   if (pins === undefined) return {};
   const { spec } = job;
-  const signer = await signerOf(components, job);
+  const { signer } = components.evidence.recallIntent(job.signed.signature);
+  if (signer === undefined) {
+    const problem = `pins are held in the name of ${job.submittedBy}, who has been disabled or removed`;
+    throw new MeshError("UNAUTHENTICATED", problem);
+  }
   return {
     env: await pins.hold({ id: runId, jobName: spec.name, needs: spec.needs }, signer),
     hasPins: true,
   };
-}
-
-/** Verified for each run, so that pins are never held with the rights of a user who has been removed. */
-async function signerOf({ evidence }: SupplyComponents, { signed }: AcceptedJob): Promise<Requester> {
-  try {
-    return await evidence.verifyIntent(signed.signature, digestOf(signed.text), { isLasting: true });
-  } catch (error) {
-    if (!(error instanceof MeshError && error.code === "UNAUTHENTICATED")) throw error;
-    throw new MeshError(
-      "UNAUTHENTICATED",
-      `pins need a valid signature, and the job's has ended, as after a change of password; submit the job again (${error.message})`,
-    );
-  }
 }

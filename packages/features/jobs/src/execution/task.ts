@@ -18,6 +18,7 @@ import {
   timestampOf,
 } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
+import { demandNotRevoked } from "../revocation.ts";
 import type { Runner } from "../runner/runner.ts";
 import type { Capacity } from "./capacity.ts";
 import type { JobLock } from "./job-lock.ts";
@@ -58,6 +59,11 @@ export class Task {
 
   get slot(): number {
     return this.#run.slot;
+  }
+
+  /** Whether the current attempt has a process, or is about to. */
+  get hasStarted(): boolean {
+    return this.#run.startedAt !== null;
   }
 
   /** Ends the current run, and makes no further attempt. */
@@ -149,6 +155,7 @@ export class Task {
         await awaitTurn(this.#components, { job, slot, wakeup, onBlocked }, signal);
       await this.#components.capacity.admit(this.#run.id, job.spec, onBlocked, signal);
     }
+    demandNotRevoked(this.#components, job);
     const supplies = await gatherSupplies(this.#components, { job, runId: this.#run.id, onBlocked }, signal);
     const isNoted = (await this.#lock?.write(this.#progressAt("started"), signal, onBlocked)) ?? true;
     // A renewal is overdue, so the run would be killed at once.

@@ -27,7 +27,7 @@ import type { Scheduler, SchedulerPorts } from "../scheduler.ts";
 import { createScheduler } from "./create-scheduler.ts";
 import { MemoryLocks } from "./memory-locks.ts";
 import { type Behaviour, defaultBehaviour, SimulatedRunner } from "./simulated-runner.ts";
-import { testCall, testEvidence } from "./test-users.ts";
+import { type SignerHistory, testCall, testEvidence } from "./test-users.ts";
 
 export const MIB = 2 ** 20;
 const NEVER = new AbortController().signal;
@@ -68,6 +68,7 @@ export class TestMesh {
   readonly problems: unknown[] = [];
   /** The standing jobs in the mesh document, which all nodes share. */
   readonly records: Collection<SignedJob>;
+  readonly signers: SignerHistory = {};
   timeBasis: TimeBasis = "mesh";
   /** What commands do. */
   behaviourOf: (request: RunRequest) => Behaviour = defaultBehaviour;
@@ -172,7 +173,7 @@ export class TestMesh {
       random: this.#random,
       logger,
       network,
-      evidence: testEvidence(this.#now),
+      evidence: testEvidence(this.#now, this.signers),
     };
     const view = this.#viewFrom(node);
     const dispatcher = new Dispatcher({

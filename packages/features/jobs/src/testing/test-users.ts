@@ -1,4 +1,4 @@
-// Users and signatures for tests. A signature is the user, the digest and an expiry, in plain text.
+// Users and signatures for tests. A signature is the user, the digest, an expiry and the time of signing, in plain text.
 import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import { accessModelOf, type BuiltInRoleName, MeshError, rulesAllow } from "@pi-controller/schema";
 import { manifest } from "../manifest.ts";
@@ -15,15 +15,30 @@ function requesterOf(role: BuiltInRoleName): Requester {
   };
 }
 
-export function testEvidence(now: () => number): UserEvidence {
+/** What has happened to the signers. Each time is on the wall clock, and affects the signatures made up to it. */
+export interface SignerHistory {
+  passwordChangedAtMs?: number;
+  nodeRevokedAtMs?: number;
+  userRemovedAtMs?: number;
+}
+
+export function testEvidence(now: () => number, history: SignerHistory): UserEvidence {
+  const predates = (signature: string, timeMs = -1): boolean => Number(signature.split(" ")[3]) <= timeMs;
   return {
     verify: async (role) => requesterOf(role as BuiltInRoleName),
     async verifyIntent(signature, digest, options) {
       const [role, signed, untilMs] = signature.split(" ");
       const isValid = signed === digest && (options?.isLasting === true || now() <= Number(untilMs));
-      if (!isValid) throw new MeshError("UNAUTHENTICATED", "The signature is not valid");
+      if (!isValid || Object.values(history).some((timeMs) => predates(signature, timeMs)))
+        throw new MeshError("UNAUTHENTICATED", "The signature is not valid");
       return requesterOf(role as BuiltInRoleName);
     },
+    recallIntent: (signature) => ({
+      signer: predates(signature, history.userRemovedAtMs)
+        ? undefined
+        : requesterOf(signature.split(" ")[0] as BuiltInRoleName),
+      isNodeMember: !predates(signature, history.nodeRevokedAtMs),
+    }),
   };
 }
 
@@ -41,7 +56,7 @@ export function testCall(
     async signIntent(digest, validForMs) {
       if (validForMs > loginLeftMs)
         throw new MeshError("FAILED_PRECONDITION", "Your login or token expires earlier");
-      return `${role} ${digest} ${now() + validForMs}`;
+      return `${role} ${digest} ${now() + validForMs} ${now()}`;
     },
   };
 }

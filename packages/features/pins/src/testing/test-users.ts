@@ -41,6 +41,7 @@ export const evidence: UserEvidence = {
     }
     return requesterOf(name);
   },
+  recallIntent: (signature) => ({ signer: requesterOf(signature.split("/")[0] ?? ""), isNodeMember: true }),
 };
 
 /** @param given overrides of the defaults */

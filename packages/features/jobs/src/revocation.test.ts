@@ -1,0 +1,50 @@
+import { describe, expect, it } from "vitest";
+import { resumeJob } from "./contract/index.ts";
+import { REVOKED } from "./revocation.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
+
+const id = "task";
+
+describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing node is revoked,", (kind) => {
+  async function revokedAfterStart(spec: object): Promise<TestMesh> {
+    const mesh = await TestMesh.start(["pi-a"]);
+    await mesh.submit({ name: id, command: ["sleep", "infinity"], placement: { kind }, ...spec });
+    await mesh.clock.advance(1_000);
+    mesh.signers.nodeRevokedAtMs = mesh.clock.now();
+    await mesh.clock.advance(70_000);
+    return mesh;
+  }
+
+  it("is stopped", async () => {
+    const mesh = await revokedAfterStart({});
+    expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled", reason: REVOKED }]);
+  });
+
+  it("records a failure at each scheduled time", async () => {
+    const mesh = await revokedAfterStart({ schedule: { cron: "* * * * *" } });
+    expect(await mesh.runs(id)).toMatchObject([{ state: "failed", reason: `could not start: ${REVOKED}` }]);
+    expect(mesh.started).toEqual([]);
+  });
+
+  it("is not restarted as a service until a user resumes it", async () => {
+    const mesh = await revokedAfterStart({ service: true });
+    const { runner } = mesh.node("pi-a");
+    expect([mesh.started.length, runner.running.length]).toEqual([1, 0]);
+    expect((await mesh.runs(id)).length).toBeLessThan(10);
+    await mesh.call(resumeJob, { id });
+    await mesh.clock.advance(10_000);
+    expect(runner.running).toHaveLength(1);
+  });
+});
+
+it("signs an active job again on resume only once its signature has ended", async () => {
+  const mesh = await TestMesh.start(["pi-a"]);
+  await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
+  const first = mesh.records.get(id);
+  await mesh.call(resumeJob, { id });
+  expect(mesh.records.get(id)).toBe(first);
+  mesh.signers.passwordChangedAtMs = mesh.clock.now();
+  await mesh.clock.advance(1_000);
+  await mesh.call(resumeJob, { id });
+  expect(mesh.records.get(id)?.signature).not.toBe(first?.signature);
+});

@@ -91,6 +91,29 @@ describe("a standing job in the mesh document", () => {
     expect(mesh.records.get("web")?.text).toContain('"state":"deleted"');
   });
 
+  it.each([
+    ["answers", false],
+    ["is down", true],
+  ])("is not brought back on a new node while the member that saw its deletion %s", async (_case, isDown) => {
+    const mesh = await TestMesh.start(["pi-a", "stolen", "new"]);
+    await mesh.kill("new");
+    await submit(mesh);
+    const old = storedJob(mesh, "pi-a", "web");
+    await mesh.call(deleteJob, { id: "web" });
+    await mesh.clock.advance(120_000);
+    if (isDown) await mesh.kill("pi-a");
+    mesh
+      .node("stolen")
+      .database?.prepare("UPDATE jobs SET text = ?, signature = ?")
+      .run(old.text, old.signature);
+    await mesh.kill("stolen");
+    await mesh.records.put("web", old);
+    await mesh.boot("stolen");
+    await mesh.boot("new");
+    await mesh.clock.advance(60_000);
+    expect(mesh.started.filter(({ node }) => node === "new")).toEqual([]);
+  });
+
   it("keeps running when its record is removed, and ignores a forged one", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     await submit(mesh);

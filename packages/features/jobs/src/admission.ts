@@ -1,5 +1,6 @@
 import { demand } from "@pi-controller/procedures";
 import { type Access, MeshError } from "@pi-controller/schema";
+import { type ConfirmationComponents, confirmRevision } from "./confirmation.ts";
 import { RUN_JOBS } from "./contract/jobs.ts";
 import type { Duty, JobStore } from "./history/job-store.ts";
 import {
@@ -19,7 +20,7 @@ import { demandNotRevoked, isRevoked } from "./revocation.ts";
 /** Checked on admission, because the scope of the API token that signed a job is not known for as long as the job runs. */
 const RESERVE_PINS: Access = { verb: "create", resource: "gpio", namespace: "default" };
 
-export interface AdmissionComponents extends Pick<SchedulerContext, "evidence" | "nodes" | "now"> {
+export interface AdmissionComponents extends ConfirmationComponents, Pick<SchedulerContext, "evidence"> {
   readonly store: JobStore;
   /** Called after a new job or revision has been stored. */
   readonly onAccepted: (job: AcceptedJob, duties: readonly Duty[]) => void;
@@ -36,7 +37,7 @@ export class Admission {
   /**
    * @returns the job, or the stored one if that is as new
    * @throws MeshError INVALID_ARGUMENT; UNAUTHENTICATED or PERMISSION_DENIED for the signature; FAILED_PRECONDITION if it has
-   *   expired or has been here before
+   *   expired or has been here before; as `confirmRevision`
    */
   async verify(signed: SignedJob): Promise<AcceptedJob> {
     const { now, store } = this.#components;
@@ -49,7 +50,9 @@ export class Admission {
     }
     // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
     await this.#checkSignature(job, !startsOnce);
-    if (job.state === "active") demandNotRevoked(this.#components, job);
+    if (job.state !== "active") return job;
+    demandNotRevoked(this.#components, job);
+    if (isStanding(job) && known?.state !== "active") await confirmRevision(this.#components, job);
     return job;
   }
 

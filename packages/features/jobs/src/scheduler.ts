@@ -95,7 +95,7 @@ export class Scheduler implements Service {
     this.#subscriptions.add(membership.observe(wakeAll));
     this.#executor.start();
     this.#custodian.start();
-    await this.#standing.start();
+    this.#standing.start();
     if (database.exists()) this.#retention.pruneSoon();
   }
 

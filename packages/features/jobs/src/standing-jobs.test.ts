@@ -243,12 +243,11 @@ it("lets a member that was away catch up on a schedule, but not a node that has 
     placement: { kind: "all" },
     schedule: { cron: "1,2 * * * *" },
   });
-  await mesh.kill("pi-a");
   await mesh.clock.advance(3 * MINUTE_MS);
   mesh.node("new").joinedAtMs = mesh.clock.now();
   await mesh.boot("away");
   await mesh.boot("new");
-  await mesh.clock.advance(1_000);
-  expect(mesh.started).toMatchObject([{ node: "away" }]);
-  expect((await mesh.runs(id)).map(({ nodeName }) => nodeName)).toEqual(["away", "away"]);
+  await mesh.clock.advance(15_000);
+  expect(mesh.started.map(({ node }) => node)).toEqual(["pi-a", "pi-a", "away"]);
+  expect((await mesh.runs(id)).map(({ nodeName }) => nodeName)).toEqual(["pi-a", "away", "pi-a", "away"]);
 });

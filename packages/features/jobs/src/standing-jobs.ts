@@ -37,10 +37,10 @@ export class StandingJobs {
     this.#repair = new SingleTimer(clock, () => void this.#restoreRecords().catch(warn));
   }
 
-  async start(): Promise<void> {
+  /** Does not wait for the first pass, which may need answers from nodes that are starting too. */
+  start(): void {
     this.#subscriptions.add(this.#records.observe(() => this.#passes.trigger()));
     this.#passes.trigger();
-    await this.#passes.settled();
   }
 
   async stop(): Promise<void> {
@@ -61,6 +61,7 @@ export class StandingJobs {
     const stored = new Set(store.standingTexts().map(({ text }) => text));
     const refused = new Set<string>();
     for (const record of this.#records.all().filter(({ text }) => !stored.has(text))) {
+      if (this.#passes.isStopped) return;
       try {
         const job = await admission.verify(record);
         if (isStanding(job)) admission.accept(job);
@@ -71,7 +72,7 @@ export class StandingJobs {
       }
     }
     this.#refused = refused;
-    // The signer's account may not have arrived yet.
+    // The signer's account may not have arrived yet, and other nodes may answer next time.
     if (refused.size > 0) this.#passes.retryLater();
     if (this.#outdated().length > 0) this.#repair.ensure(REPAIR_AFTER_MS);
   }

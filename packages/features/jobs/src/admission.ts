@@ -14,6 +14,7 @@ import {
   supersedes,
 } from "./model/definition.ts";
 import { resourcesOf } from "./model/placement.ts";
+import { timestampOf } from "./model/runs.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { demandNotRevoked, isRevoked } from "./revocation.ts";
 
@@ -21,6 +22,7 @@ import { demandNotRevoked, isRevoked } from "./revocation.ts";
 const RESERVE_PINS: Access = { verb: "create", resource: "gpio", namespace: "default" };
 
 export interface AdmissionComponents extends ConfirmationComponents, Pick<SchedulerContext, "evidence"> {
+  readonly historyLostAtMs?: number | undefined;
   readonly store: JobStore;
   /** Called after a new job or revision has been stored. */
   readonly onAccepted: (job: AcceptedJob, duties: readonly Duty[]) => void;
@@ -40,13 +42,20 @@ export class Admission {
    *   expired or has been here before; as `confirmRevision`
    */
   async verify(signed: SignedJob): Promise<AcceptedJob> {
-    const { now, store } = this.#components;
+    const { historyLostAtMs = -1, now, store } = this.#components;
     const job = parseJob(signed);
     const known = store.job(job.id);
     if (known !== undefined && !supersedes(job, known)) return known;
     const startsOnce = !isStanding(job) && job.state === "active";
     if (store.isSpent(job.id) || (startsOnce && (known !== undefined || hasExpired(job, now())))) {
       throw new MeshError("FAILED_PRECONDITION", "The job has expired");
+    }
+    if (startsOnce && job.submittedAtMs <= historyLostAtMs) {
+      const time = timestampOf(historyLostAtMs);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `The node lost its job history at ${time}, and takes no older job`,
+      );
     }
     // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
     await this.#checkSignature(job, !startsOnce);

@@ -1,16 +1,17 @@
-import { existsSync, mkdirSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { openJobDatabase } from "./history/database.ts";
+import { hasHistory, recoverHistory } from "./history/recovery.ts";
 import type { SchedulerContext } from "./ports.ts";
 import type { Scheduler, SchedulerPorts } from "./scheduler.ts";
 import { standingJobsCollection } from "./standing-collection.ts";
 
 export interface SchedulerLoaderOptions {
   readonly databasePath: string;
-  readonly ports: () => Omit<SchedulerPorts, "database">;
+  readonly ports: () => Omit<SchedulerPorts, "database" | "historyLostAtMs">;
 }
 
 /** Loads and starts the scheduler when it is first needed, so that a mesh without jobs pays almost nothing for them. */
@@ -36,13 +37,13 @@ export class SchedulerLoader implements Service {
 
   /** Whether this node has ever had a job. */
   get hasJobs(): boolean {
-    return this.#database !== undefined || existsSync(this.#options.databasePath);
+    return this.#database !== undefined || hasHistory(this.#options.databasePath);
   }
 
   async start(): Promise<void> {
     const { documents, logger } = this.#context;
     const records = documents.mesh.collection(standingJobsCollection);
-    // A damaged job database must not keep the peer, and its pins, from starting.
+    // A job database that cannot be used must not keep the peer, and its pins, from starting.
     const load = (): Promise<unknown> =>
       this.load().catch((error: unknown) => logger.error({ error }, "Could not start the job scheduler"));
     this.#isRunning = true;
@@ -55,8 +56,7 @@ export class SchedulerLoader implements Service {
     this.#subscriptions.end();
     await this.#loading?.catch(() => undefined);
     await this.#scheduler?.stop();
-    this.#database?.close();
-    this.#database = undefined;
+    this.#close();
   }
 
   /** @throws MeshError UNAVAILABLE while the peer starts or stops; the errors of the database */
@@ -71,12 +71,14 @@ export class SchedulerLoader implements Service {
 
   async #create(): Promise<Scheduler> {
     const { Scheduler } = await import("./scheduler.ts");
+    const historyLostAtMs = await recoverHistory(this.#context, this.#options.databasePath);
     const database = { exists: () => this.hasJobs, open: () => this.#open() };
-    const scheduler = new Scheduler(this.#context, { ...this.#options.ports(), database });
+    const scheduler = new Scheduler(this.#context, { ...this.#options.ports(), database, historyLostAtMs });
     try {
       await scheduler.start();
     } catch (error) {
       await scheduler.stop();
+      this.#close();
       throw error;
     }
     this.#scheduler = scheduler;
@@ -89,6 +91,11 @@ export class SchedulerLoader implements Service {
     mkdirSync(dirname(databasePath), { recursive: true, mode: 0o700 });
     this.#database ??= openJobDatabase(databasePath);
     return this.#database;
+  }
+
+  #close(): void {
+    this.#database?.close();
+    this.#database = undefined;
   }
 
   #requireRunning(): void {

@@ -12,6 +12,7 @@ import { Submissions } from "./api/submissions.ts";
 import { Custodian } from "./custody/custodian.ts";
 import { Capacity } from "./execution/capacity.ts";
 import { Executor } from "./execution/executor.ts";
+import { removeOrphans } from "./execution/orphans.ts";
 import { type Duty, JobStore } from "./history/job-store.ts";
 import { Journal } from "./history/journal.ts";
 import { Retention } from "./history/retention.ts";
@@ -28,6 +29,8 @@ import { StandingJobs } from "./standing-jobs.ts";
 
 export interface SchedulerPorts {
   readonly database: DatabaseSource;
+  /** When this node last lost its database. It may have run anything from before then. */
+  readonly historyLostAtMs?: number | undefined;
   readonly locks: LocksPort;
   readonly runner: Runner;
   /** Without it, jobs cannot have secrets or input files. */
@@ -87,11 +90,12 @@ export class Scheduler implements Service {
   }
 
   async start(): Promise<void> {
-    const { database, membership } = this.#context;
+    const { database, historyLostAtMs, membership } = this.#context;
     const wakeAll = (): void => {
       this.#executor.wakeAll();
       this.#custodian.wakeAll();
     };
+    if (historyLostAtMs !== undefined) await removeOrphans({ ...this.#context, store: this.#store });
     this.#subscriptions.add(membership.observe(wakeAll));
     this.#executor.start();
     this.#custodian.start();

@@ -17,6 +17,7 @@ const RECHECK_MS = 30_000;
 const SETTLE_MS = 2_000;
 
 export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
+  readonly historyLostAtMs?: number | undefined;
   readonly store: JobStore;
 }
 
@@ -113,13 +114,13 @@ export class JobWorker {
     return Math.min(timeUntilScheduled(job, { ...progress, cursorMs }, now()), RECHECK_MS);
   }
 
-  /** A target does not catch up on times from before it joined the mesh or was selected. */
+  /** A target does not catch up on times from before it joined the mesh, was selected, or lost its history. */
   #responsibleSinceMs({ cursorMs }: Progress): number {
-    const { nodes, now, trust } = this.#components;
+    const { historyLostAtMs = 0, nodes, now, trust } = this.#components;
     // A membership can be signed again later, so its date counts only until this node has dealt with a time.
     if (this.#lock !== undefined || cursorMs > 0) return this.#unselectedAtMs;
     const joinedAtMs = Date.parse(trust.view.members.get(nodes.self)?.issuedAt ?? "");
-    return Math.max(this.#unselectedAtMs, joinedAtMs <= now() ? joinedAtMs : 0);
+    return Math.max(this.#unselectedAtMs, historyLostAtMs, joinedAtMs <= now() ? joinedAtMs : 0);
   }
 
   #apply(job: AcceptedJob, progress: Progress, { cursorMs, queuedMs, skipped, start }: DueWork): void {

@@ -37,6 +37,11 @@ export function runIdOf(job: string, { attempt, slot }: Attempt, node: NodeId): 
   return hash("sha256", `${job} ${slot} ${attempt} ${node}`).slice(0, 20);
 }
 
+/** Tells the runs of jobs from the runner's others, such as terminals. */
+export function isRunId(id: string): boolean {
+  return /^[0-9a-f]{20}$/.test(id);
+}
+
 export function newRun(
   job: Pick<JobDefinition, "id" | "spec">,
   attempt: Attempt,

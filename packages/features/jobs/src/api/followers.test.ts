@@ -53,6 +53,26 @@ describe("following a job", () => {
     expect(mesh.clock.monotonic()).toBeLessThan(1_500);
   });
 
+  it("asks the other custodians before it believes that a job has failed", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const spec = {
+      command: ["echo", "hi"],
+      needs: { labels: "gpu" },
+      startWithinMs: 60_000,
+      reschedule: false,
+    };
+    const { id } = await mesh.submit(spec);
+    await mesh.kill("pi-a");
+    mesh.node("pi-b").labels = { gpu: "" };
+    await mesh.clock.advance(120_000);
+    mesh.locks.notes.clear();
+    await mesh.boot("pi-a");
+    expect(await transcript(mesh, id, "pi-a")).toEqual({
+      "pi-b": ["hi\n", "[succeeded]"],
+      job: ["succeeded"],
+    });
+  });
+
   it("passes on output as it is printed, and repeats a response whose cursor is sent again", async () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({

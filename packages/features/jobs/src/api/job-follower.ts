@@ -13,6 +13,8 @@ import { hasOutput } from "./local-history.ts";
 const POLL_MS = 5_000;
 const ANSWER_WITHIN_MS = 3_000;
 const RETRY_MS = 1_000;
+/** How long a custodian relies on the reports that it gets, before it also asks the other custodians. */
+const RELY_ON_REPORTS_MS = 1_000;
 /** Of base64 in one response. Further output stays on its node until the reader has caught up. */
 const MAX_BATCH_LENGTH = 1024 ** 2;
 /** Ended runs that are remembered for each node, so that following a service for weeks needs no more memory. */
@@ -43,6 +45,7 @@ export class JobFollower {
   readonly #copies = new Map<string, { readonly run: RunRecord; readonly round: number }>();
   readonly #wakeup: Wakeup;
   readonly #closed = new AbortController();
+  readonly #askCustodiansAtMs: number;
   #summary: JobSummary;
   #round = 0;
   #sent = new Map<string, string>();
@@ -53,8 +56,10 @@ export class JobFollower {
     this.#components = components;
     this.#summary = summary;
     this.#wakeup = new Wakeup(components.clock);
-    for (const node of [components.nodes.self, ...summary.targets, ...summary.custodians, ...nodes])
-      this.#source(node);
+    const { self } = components.nodes;
+    this.#askCustodiansAtMs =
+      components.clock.monotonic() + (summary.custodians.includes(self) ? RELY_ON_REPORTS_MS : 0);
+    for (const node of [self, ...summary.targets, ...nodes]) this.#source(node);
   }
 
   close(): void {
@@ -201,11 +206,17 @@ export class JobFollower {
   }
 
   #progress(chunks: OutputChunk[]): Omit<JobProgress, "cursor"> {
-    const { members } = this.#components;
-    const sources = [...this.#sources];
+    const { clock, members } = this.#components;
     const all = this.#runs();
-    const waitingReason = sources.find(([, each]) => each.waitingReason !== null)?.[1].waitingReason ?? null;
+    const waitingReason =
+      [...this.#sources.values()].find((each) => each.waitingReason !== null)?.waitingReason ?? null;
     const job = viewOf(this.#components, { summary: this.#summary, waitingReason, runs: all });
+    // Another custodian may know of a run that this node has missed.
+    const isInDoubt = hasJobEnded(job)
+      ? job.state !== "succeeded"
+      : clock.monotonic() >= this.#askCustodiansAtMs;
+    if (isInDoubt) for (const node of this.#summary.custodians) this.#source(node);
+    const sources = [...this.#sources];
     const texts = new Map(all.map((run) => [run.id, JSON.stringify(run)]));
     const runs = all.filter(({ id }) => texts.get(id) !== this.#sent.get(id)).toReversed();
     this.#sent = texts;

@@ -1,6 +1,6 @@
 import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { type AcceptedJob, parseJob, type SignedJob } from "../model/definition.ts";
+import { type AcceptedJob, isStanding, parseJob, type SignedJob } from "../model/definition.ts";
 import { type Progress, parseNote } from "../model/progress.ts";
 import type { RunRecord } from "../model/runs.ts";
 import type { Lease } from "../ports.ts";
@@ -87,7 +87,7 @@ export class JobStore {
     return this.#sql.all("SELECT 1 FROM spent_jobs WHERE id = ?", id).length > 0;
   }
 
-  /** Durably adds or replaces a job, and adds to this node's duties for it. */
+  /** Adds or replaces a job, and adds to this node's duties for it. */
   saveJob(job: AcceptedJob, duties: readonly Duty[]): void {
     const { expiresAtMs, id, signed, spec, state } = job;
     const save = (): void => {
@@ -98,7 +98,9 @@ export class JobStore {
       );
       for (const duty of duties) this.setDuty(id, duty, true);
     };
-    this.#sql.transaction(save, { isDurable: true });
+    // A one-off job that was only offered promises nothing yet, and is synced together with the start of its run.
+    const isOnlyOffered = duties.length === 0 && state === "active" && !isStanding(job);
+    this.#sql.transaction(save, { isDurable: !isOnlyOffered });
     this.#parsed.set(id, job);
     this.#notify(id);
   }

@@ -42,6 +42,7 @@ describe("a job's specification", () => {
     ["schedule.cron", cron({ cron: "@reboot" })],
     ["schedule.cron", cron({ cron: "2030-01-01T00:00:00" })],
     ["schedule.timeZone", cron({ timeZone: "Europe/Atlantis" })],
+    ["schedule.timeZone", cron({ timeZone: "BST" })],
     ["schedule.overlap", cron({ overlap: "allow" })],
     ["", { command: Array(7).fill("x".repeat(8_000)) }],
   ])("is refused with the field at fault: %s", (field, input) => {

@@ -5,13 +5,14 @@ import { buffer } from "node:stream/consumers";
 import type { FileStore } from "@pi-controller/files";
 import { contentOf } from "@pi-controller/files/testing";
 import { ifThere, startAll, stopAll } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { deriveKey, seal, unseal } from "@pi-controller/trust";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { jobAttachments } from "./attachments.ts";
 import { secretValuesSchema } from "./contract/attachments.ts";
 import { SWEEP_INTERVAL_MS } from "./files/sweeper.ts";
 import type { OutputFile } from "./runner/runner.ts";
+import { DepositStore } from "./secrets/deposit-store.ts";
 import { type Audience, depositSchema, depositSecrets } from "./secrets/messages.ts";
 import { combine } from "./secrets/shares.ts";
 import { callBy, WiredNodes } from "./testing/wired-nodes.ts";
@@ -245,6 +246,14 @@ describe("stored secrets", () => {
   it("cost no file and no timer before their first use", async () => {
     const mesh = await startMesh(1);
     expect([await readdir(mesh.root), mesh.wires.clock.pendingTimers]).toEqual([[], 0]);
+  });
+
+  it("are refused with the limit when a node is full", async () => {
+    const mesh = await startMesh(2);
+    const full = new MeshError("RESOURCE_EXHAUSTED", "A node keeps the secrets of at most 2048 jobs");
+    const add = vi.spyOn(DepositStore.prototype, "add").mockRejectedValue(full);
+    onTestFinished(() => add.mockRestore());
+    await expect(mesh.distribute(anywhere)).rejects.toThrow("at most 2048 jobs");
   });
 
   it("are deleted once their time is up and no job needs them", async () => {

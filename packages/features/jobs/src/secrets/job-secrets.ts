@@ -61,7 +61,7 @@ export class JobSecrets {
    * Stores secrets on other nodes for a job that is about to be signed.
    *
    * @returns what the signed job says in their place
-   * @throws MeshError UNAVAILABLE if neither a target nor two keepers can store them
+   * @throws MeshError UNAVAILABLE if neither a target nor two keepers can store them; RESOURCE_EXHAUSTED if they are full
    */
   async distribute(secrets: SecretsToDistribute, call: CallContext): Promise<SecretsBinding> {
     const { audience, jobId, values } = secrets;
@@ -169,22 +169,29 @@ export class JobSecrets {
     );
     // One iterator for all shares: no node is offered two, not even one whose answer was lost.
     const candidates = ordered.values();
+    const failures: unknown[] = [];
     const stored = await Promise.all(
-      sharesOf(whole.share).map((share) => this.#depositAtFirst(candidates, { ...whole, share }, call)),
+      sharesOf(whole.share).map((share) =>
+        this.#depositAtFirst(candidates, { ...whole, share }, call, failures),
+      ),
     );
     const keepers = stored.filter((node) => node !== undefined);
     if (keepers.length >= 2) return keepers;
+    const full = failures.find((error) => error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED");
+    if (full !== undefined)
+      throw new MeshError("RESOURCE_EXHAUSTED", `The job's secrets cannot be stored: ${errorMessage(full)}`);
     throw new MeshError(
       "UNAVAILABLE",
       "The job's secrets cannot be stored: that takes a node that will run it, or two reachable nodes that support jobs",
     );
   }
 
-  /** @returns the first of the candidates that stored the deposit */
+  /** @param failures gets the error of each candidate that fails. @returns the first that stored the deposit */
   async #depositAtFirst(
     candidates: Iterable<NodeId>,
     deposit: Deposit,
     call: CallContext,
+    failures: unknown[] = [],
   ): Promise<NodeId | undefined> {
     const { calls, logger } = this.#components;
     for (const node of candidates) {
@@ -192,6 +199,7 @@ export class JobSecrets {
         await calls.call(depositSecrets, { node, deposit }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS });
         return node;
       } catch (error) {
+        failures.push(error);
         logger.debug({ error, node }, "A node did not store a job's secrets.");
       }
     }

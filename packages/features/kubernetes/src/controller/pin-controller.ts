@@ -74,7 +74,7 @@ export class PinController implements Service {
     // In a cluster that the mesh has not created, the definitions belong to whoever installed this peer.
     if (account !== undefined) return signIn();
     const onProblem = (problem: string | undefined) => this.#health.set("definitions", problem);
-    const parts = { ...this.#components, kube: admin, onComplete: signIn, onProblem };
+    const parts = { ...this.#components, kube: admin, onInstalled: signIn, onProblem };
     this.#keeper = new DefinitionKeeper(parts, this.#options);
     await this.#keeper.start(signal);
   }

@@ -9,8 +9,11 @@ const GATHER_MS = 200;
 export interface DefinitionKeeperComponents extends RetriedTaskComponents {
   /** With an admin's rights. */
   readonly kube: Pick<KubeClient, "apply" | "get" | "watch">;
-  /** Called whenever all definitions have been found or put in place. It is repeated if it rejects. */
-  readonly onComplete: () => Promise<void>;
+  /**
+   * Called after each pass, even while some definitions are still being deleted: a kind's deletion waits for the controller to
+   * remove the finalizers of its objects. It is repeated if it rejects.
+   */
+  readonly onInstalled: () => Promise<void>;
   /** Called with the reason why the definitions are incomplete, and with undefined once they are complete. */
   readonly onProblem: (problem: string | undefined) => void;
 }
@@ -47,7 +50,7 @@ export class DefinitionKeeper implements Service {
   }
 
   async #install(): Promise<void> {
-    const { kube, onComplete, onProblem } = this.#components;
+    const { kube, onInstalled, onProblem } = this.#components;
     const terminating = await installDefinitions(kube, this.#options).catch((error: unknown) => {
       // The cluster's state already shows an API that does not answer, and a 404 means that something was deleted just now.
       if (error instanceof KubeError && error.status !== 0 && error.status !== 404) {
@@ -59,10 +62,10 @@ export class DefinitionKeeper implements Service {
       onProblem(
         `waiting for the deletion of ${terminating.join(", ")} to finish, so that it can be put back`,
       );
-      // An object without our label is not watched, so keep polling.
-      throw new Error(`${terminating.join(", ")} is being deleted`);
     }
-    await onComplete();
+    await onInstalled();
+    // An object without our label is not watched, so keep polling.
+    if (terminating.length > 0) throw new Error(`${terminating.join(", ")} is being deleted`);
     onProblem(undefined);
   }
 }

@@ -1,0 +1,38 @@
+import { once } from "node:events";
+import { KubeError } from "@pi-controller/kube";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { expect, it, vi } from "vitest";
+import { DefinitionKeeper, type DefinitionKeeperComponents } from "./definition-keeper.ts";
+
+it("lets the controller start while a kind is being deleted, which waits for its finalizers", async () => {
+  const clock = new VirtualClock();
+  let isTerminating = true;
+  const kube = {
+    async get(path: string) {
+      if (path.includes("?")) return { items: [], metadata: { resourceVersion: "1" } };
+      if (isTerminating && path.endsWith("/gpiopins.hardware.pi-controller.io")) {
+        return { metadata: { deletionTimestamp: new Date(clock.now()).toISOString() } };
+      }
+      throw new KubeError(404, "not found");
+    },
+    apply: async (_path: string, object: object) => object,
+    async watch(_path: string, _onEvent: unknown, signal: AbortSignal) {
+      await once(signal, "abort");
+    },
+  } as DefinitionKeeperComponents["kube"];
+  const onInstalled = async () => {
+    isTerminating = false;
+  };
+  const onProblem = vi.fn<DefinitionKeeperComponents["onProblem"]>();
+  const components = { clock, kube, logger: silentLogger, random: seededRandom(1), onInstalled, onProblem };
+  const keeper = new DefinitionKeeper(components, { buildDateMs: 0 });
+
+  await keeper.start(new AbortController().signal);
+  await clock.advance(10_000);
+  await keeper.stop();
+  expect(onProblem.mock.calls).toEqual([
+    [expect.stringContaining("deletion of CustomResourceDefinition gpiopins")],
+    [undefined],
+  ]);
+});

@@ -1,14 +1,9 @@
 import { memoryCgroupState, type UnprivilegedAccess } from "@pi-controller/hosts";
-import type { RunnerCapabilities } from "../runner/runner.ts";
 import { SETTINGS_FILE } from "./places.ts";
 import { CRUN, PODMAN } from "./podman.ts";
 
-export async function readCapabilities(access: UnprivilegedAccess): Promise<RunnerCapabilities> {
-  return {
-    enforcesLimits: (await memoryCgroupState(access)).memoryCgroup === "on",
-    hasPodman: await hasPodman(access),
-    allowsRoot: await allowsRoot(access),
-  };
+export async function hasMemoryCgroup(access: UnprivilegedAccess): Promise<boolean> {
+  return (await memoryCgroupState(access)).memoryCgroup === "on";
 }
 
 export async function hasPodman(access: UnprivilegedAccess): Promise<boolean> {
@@ -17,6 +12,8 @@ export async function hasPodman(access: UnprivilegedAccess): Promise<boolean> {
 
 /** Whether the machine's owner has allowed runs as root, in a file that only root can change. */
 export async function allowsRoot(access: UnprivilegedAccess): Promise<boolean> {
+  // Asked for every job, and on most nodes there is no such file.
+  if (!(await access.exists(SETTINGS_FILE))) return false;
   if (!/^allow-root:[ \t]+true[ \t]*(#.*)?$/m.test((await access.read(SETTINGS_FILE)) ?? "")) return false;
   const { stdout } = await access.run("stat", ["--dereference", "--format=%u %a", SETTINGS_FILE]);
   const [owner, mode = ""] = stdout.trim().split(" ");

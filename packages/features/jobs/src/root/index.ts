@@ -1,7 +1,7 @@
 import { defineRootActions, rootAction, sourceFileSchema, unprivilegedAction } from "@pi-controller/hosts";
 import * as z from "zod";
 import { fileNameSchema, runIdSchema, runSpecSchema } from "../runner/run-spec.ts";
-import { readCapabilities } from "./capabilities.ts";
+import { allowsRoot, hasMemoryCgroup, hasPodman } from "./capabilities.ts";
 import { placesOf, STATE_DIRECTORY } from "./places.ts";
 import { createPinsDirectory, removeAllRuns, removeRun, settleRun, startRun } from "./runs.ts";
 
@@ -12,7 +12,9 @@ const onOneRun = { ...concurrentWrite, input: runIdSchema, inputName: "run id" }
 /** Runs jobs as transient systemd units. A simulated machine does not use these: its runs are child processes. */
 export const jobActions = defineRootActions(
   {
-    jobCapabilities: unprivilegedAction(readCapabilities),
+    allowsRootJobs: unprivilegedAction(allowsRoot),
+    hasMemoryCgroup: unprivilegedAction(hasMemoryCgroup),
+    hasPodman: unprivilegedAction(hasPodman),
     hasRuns: unprivilegedAction((access) => access.exists(STATE_DIRECTORY)),
 
     /** Stores a file for a run that has not started yet. */

@@ -19,6 +19,8 @@ export class SystemdLauncher implements Launcher {
   readonly #starts = Array.from({ length: PARALLEL_STARTS }, () => new SerialQueue());
   readonly #uploads = new SerialQueue();
   readonly #cleanups = new SerialQueue();
+  /** Changes only with a reboot. */
+  #hasMemoryCgroup: boolean | undefined;
 
   /** @param fileSystem where this process sees the machine's `/` */
   constructor(root: RootClient<typeof jobActions>, fileSystem = "/") {
@@ -27,8 +29,13 @@ export class SystemdLauncher implements Launcher {
     this.stateDirectory = join(fileSystem, STATE_DIRECTORY);
   }
 
-  capabilities(): Promise<RunnerCapabilities> {
-    return this.#root.jobCapabilities();
+  async capabilities(): Promise<RunnerCapabilities> {
+    this.#hasMemoryCgroup ??= await this.#root.hasMemoryCgroup();
+    return {
+      enforcesLimits: this.#hasMemoryCgroup,
+      hasPodman: await this.#root.hasPodman(),
+      allowsRoot: await this.#root.allowsRootJobs(),
+    };
   }
 
   async launch(currentSpec: () => RunSpec, inputs: readonly InputFile[]): Promise<void> {

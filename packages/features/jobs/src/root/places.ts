@@ -15,6 +15,8 @@ export const SLICE = "pi_controller_jobs.slice";
 /** Everything on the machine that is named after one run. */
 export interface RunPlaces {
   readonly unit: string;
+  /** Exists for as long as systemd knows the unit. See systemd.unit(5). */
+  readonly unitFile: string;
   readonly container: string;
   readonly live: string;
   readonly state: string;
@@ -25,8 +27,10 @@ export interface RunPlaces {
 
 export function placesOf(id: string): RunPlaces {
   const pins = `${PINS_DIRECTORY}/${pinsDirectoryName(id)}`;
+  const unit = `pi-controller-job-${id}.service`;
   return {
-    unit: `pi-controller-job-${id}.service`,
+    unit,
+    unitFile: `/run/systemd/transient/${unit}`,
     container: `pi-controller-job-${id}`,
     live: `${LIVE_DIRECTORY}/${id}`,
     state: `${STATE_DIRECTORY}/${id}`,

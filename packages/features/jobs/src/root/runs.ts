@@ -102,8 +102,8 @@ export async function createPinsDirectory(access: RootAccess, id: string): Promi
 }
 
 /** Stops a unit, and has systemd forget it. @returns how it had ended, such as `watchdog` */
-async function stopUnit(access: RootAccess, { live, unit }: RunPlaces): Promise<string> {
-  if (!(await access.exists(live))) return "";
+async function stopUnit(access: RootAccess, { unit, unitFile }: RunPlaces): Promise<string> {
+  if (!(await access.exists(unitFile))) return "";
   const { exitCode, stderr } = await access.run("systemctl", ["stop", unit], { timeoutMs: STOP_WITHIN_MS });
   if (exitCode === UNIT_NOT_LOADED) return "";
   if (exitCode !== 0) throw new MeshError("INTERNAL", `Could not stop ${unit}: ${stderr.trim()}`);

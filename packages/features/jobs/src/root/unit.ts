@@ -68,13 +68,10 @@ export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
   return {
     files: [...files, { path: `${live}/spec`, text: encodeSpec(spec, execution), mode: 0o600 }],
     args: [
-      ...[
-        "--quiet",
-
-        `--unit=${unit}`,
-        `--slice=${SLICE}`,
-        `--description=Pi-Controller job ${spec.id}`,
-      ],
+      "--quiet",
+      `--unit=${unit}`,
+      `--slice=${SLICE}`,
+      `--description=Pi-Controller job ${spec.id}`,
       ...all.map((property) => `--property=${property}`),
       "--",
       ...supervisorCommand("run", places),

@@ -4,7 +4,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { GpioView } from "@pi-controller/hardware/schemas";
 import type { RootClientFactory } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
-import type { TerminalOutput, TerminalSession } from "@pi-controller/jobs/contract";
+import {
+  hasJobEnded,
+  type Job,
+  type TerminalOutput,
+  type TerminalSession,
+} from "@pi-controller/jobs/contract";
 import { jobActions } from "@pi-controller/jobs/root";
 import {
   type Program,
@@ -42,11 +47,13 @@ const PATIENTLY = { withinMs: RUN_WITHIN_MS, everyMs: 100 };
 const MIB = 2 ** 20;
 const SETTINGS = "/etc/pi-controller/jobs.yaml";
 
-const FILES = {
-  "etc/pi-controller/config.yaml": "gpio-driver: simulated\n",
-  // With cgroups v1 in a container, systemd does not notice that processes it has killed are gone, and waits for this long.
-  "etc/systemd/system/pi-controller-job-units-.service.d/test.conf": "[Service]\nTimeoutStopSec=2\n",
-};
+const FILES = { "etc/pi-controller/config.yaml": "gpio-driver: simulated\n" };
+const NEEDS_PIN = { pins: ["GPIO17"], pinSettings: { GPIO17: { mode: "output", onExpire: "low" } } };
+const HOLD_PIN_HIGH = `
+  set_high() { until curl -sf --unix-socket "$GPIO17_SOCKET" http://pin/ -X PUT -d high; do sleep 0.2; done; }
+  trap set_high INT
+  set_high
+  while :; do sleep 0.2; done`;
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -95,7 +102,8 @@ describe.skipIf(skipWithout(capabilities.machines))(
       shell,
     });
     /** Starts a run, and waits until it has printed "ready". */
-    async function serve(request: Omit<RunRequest, "id">, id = newRunId()): Promise<string> {
+    async function serve(request: Omit<RunRequest, "id">): Promise<string> {
+      const id = newRunId();
       await runner.start({ id, ...request });
       expect(await outputOf(runner, id, /ready/)).toMatchObject({ stdout: expect.stringContaining("ready") });
       return id;
@@ -104,6 +112,17 @@ describe.skipIf(skipWithout(capabilities.machines))(
     const show = (unit: string, property: string) =>
       machine.run(["systemctl", "show", "--value", `--property=${property}`, unit]);
     const sleepers = async () => (await machine.attempt(["pgrep", "--full", "^sleep 601"])).stdout;
+    const submit = async (script: string, needs = {}) =>
+      (await command<Job>("POST", "jobs", { script, needs, placement: { kind: "all" } })).id;
+    const reservations = async () => (await command<{ items: GpioView[] }>("GET", "gpio")).items;
+    const isHigh = async () => (await reservations())[0]?.observed.value?.level === "high";
+    async function ended(id: string): Promise<Job> {
+      const report = async () => {
+        const job = await command<Job>("GET", `jobs/${id}`);
+        return hasJobEnded(job) && job;
+      };
+      return waitFor("the job has ended", report, PATIENTLY);
+    }
 
     beforeAll(async () => {
       const [packageFile = ""] = await makePackages([ownArchitecture()]);
@@ -130,14 +149,11 @@ describe.skipIf(skipWithout(capabilities.machines))(
       describeProcessContract(name, underTest(shell));
 
       it("has systemd kill everything at the deadline, even if the supervisor is frozen", async () => {
-        const id = await serve(
-          {
-            program: shell("trap '' TERM; setsid sleep 601 & echo ready; wait"),
-            deadlineMs: clock.monotonic() + 10 * RUN_WITHIN_MS,
-          },
-          `${name}-frozen`,
-        );
-        await waitFor("the run has a process of its own session", sleepers, PATIENTLY);
+        const id = await serve({
+          program: shell("trap '' TERM; setsid sleep 601 & echo ready; wait"),
+          deadlineMs: clock.monotonic() + 10 * RUN_WITHIN_MS,
+        });
+        await waitFor("the run has left its session", async () => (await sleepers()) !== "", PATIENTLY);
         const watchdog = await show(unitOf(id), "WatchdogUSec");
         await runner.extend(id, clock.monotonic() + 3_000);
         await waitFor(
@@ -150,9 +166,12 @@ describe.skipIf(skipWithout(capabilities.machines))(
         if (existsSync(machine.path(`/run/pi-controller-jobs/${id}/status`))) {
           await machine.attempt(["systemctl", "kill", "--signal=CONT", unitOf(id)]);
         }
+        // Before `runner.wait`, which would also stop the unit.
+        await waitFor("the run's processes are gone", async () => (await sleepers()) === "", PATIENTLY);
+        // With cgroups v1 in a container, systemd may not notice that until it reloads, or its stop timeout is over.
+        await machine.run(["systemctl", "daemon-reload"]);
         expect(await runner.wait(id)).toMatchObject({ reason: "deadline" });
         expect(await outputOf(runner, id)).toMatchObject({ stdout: "ready\n" });
-        expect(await sleepers()).toBe("");
         expect(await machine.run(["journalctl", `--unit=${unitOf(id)}`])).not.toContain("timed out");
         const containers = () => machine.run(["podman", "ps", "--all", "--quiet", `--filter=name=${id}$`]);
         await waitFor("its container is removed", async () => (await containers()) === "", PATIENTLY);
@@ -230,19 +249,6 @@ describe.skipIf(skipWithout(capabilities.machines))(
       expect(await runToEnd(runner, { program, limits })).toMatchObject({ reason: "out-of-memory" });
     });
 
-    it("bounds the output of a run that prints without end while nobody reads it", async () => {
-      const id = await serve({ program: onHost("echo ready; exec yes") });
-      onTestFinished(() => runner.remove(id));
-      await waitFor(
-        "output is discarded",
-        async () => (await runner.readOutput(id, 200_000, 0)).skippedBytes > 0,
-        PATIENTLY,
-      );
-      await runner.stop(id);
-      await runner.wait(id);
-      expect(await runner.storedBytes(id)).toBeLessThan(2.1 * MIB);
-    });
-
     it("runs as root only while a file that nobody else can write allows it", async () => {
       onTestFinished(async () => void (await machine.run(["rm", SETTINGS])));
       const request = { program: onHost("id -u; id -g"), asRoot: true };
@@ -257,20 +263,39 @@ describe.skipIf(skipWithout(capabilities.machines))(
       await expect(runToEnd(runner, request)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
     });
 
+    it("keeps the peer and its pins working while jobs eat memory, disk and processes, and print without end", async () => {
+      const holder = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
+      await waitFor("the job has set its pin", isHigh, PATIENTLY);
+      const peerProcess = await show("pi-controller", "MainPID");
+
+      const printer = await submit("exec yes");
+      // Each asks for more than the default limit, but not for so much that it would hurt this computer.
+      const eaters = [
+        await submit("exec dd if=/dev/zero of=/dev/null bs=300M count=1"),
+        await submit("head -c 150M /dev/zero > file"),
+        await submit("for i in $(seq 300); do sleep 601 & done"),
+      ];
+      expect(await Promise.all(eaters.map(ended))).toMatchObject([
+        { state: "failed", reason: expect.stringContaining("memory") },
+        { state: "failed", latestRuns: [{ exitCode: 1 }] },
+        { state: "failed", latestRuns: [{ exitCode: 2 }] },
+      ]);
+      const isDiscarding = async () => {
+        const [run] = (await command<Job>("GET", `jobs/${printer}`)).latestRuns;
+        return run?.state === "running" && (await runner.readOutput(run.id, 200_000, 0)).skippedBytes > 0;
+      };
+      await waitFor("output is discarded", isDiscarding, PATIENTLY);
+
+      expect(await show("pi-controller", "MainPID")).toBe(peerProcess);
+      expect(await isHigh()).toBe(true);
+      for (const id of [printer, holder]) await command("POST", `jobs/${id}/cancel`, {});
+      const { latestRuns } = await ended(printer);
+      expect(await runner.storedBytes(latestRuns[0]?.id ?? "")).toBeLessThan(2.1 * MIB);
+      await waitFor("the pin is free", async () => (await reservations()).length === 0, PATIENTLY);
+    });
+
     it("lends a job its pin across a restart of the peer, and frees it when the job ends", async () => {
-      const script = `
-          set_high() { until curl -sf --unix-socket "$GPIO17_SOCKET" http://pin/ -X PUT -d high; do sleep 0.2; done; }
-          trap set_high INT
-          set_high
-          while :; do sleep 0.2; done`;
-      const needs = { pins: ["GPIO17"], pinSettings: { GPIO17: { mode: "output", onExpire: "low" } } };
-      const reservations = async () => (await command<{ items: GpioView[] }>("GET", "gpio")).items;
-      const isHigh = async () => (await reservations())[0]?.observed.value?.level === "high";
-      const { id } = await command<{ id: string }>("POST", "jobs", {
-        script,
-        needs,
-        placement: { kind: "all" },
-      });
+      const id = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
       await waitFor("the job has set its pin", isHigh, PATIENTLY);
 
       // This puts the pin back at its initial level.

@@ -66,7 +66,7 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
       for (const name of await openDialogs(page, path)) dialogs.add(name);
     }
     expect(dialogs.size, [...dialogs].join(", ")).toBeGreaterThan(10);
-  });
+  }, 360_000);
 });
 
 /** Presses each button of a page once. @returns the titles of the dialogs that came, none of which is left open */

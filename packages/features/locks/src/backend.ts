@@ -2,9 +2,8 @@ import type { CallContext } from "@pi-controller/procedures";
 import { type Clock, unlessLate } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { HeldLock } from "./contract/index.ts";
+import { RETRY_AFTER_MS } from "./limits.ts";
 import type { AcquireRequest, Lease, LeaseKey } from "./locks.ts";
-
-const RETRY_AFTER_MS = 1_000;
 
 /**
  * Port: where users' locks are kept, which is the mesh's voters or a Kubernetes cluster. Input is already validated and

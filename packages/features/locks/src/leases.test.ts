@@ -102,7 +102,10 @@ describe("a lock", () => {
     const lease = await mesh.hold("a");
     mesh.network.partition([["a"], ["b", "c"]]);
     await expect(mesh.renew("a", lease)).rejects.toMatchObject({ code: "UNAVAILABLE" });
-    await expect(mesh.acquire("a", { name: "other" })).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    await expect(mesh.acquire("a", { name: "other" })).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+      details: { retryAfterMs: 1_000 },
+    });
     await mesh.hold("b", { waitMs: 20_000 });
     expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
   });

@@ -5,6 +5,8 @@ export const DEFAULT_TTL_MS = 15_000;
 
 /** The longest wait of one `locks.acquire` call. Clients that want to wait longer call again. */
 export const MAX_WAIT_MS = 30_000;
+/** Suggested to clients when the voters have not decided a request. It tells them that the outage may pass. */
+export const RETRY_AFTER_MS = 1_000;
 
 export const MAX_HOLDER_LENGTH = 200;
 /** How many locks can be held at once. */

@@ -1,5 +1,6 @@
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { RETRY_AFTER_MS } from "../limits.ts";
 import type { KnownSet } from "../protocol/known-set.ts";
 import type { Operation, ReplyOf, RequestOf } from "../protocol/messages.ts";
 import type { Transport } from "../protocol/transport.ts";
@@ -89,5 +90,7 @@ export class Quorum {
 function undecided({ majority, replies, set }: Round<unknown>): MeshError {
   const answered = `${replies.size} of ${set.voters.length} lock voters answered`;
   const problem = replies.size < majority ? `Only ${answered}` : `${answered}, but no majority agrees yet`;
-  return new MeshError("UNAVAILABLE", `${problem}. See: pictl locks voters`);
+  return new MeshError("UNAVAILABLE", `${problem}. See: pictl locks voters`, {
+    retryAfterMs: RETRY_AFTER_MS,
+  });
 }

@@ -1,6 +1,7 @@
 import type { MeshContext } from "@pi-controller/feature";
 import { backoffMs, rendezvousOrder, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { RETRY_AFTER_MS } from "../limits.ts";
 import type { KnownSet } from "../protocol/known-set.ts";
 import { randomId } from "../protocol/random-id.ts";
 import type { LockTiming } from "../protocol/timing.ts";
@@ -53,7 +54,9 @@ export class SetChanger {
       await this.#founding;
     }
     if (known.current === undefined)
-      throw new MeshError("UNAVAILABLE", "The lock voters could not be chosen yet");
+      throw new MeshError("UNAVAILABLE", "The lock voters could not be chosen yet", {
+        retryAfterMs: RETRY_AFTER_MS,
+      });
     return known.current;
   }
 

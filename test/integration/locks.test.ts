@@ -10,6 +10,8 @@ import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts
 import { waitFor } from "../support/wait.ts";
 
 const PATIENT = { withinMs: 60_000, everyMs: 100 };
+const POLL = { timeout: PATIENT.withinMs, interval: PATIENT.everyMs };
+const UNDECIDED = [503, 504];
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
@@ -18,13 +20,29 @@ let b: PeerProcess;
 let c: PeerProcess;
 let env: NodeJS.ProcessEnv;
 
-const post = (peer: PeerProcess, name: string, verb: string, body: object = {}) =>
+const send = (peer: PeerProcess, name: string, verb: string, body: object = {}) =>
   peer.send("POST", `/api/v1/locks/${encodeURIComponent(name)}/${verb}`, body);
 
-async function hold(peer: PeerProcess, name: string): Promise<Grant> {
-  const answer = await post(peer, name, "acquire", { ttlMs: 120_000, waitMs: 8_000 });
-  expect(answer).toMatchObject({ status: 200 });
-  return answer.body as Grant;
+/** Repeats a request while the voters are too slow to decide it, as a client should. */
+function decided<Answer extends { readonly status: number }>(
+  request: () => Promise<Answer>,
+): Promise<Answer> {
+  const ask = async () => {
+    const answer = await request();
+    return UNDECIDED.includes(answer.status) ? undefined : answer;
+  };
+  return waitFor("the voters decide", ask, PATIENT);
+}
+
+const post = (...request: Parameters<typeof send>) => decided(() => send(...request));
+
+function hold(peer: PeerProcess, name: string): Promise<Grant> {
+  const acquire = async () => {
+    const { body, status } = await send(peer, name, "acquire", { ttlMs: 300_000, waitMs: 1_000 });
+    if (status !== 200) throw new Error(JSON.stringify(body));
+    return body as Grant;
+  };
+  return waitFor(`lock ${name} is granted`, acquire, PATIENT);
 }
 
 function pictl(...args: readonly string[]) {
@@ -40,13 +58,20 @@ function pictl(...args: readonly string[]) {
   return { child, output, ended };
 }
 
-/** Runs a command under a lock that ignores SIGTERM if told to, and that has started a process of its own. */
-async function startLocked(name: string, flags: readonly string[], prelude = "") {
-  const run = pictl("lock", name, ...flags, "--", "sh", "-c", `${prelude} sleep 300 & echo $!; wait`);
+/** Runs a command under a lock. It starts a child that ignores SIGTERM, if `isStubborn`. */
+async function startLocked(name: string, ttl: string, { isStubborn = false } = {}) {
+  const child = `${isStubborn ? 'trap "" TERM; ' : ""}echo $$; exec sleep 300`;
+  const run = pictl("lock", name, "--ttl", ttl, "--", "sh", "-c", `sh -c '${child}' & wait`);
   const pid = await waitFor("the command starts", () => /^(\d+)\n/.exec(run.output.stdout)?.[1], PATIENT);
-  const stat = `/proc/${pid}/stat`;
-  const isGone = () => !existsSync(stat) || readFileSync(stat, "utf8").includes(") Z ");
-  return { ...run, gone: () => waitFor("the command's own child is gone", isGone, PATIENT) };
+  return { ...run, isChildGone: () => hasEnded(pid) };
+}
+
+function hasEnded(pid: string): boolean {
+  try {
+    return readFileSync(`/proc/${pid}/stat`, "utf8").includes(") Z ");
+  } catch {
+    return true;
+  }
 }
 
 beforeAll(async () => {
@@ -68,10 +93,13 @@ it("stores nothing until a lock is used, and then lets any peer renew and releas
   expect([a, b, c].filter((peer) => existsSync(join(peer.dataDirectory, "lock-voter")))).toEqual([]);
 
   const { lease, token } = await hold(a, "garden/pump");
-  expect(await post(b, "garden/pump", "acquire")).toMatchObject({
-    status: 409,
-    body: { detail: "Lock garden/pump is held by admin" },
-  });
+  // Voters that were slow at first join later, and no test here is about a change of voters.
+  await expect
+    .poll(async () => (await a.request("/api/v1/lock-voters")).body, POLL)
+    .toMatchObject({ toleratedFailures: 1 });
+  await expect
+    .poll(() => send(b, "garden/pump", "acquire"), POLL)
+    .toMatchObject({ status: 409, body: { detail: "Lock garden/pump is held by admin" } });
   expect(await post(b, "garden/pump", "renew", { lease })).toMatchObject({ status: 200, body: { token } });
   expect(await post(c, "garden/pump", "release", { lease })).toMatchObject({ status: 204 });
   expect((await hold(c, "garden/pump")).token).toBeGreaterThan(token);
@@ -83,33 +111,41 @@ it("stores nothing until a lock is used, and then lets any peer renew and releas
 describe.concurrent("pictl lock", () => {
   it("waits for the lock, and passes on the token and the exit code", async () => {
     const { lease, token } = await hold(b, "deploy");
-    const run = pictl("lock", "deploy", "--", "sh", "-c", "echo $PI_CONTROLLER_FENCING_TOKEN; exit 42");
-    await waitFor("pictl waits", () => run.output.stderr.includes("held by admin. Waiting"), PATIENT);
+    const script = "echo $PI_CONTROLLER_FENCING_TOKEN; exit 42";
+    const run = pictl("lock", "deploy", "--ttl", "5m", "--", "sh", "-c", script);
+    await waitFor("pictl waits", () => run.output.stderr.includes("Waiting..."), PATIENT);
+    expect(run.output.stdout).toBe("");
     await post(b, "deploy", "release", { lease });
     const { code, stdout } = await run.ended;
     expect(code).toBe(42);
     expect(Number(stdout)).toBeGreaterThan(token);
-    expect(await b.request("/api/v1/locks/deploy")).toMatchObject({ status: 404 });
+    await waitFor(
+      "it is released",
+      async () => (await b.request("/api/v1/locks/deploy")).status === 404,
+      PATIENT,
+    );
   });
 
-  it("passes on a signal", async () => {
-    const run = await startLocked("signal", []);
+  it("passes on a signal, and kills a child that ignores it", async () => {
+    const run = await startLocked("signal", "5m", { isStubborn: true });
     run.child.kill("SIGTERM");
     expect(await run.ended).toMatchObject({ code: 143 });
+    expect(run.isChildGone()).toBe(true);
   });
 
-  it("kills a stubborn command when an admin revokes the lock, which is audited", async () => {
-    const run = await startLocked("stubborn", ["--ttl", "8s"], "trap '' TERM;");
-    expect(await post(b, "stubborn", "revoke")).toMatchObject({ status: 200, body: { isRevoked: true } });
-    expect(await run.ended).toMatchObject({ code: 6, stderr: expect.stringContaining("Lost lock stubborn") });
-    await run.gone();
+  // These two last a third of their TTL and nearly all of it. A busy machine must start the command well within that TTL.
+  it("stops the command when an admin revokes the lock, which is audited", async () => {
+    const run = await startLocked("revoked", "45s");
+    expect(await post(b, "revoked", "revoke")).toMatchObject({ status: 200, body: { isRevoked: true } });
+    expect(await run.ended).toMatchObject({ code: 6, stderr: expect.stringContaining("Lost lock revoked") });
+    expect(run.isChildGone()).toBe(true);
     expect(JSON.stringify((await b.request("/api/v1/audit")).body)).toContain("locks.revoke");
   });
 
   it("kills the command even if pictl itself is suspended", async () => {
-    const run = await startLocked("suspended", ["--ttl", "8s"]);
+    const run = await startLocked("suspended", "18s");
     run.child.kill("SIGSTOP");
-    await run.gone();
+    await waitFor("the command's child is gone", run.isChildGone, PATIENT);
     run.child.kill("SIGCONT");
     expect(await run.ended).toMatchObject({ code: 6 });
   });
@@ -129,15 +165,7 @@ it("keeps a lease while two of three voters are killed and one comes back", asyn
     PATIENT,
   );
   await Promise.all([b.kill("SIGKILL"), c.kill("SIGKILL")]);
-  expect(await post(a, "boiler", "renew", { lease })).toMatchObject({ status: 503 });
+  expect(UNDECIDED).toContain((await send(a, "boiler", "renew", { lease })).status);
   cleanup.peer(await b.again());
-  const renewed = await waitFor(
-    "a majority answers again",
-    async () => {
-      const answer = await post(a, "boiler", "renew", { lease });
-      return answer.status !== 503 && answer;
-    },
-    PATIENT,
-  );
-  expect(renewed).toMatchObject({ status: 200, body: { token } });
+  expect(await post(a, "boiler", "renew", { lease })).toMatchObject({ status: 200, body: { token } });
 });

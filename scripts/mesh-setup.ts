@@ -26,7 +26,7 @@ export interface MeshAccess {
 const TOKEN_DAYS = 30;
 const JOIN_TOKEN_HOURS = 24 * 30;
 const JOIN_TOKEN_USES = 1_000;
-const CLAIMED_WITHIN_MS = 30_000;
+const CLAIMED_WITHIN_MS = 90_000;
 const POLL_MS = 25;
 
 /** A password that nobody guesses and a person can type. */

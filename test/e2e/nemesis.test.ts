@@ -86,11 +86,13 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     );
     // The first use of locks chooses the voters, so that the faults hit a working set.
     await becomes("locks are granted", () => locks.useAllLocks(machines[0] as Machine));
+    const grantsBefore = locks.grants.length;
     for (const each of [watch, documents, pins, locks]) each.begin();
     await nemesis.carryOut(plan);
     log("all is well again");
     const healedMs = performance.now();
     await Promise.all([documents.end(), pins.end(), locks.end()]);
+    const grantsUnderFaults = locks.grants.length - grantsBefore;
     fail([...watch.violations, ...contradictions(pins)]);
 
     const leftMs = HEALED_WITHIN_MS - (performance.now() - healedMs);
@@ -139,11 +141,12 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     const refused = [...pins.refused].map(([code, count]) => `${count} ${code}`).join(", ");
     console.log(`${plan.length} faults; ${documents.summary}.`);
     console.log(`${pins.grants.length} grants, ${pins.writes.length} writes to pins; ${refused}.`);
-    console.log(`${locks.grants.length} grants of locks, which Porcupine accepts.`);
+    console.log(`${grantsUnderFaults} grants of locks during the faults; Porcupine accepts the history.`);
     console.log(`${watch.summary}.`);
     // Otherwise nothing was put to the test.
     expect(pins.grants.length).toBeGreaterThan(SECONDS / 4);
     expect(pins.writes.length).toBeGreaterThan(SECONDS / 4);
+    expect(grantsUnderFaults).toBeGreaterThan(SECONDS / 10);
   });
 });
 

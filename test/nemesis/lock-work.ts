@@ -39,7 +39,7 @@ export class LockWork {
   /** Acquires and releases each lock through a machine. @returns whether all were granted */
   async useAllLocks(through: Machine): Promise<boolean> {
     for (const name of LOCKS) {
-      const held = await this.#acquire(through, name);
+      const held = await this.#acquire(through, name, LONGEST_TTL_MS);
       if (held === undefined) return false;
       await this.#release(through, held);
     }
@@ -49,7 +49,8 @@ export class LockWork {
   async #turn(): Promise<void> {
     const random = this.#random;
     await this.#loops.pause(200 + randomInteger(random, 400));
-    const held = await this.#acquire(this.#anyMachine(), pick(random, LOCKS) ?? "");
+    const ttlMs = SHORTEST_TTL_MS + randomInteger(random, LONGEST_TTL_MS - SHORTEST_TTL_MS);
+    const held = await this.#acquire(this.#anyMachine(), pick(random, LOCKS) ?? "", ttlMs);
     if (held === undefined) return;
     // A former holder that slept through the end of its lease must not get the lock back.
     const sleeper = this.#abandoned.findLast(({ grant }) => grant.name === held.grant.name);
@@ -62,8 +63,7 @@ export class LockWork {
     else this.#abandoned.push(held);
   }
 
-  async #acquire({ client }: Machine, name: string): Promise<Held | undefined> {
-    const ttlMs = SHORTEST_TTL_MS + randomInteger(this.#random, LONGEST_TTL_MS - SHORTEST_TTL_MS);
+  async #acquire({ client }: Machine, name: string, ttlMs: number): Promise<Held | undefined> {
     const sentMs = performance.now();
     const answer = await unlessFailed(client.call(acquireLock, { name, ttlMs }));
     if (answer === undefined) return undefined;

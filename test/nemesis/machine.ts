@@ -6,16 +6,15 @@ import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import type { SettableClock } from "../support/fake-time.ts";
 import type { Host } from "../support/namespaces.ts";
 import { PeerProcess } from "../support/peer-process.ts";
+import { cpuWaitMs } from "./cpu-wait.ts";
 import type { LoopDisk } from "./loop-disk.ts";
-import { type ApiCall, recordingFetch } from "./recording-fetch.ts";
+import { type ApiCall, REQUEST_TIMEOUT_MS, recordingFetch } from "./recording-fetch.ts";
 
 /** As by default; each machine has a network of its own. */
 const FLAGS = ["--listen", "0.0.0.0", "--port", "8080", "--mesh-port", "4101"];
 const API = "http://127.0.0.1:8080";
 /** Others start at the same time, on two cores perhaps. */
 const START_WITHIN_MS = 90_000;
-/** More than the peer takes for anything: that it gives up by itself is looked at. */
-const TIMEOUT_MS = 12_000;
 
 export interface MachineParts {
   readonly name: string;
@@ -107,8 +106,12 @@ export class Machine {
     this.#client = createClient({
       baseUrl: API,
       credentials: { bearer: access.apiToken },
-      timeoutMs: TIMEOUT_MS,
-      fetch: recordingFetch(this.host, (call) => this.#onCall(this, call)),
+      timeoutMs: REQUEST_TIMEOUT_MS,
+      fetch: recordingFetch(
+        this.host,
+        () => cpuWaitMs(this.peer.pid) + cpuWaitMs(process.pid),
+        (call) => this.#onCall(this, call),
+      ),
     });
   }
 

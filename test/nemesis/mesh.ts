@@ -11,7 +11,7 @@ import { LoopDisk } from "./loop-disk.ts";
 import { Machine, type MachineParts } from "./machine.ts";
 
 const DISK_MEGABYTES = 64;
-const ALIVE_WITHIN_MS = 30_000;
+const ALIVE_WITHIN_MS = 90_000;
 
 /** Machines that are one mesh, found by multicast, each with a network, a disk and a clock of its own. */
 export async function startMachines(

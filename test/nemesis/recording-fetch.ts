@@ -5,23 +5,38 @@ export interface ApiCall {
   readonly what: string;
   readonly sentMs: number;
   readonly endedMs: number;
+  /** How much of that time the peer or the test spent waiting for a core. */
+  readonly cpuWaitMs: number;
   /** HTTP status; undefined when no answer came. */
   readonly status: number | undefined;
   readonly error: string | undefined;
 }
 
-/** A `fetch` for the client library that asks on a host, and tells of every request when it has ended. */
-export function recordingFetch(host: Host, onCall: (call: ApiCall) => void): typeof fetch {
+/** Far more than a peer may take, so that a request that hangs stands out even on a busy machine. */
+export const REQUEST_TIMEOUT_MS = 30_000;
+
+/**
+ * A `fetch` for the client library that asks on a host, and tells of every request when it has ended.
+ *
+ * @param cpuWaitMs reads the counter behind `ApiCall.cpuWaitMs`
+ */
+export function recordingFetch(
+  host: Host,
+  cpuWaitMs: () => number,
+  onCall: (call: ApiCall) => void,
+): typeof fetch {
   return async (input, init = {}) => {
     const url = input instanceof Request ? input.url : String(input);
     const { method = "GET", body } = init;
     const sentMs = performance.now();
+    const waitedMs = cpuWaitMs();
     const what = `${method} ${new URL(url).pathname}`;
     const ended = (status: number | undefined, error: string | undefined) =>
-      onCall({ what, sentMs, endedMs: performance.now(), status, error });
+      onCall({ what, sentMs, endedMs: performance.now(), cpuWaitMs: cpuWaitMs() - waitedMs, status, error });
     try {
       const answer = await host.fetchJson(url, {
         method,
+        timeoutMs: REQUEST_TIMEOUT_MS,
         headers: Object.fromEntries(new Headers(init.headers)),
         ...(typeof body === "string" ? { body } : {}),
       });

@@ -5,7 +5,7 @@ import type { ApiCall } from "./recording-fetch.ts";
 const POLL_MS = 1_000;
 /** Nobody who runs and can be reached may be reported dead for longer. */
 const MOST_DEAD_MS = 30_000;
-/** A peer spends 8 s at most on a request; the rest is for two cores that are busy with other things. */
+/** A peer spends 8 s at most on a request, and the rest is for its transport. Time spent waiting for a core does not count. */
 const MOST_REQUEST_MS = 9_500;
 const MOST_RESIDENT_MEGABYTES = 400;
 const MOST_OPEN_FILES = 200;
@@ -50,9 +50,9 @@ export class Watch {
     this.#calls++;
     // Only a peer that nothing was done to meanwhile has no excuse.
     if (machine.calmSinceMs > call.sentMs) return;
-    const tookMs = call.endedMs - call.sentMs;
+    const tookMs = call.endedMs - call.sentMs - call.cpuWaitMs;
     this.#most.requestMs = Math.max(this.#most.requestMs, tookMs);
-    const took = `after ${tookMs.toFixed(0)} ms`;
+    const took = `after ${tookMs.toFixed(0)} ms, plus ${call.cpuWaitMs.toFixed(0)} ms of waiting for a core`;
     if (call.status === undefined) {
       this.violations.add(`${machine.name} did not answer ${call.what} ${took}: ${call.error}`);
     } else if (tookMs > MOST_REQUEST_MS) {

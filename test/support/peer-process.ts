@@ -42,12 +42,13 @@ export interface PeerProcessOptions {
 }
 
 export type JsonAnswer = ApiAnswer;
-export type JsonRequest = ApiRequest;
+/** `timeoutMs` is 10 s by default. */
+export type JsonRequest = ApiRequest & { readonly timeoutMs?: number };
 export type FetchJson = (url: string, init?: JsonRequest) => Promise<JsonAnswer>;
 
 /** Asks an API over the network of this process. */
 export const fetchJson: FetchJson = async (url, init) => {
-  const answer = await fetch(url, { ...init, signal: AbortSignal.timeout(10_000) });
+  const answer = await fetch(url, { ...init, signal: AbortSignal.timeout(init?.timeoutMs ?? 10_000) });
   const text = await answer.text();
   return {
     status: answer.status,

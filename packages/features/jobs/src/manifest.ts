@@ -21,6 +21,9 @@ export const manifest = defineManifest({
     "jobs.job.expired": meshEvent({ ...job, reason: z.string() }, ({ name, reason }) =>
       bad(`gave up on job ${name}: ${reason}`),
     ),
+    "jobs.job.suspended": meshEvent({ ...job, reason: z.string() }, ({ name, reason }) =>
+      bad(`suspended job ${name}: ${reason}`),
+    ),
     "jobs.job.clock-corrected": meshEvent(job, ({ name }) =>
       warning(`found that the clock went back, and continues the schedule of job ${name} from now`),
     ),

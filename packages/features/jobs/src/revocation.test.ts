@@ -30,11 +30,25 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
     const mesh = await revokedAfterStart({ service: true });
     const { runner } = mesh.node("pi-a");
     expect([mesh.started.length, runner.running.length]).toEqual([1, 0]);
+    expect(await mesh.job(id)).toMatchObject({ state: "waiting", reason: REVOKED });
     expect((await mesh.runs(id)).length).toBeLessThan(10);
     await mesh.call(resumeJob, { id });
     await mesh.clock.advance(10_000);
     expect(runner.running).toHaveLength(1);
   });
+});
+
+it("says at once, and only once, that a revocation has suspended a nightly job", async () => {
+  const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
+  await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
+  await mesh.clock.advance(60_000);
+  mesh.signers.nodeRevokedAtMs = mesh.clock.now();
+  expect(await mesh.job(id)).toMatchObject({ state: "waiting", reason: REVOKED });
+  await mesh.clock.advance(30_000);
+  expect(mesh.events.filter(({ type }) => type === "jobs.job.suspended")).toHaveLength(1);
+  await mesh.call(resumeJob, { id });
+  await mesh.clock.advance(1_000);
+  expect(await mesh.job(id)).toMatchObject({ state: "scheduled", reason: null });
 });
 
 it("signs an active job again on resume only once its signature has ended", async () => {

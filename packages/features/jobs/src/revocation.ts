@@ -1,9 +1,15 @@
 // A stolen node can sign for the users who have logged in on it, so no job outlives the node on which it was signed.
+import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { JobStore } from "./history/job-store.ts";
+import type { Journal } from "./history/journal.ts";
+import type { Members } from "./members.ts";
 import type { AcceptedJob } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 
 type Context = Pick<SchedulerContext, "evidence">;
+
+const CHECK_EVERY_MS = 10_000;
 
 export const REVOKED =
   "the job was signed on a node that is no longer a member; resume it or submit it again";
@@ -15,4 +21,55 @@ export function isRevoked({ evidence }: Context, { signed }: AcceptedJob): boole
 /** @throws MeshError UNAUTHENTICATED */
 export function demandNotRevoked(context: Context, job: AcceptedJob): void {
   if (isRevoked(context, job)) throw new MeshError("UNAUTHENTICATED", REVOKED);
+}
+
+export interface RevocationWatchComponents
+  extends Pick<SchedulerContext, "clock" | "evidence" | "logger" | "nodes"> {
+  readonly journal: Pick<Journal, "emit">;
+  readonly members: Pick<Members, "inOrderFor">;
+  readonly store: Pick<JobStore, "standingJobs">;
+}
+
+/** Announces the schedules and services that a revocation has stopped, so that users need not wait for a run to fail. */
+export class RevocationWatch {
+  readonly #components: RevocationWatchComponents;
+  readonly #timer: SingleTimer;
+  /** The signatures that were revoked at the last check. */
+  #known = new Set<string>();
+  #isStopped = false;
+
+  constructor(components: RevocationWatchComponents) {
+    this.#components = components;
+    this.#timer = new SingleTimer(components.clock, () => {
+      try {
+        this.#check();
+      } catch (error) {
+        components.logger.warn({ error }, "Could not check who signed the schedules and services");
+        this.ensure();
+      }
+    });
+  }
+
+  /** Watches for as long as there is an active standing job. */
+  ensure(): void {
+    if (!this.#isStopped) this.#timer.ensure(CHECK_EVERY_MS);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.cancel();
+  }
+
+  #check(): void {
+    const { journal, members, nodes, store } = this.#components;
+    const active = store.standingJobs().filter(({ state }) => state === "active");
+    const revoked = active.filter((job) => isRevoked(this.#components, job));
+    for (const job of revoked.filter(({ signed }) => !this.#known.has(signed.signature))) {
+      // Every node has the job, and one event is enough.
+      if (members.inOrderFor(job.id)[0] === nodes.self)
+        journal.emit(job, "jobs.job.suspended", { job: job.id, name: job.spec.name, reason: REVOKED });
+    }
+    this.#known = new Set(revoked.map(({ signed }) => signed.signature));
+    if (active.length > 0) this.ensure();
+  }
 }

@@ -24,6 +24,7 @@ import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import { type Handlers, Peers } from "./peers.ts";
 import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
+import { RevocationWatch } from "./revocation.ts";
 import type { Runner } from "./runner/runner.ts";
 import { StandingJobs } from "./standing-jobs.ts";
 
@@ -50,6 +51,7 @@ export class Scheduler implements Service {
   readonly #executor: Executor;
   readonly #custodian: Custodian;
   readonly #standing: StandingJobs;
+  readonly #revocations: RevocationWatch;
   readonly #subscriptions = new Subscriptions();
 
   constructor(context: SchedulerContext, ports: SchedulerPorts) {
@@ -70,6 +72,7 @@ export class Scheduler implements Service {
     this.#executor = new Executor({ ...parts, onRoom: () => this.#custodian.offerWaitingJobs() });
     this.#custodian = new Custodian(parts);
     this.#standing = new StandingJobs(parts);
+    this.#revocations = new RevocationWatch(parts);
     const handlers = this.#handlers(admission);
 
     const submissions = new Submissions({
@@ -100,6 +103,7 @@ export class Scheduler implements Service {
     this.#executor.start();
     this.#custodian.start();
     this.#standing.start();
+    if (this.standingJobs().length > 0) this.#revocations.ensure();
     if (database.exists()) this.#retention.pruneSoon();
   }
 
@@ -107,6 +111,7 @@ export class Scheduler implements Service {
   async stop(): Promise<void> {
     this.#subscriptions.end();
     this.api.followers.stop();
+    this.#revocations.stop();
     await Promise.all([this.#standing.stop(), this.#custodian.stop(), this.#executor.stop()]);
     await this.#retention.stop();
   }
@@ -150,7 +155,9 @@ export class Scheduler implements Service {
     });
   }
 
-  #attend({ id, state }: AcceptedJob, duties: readonly Duty[]): void {
+  #attend(job: AcceptedJob, duties: readonly Duty[]): void {
+    const { id, state } = job;
+    if (isStanding(job)) this.#revocations.ensure();
     if (duties.includes("execution")) this.#executor.attend(id);
     else this.#executor.wake(id);
     if (duties.includes("custody")) this.#custodian.attend(id);

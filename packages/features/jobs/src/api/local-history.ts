@@ -9,6 +9,7 @@ import type { Account, findAtNode, followAtNode, listAtNode, News, readAtNode } 
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
 import type { RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
+import { isRevoked, REVOKED } from "../revocation.ts";
 import type { Runner } from "../runner/runner.ts";
 
 /** Of about 64 KiB each, in one answer. */
@@ -23,7 +24,7 @@ interface Reading<Result> {
   readonly open: ReadonlyMap<RunRecord, string>;
 }
 
-export interface LocalHistoryComponents extends Pick<SchedulerContext, "clock" | "nodes"> {
+export interface LocalHistoryComponents extends Pick<SchedulerContext, "clock" | "evidence" | "nodes"> {
   readonly runner: Pick<Runner, "readOutput">;
   readonly store: JobStore;
 }
@@ -176,7 +177,8 @@ export class LocalHistory {
   }
 
   #accountOf(job: AcceptedJob, runs: RunRecord[]): Account {
-    const waitingReason = this.#components.store.waitingReason(job.id);
+    const isSuspended = isStanding(job) && isRevoked(this.#components, job);
+    const waitingReason = isSuspended ? REVOKED : this.#components.store.waitingReason(job.id);
     return { summary: summaryOf(job), waitingReason, runs: job.state === "deleted" ? [] : runs };
   }
 }

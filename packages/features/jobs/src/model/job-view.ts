@@ -57,7 +57,7 @@ function statusOf(facts: JobFacts, latest: readonly RunRecord[]): Status {
   if (summary.state === "paused") return { state: "paused", reason: null };
   if (latest.some(({ state }) => state === "running")) return { state: "running", reason: null };
   const waiting = latest.filter(({ state }) => state === "waiting");
-  if (waiting.length > 0) return { state: "waiting", reason: reasonsOf(waiting) };
+  if (waiting.length > 0) return { state: "waiting", reason: reasonsOf(waiting) || waitingReason };
   if (summary.state !== "active") return { state: "cancelled", reason: null };
   if (summary.kind === "once") return outcomeOf(facts, latest);
   const isIdle = summary.kind === "schedule" && waitingReason === null;

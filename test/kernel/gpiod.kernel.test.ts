@@ -29,7 +29,7 @@ describeGpioDriverContract("the kernel's GPIO", async () => {
     drive: (line, level) => (level === null ? undefined : chip.setPull(line, pullTo(level))),
     level: (line) => (chip.readValue(line) === 1 ? "high" : "low"),
     async takeElsewhere(line) {
-      await other.start(AbortSignal.timeout(1_000));
+      await other.start(new AbortController().signal);
       await other.configure(new Map([[line, input]]));
       return { consumer: "pi-controller", release: () => other.stop() };
     },
@@ -46,7 +46,7 @@ describe("the kernel's GPIO", () => {
   async function started(chip?: string) {
     const driver = make(chip);
     drivers.push(driver);
-    await driver.start(AbortSignal.timeout(1_000));
+    await driver.start(new AbortController().signal);
     const edges: Parameters<Parameters<typeof driver.observe>[0]>[0][number][] = [];
     driver.observe((more) => edges.push(...more));
     return { driver, edges };
@@ -70,11 +70,12 @@ describe("the kernel's GPIO", () => {
     await driver.configure(new Map([[5, input]]));
     const before = process.hrtime.bigint();
     chip.setPull(5, "pull-up");
+    // The simulated chip interrupts a moment after the write. Block the event loop, so the edge is fetched only later.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
     const after = process.hrtime.bigint();
     await soon(() => edges.length).toBe(1);
-    // The interrupt of the simulated chip may come a moment after the write that caused it.
     expect(edges[0]?.timestampNs).toBeGreaterThan(before);
-    expect(edges[0]?.timestampNs).toBeLessThan(after + 50_000_000n);
+    expect(edges[0]?.timestampNs).toBeLessThan(after);
   });
 
   it("counts the edges that nobody could fetch in time, and loses no others", async () => {
@@ -129,7 +130,7 @@ describe("the kernel's GPIO", () => {
     const levels = () => [5, 17, 22, 27].map((line) => chip.readValue(line));
     const high = { ...output, level: "high" } as const;
     const before = make(HEADER_LABELS.pi4, store);
-    await before.start(AbortSignal.timeout(1_000));
+    await before.start(new AbortController().signal);
     await before.configure(new Map([5, 17, 22].map((line) => [line, high])));
     await before.configure(new Map([[27, { ...output, activeLow: true }]]));
     await before.release(22, "input");
@@ -138,7 +139,7 @@ describe("the kernel's GPIO", () => {
 
     const after = make(HEADER_LABELS.pi4, store);
     drivers.push(after);
-    await after.start(AbortSignal.timeout(1_000));
+    await after.start(new AbortController().signal);
     expect(kept).toEqual([]);
     await after.configure(new Map([[5, high]]));
     expect(levels()).toEqual([1, 1, 0, 1]);
@@ -190,7 +191,7 @@ describe("the kernel's GPIO", () => {
     const spent = process.cpuUsage(before);
     expect(spent.user + spent.system).toBeLessThan(150_000);
     await driver.stop();
-    await expect(driver.start(AbortSignal.timeout(1_000))).rejects.toMatchObject({
+    await expect(driver.start(new AbortController().signal)).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
     });
   });

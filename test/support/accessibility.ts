@@ -12,8 +12,9 @@ const source = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe
 export async function expectAccessible(page: Page, step: string): Promise<void> {
   // What fades in is not yet as dark as it will be.
   await page.evaluate("Promise.allSettled(document.getAnimations().map((animation) => animation.finished))");
+  if (await page.evaluate<boolean>('typeof axe === "undefined"')) await page.evaluate(`${source}; undefined`);
   const violations = await page.evaluate<string[]>(
-    `${source}; axe.run(document, { resultTypes: ["violations"] }).then(({ violations }) =>
+    `axe.run(document, { resultTypes: ["violations"] }).then(({ violations }) =>
        violations.map(({ id, nodes }) => id + ": " + nodes.slice(0, 3).map(({ target }) => target.join(" ")).join(", ")))`,
   );
   expect(violations, `axe-core on ${step}`).toEqual([]);

@@ -1,4 +1,4 @@
-import { chmodSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { expect } from "vitest";
@@ -18,6 +18,15 @@ const CHROMIUM_FLAGS = [
   "--disable-component-update",
   "--disable-sync",
 ];
+/** Parts of Chromium's own window that are web pages. Loading them costs each new window two seconds of CPU time. */
+const UNUSED_FEATURES = [
+  "InitialWebUI",
+  "PreloadTopChromeWebUI",
+  "WebUIOmniboxAimPopup",
+  "WebUIOmniboxFullPopup",
+  "WebUIOmniboxPopup",
+  "WebUIReloadButton",
+];
 const DESKTOP = { width: 1280, height: 900 };
 const PHONE = { width: 360, height: 740 };
 
@@ -36,7 +45,7 @@ export interface TestPage {
 /** Starts Chromium with the web UI built: on this machine, or on a host of a test's network. */
 export async function launchBrowser(cleanup: Cleanup, host?: Host): Promise<Browser> {
   await buildUi();
-  const executablePath = host === undefined ? (chromiumPath ?? "") : wrapperScript(cleanup, host);
+  const executablePath = wrapperScript(cleanup, host);
   const browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS });
   cleanup.add(() => browser.close());
   return browser;
@@ -111,10 +120,22 @@ export async function expectFits(page: Page, step: string): Promise<void> {
   await page.setViewportSize(before);
 }
 
-/** Playwright starts one program; this one starts Chromium on the host, and hands on the pipes it is driven by. */
-function wrapperScript(cleanup: Cleanup, host: Host): string {
-  const script = join(cleanup.temporaryDirectory(), "chromium");
-  writeFileSync(script, `#!/bin/sh\nexec ${host.wrapper.join(" ")} "${chromiumPath ?? ""}" "$@"\n`);
-  chmodSync(script, 0o755);
-  return script;
+/**
+ * Writes the program that Playwright starts. It runs Chromium, on the host if there is one, and extends Playwright's
+ * `--disable-features`, because a second such flag would replace the first.
+ *
+ * @returns its path
+ */
+function wrapperScript(cleanup: Cleanup, host: Host | undefined): string {
+  const path = join(cleanup.temporaryDirectory(), "chromium");
+  const script = `#!/bin/sh
+for flag; do
+  shift
+  case $flag in --disable-features=*) flag=$flag,${UNUSED_FEATURES.join(",")} ;; esac
+  set -- "$@" "$flag"
+done
+exec ${host?.wrapper.join(" ") ?? ""} "${chromiumPath ?? ""}" "$@"
+`;
+  writeFileSync(path, script, { mode: 0o755 });
+  return path;
 }

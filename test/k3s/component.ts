@@ -39,7 +39,11 @@ export function startComponent(machine: Machine, options: ComponentOptions): voi
   const logFile = componentLog(machine, name);
   const output = openSync(logFile, "a", 0o600);
   // Without NOTIFY_SOCKET: only this process may tell systemd that K3s is ready.
-  const env = { PATH: [...path, ...machine.programDirectories, process.env.PATH].join(":") };
+  const env = {
+    PATH: [...path, ...machine.programDirectories, process.env.PATH].join(":"),
+    // Tests have more memory than CPU time, so these Go programs collect garbage less often.
+    GOGC: "400",
+  };
   const command = ["--pdeathsig", "KILL", machine.program(program), ...argumentsOf(options)];
   const child = spawn("setpriv", command, { cwd, env, stdio: ["ignore", output, output] });
   closeSync(output);

@@ -117,7 +117,8 @@ describe("a peer whose files are damaged", () => {
     const sent = await fetch(`${victim.peer.url()}/api/v1/k3s-releases/v1.37.2+k3s1/k3s-arm64`, {
       method: "PUT",
       headers: bearer(access),
-      body: k3sProgram(),
+      // Three pieces of the file store, and small enough to copy for every case.
+      body: k3sProgram(2_500_000),
     });
     expect(sent.status).toBe(201);
     const { node } = (await victim.ask("/api/v1/session")).body as SessionStatus;

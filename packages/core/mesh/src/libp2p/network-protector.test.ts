@@ -1,7 +1,8 @@
 import type { ConnectionProtector, MessageStream } from "@libp2p/interface";
 import { byteStream, multiaddrConnectionPair } from "@libp2p/utils";
 import { type Random, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
-import { describe, expect, it } from "vitest";
+import { Uint8ArrayList } from "uint8arraylist";
+import { describe, expect, it, vi } from "vitest";
 import type { NetworkKeys } from "../gating/ports.ts";
 import { beginCipher, HELLO_BYTES, recogniseKey, SALT_BYTES } from "./network-cipher.ts";
 import { networkProtector } from "./network-protector.ts";
@@ -52,6 +53,15 @@ describe("networkProtector", () => {
       expect(arrived[1], `seed ${seed}`).toEqual(back);
     },
   );
+
+  it("passes on the parts of a message as one write", async () => {
+    const [outbound] = multiaddrConnectionPair();
+    const protector = protectorOf({ accepted: () => [], dialling: () => keyOf(1) });
+    const connection = await protector.protect(outbound);
+    const send = vi.spyOn(outbound, "send");
+    connection.send(new Uint8ArrayList(new Uint8Array(2), new Uint8Array(30)));
+    expect(send.mock.calls).toEqual([[expect.any(Uint8Array)]]);
+  });
 
   it("asks for the key of the peer that is dialled", async () => {
     const peer = "12D3KooWGZaFe49yE1nV7J1WTLw5rzVJbTEkrYBqo9SyeM4WaGCG";

@@ -157,8 +157,8 @@ class EncipheredConnection extends AbstractMultiaddrConnection {
   }
 
   sendData(data: Uint8ArrayList): { sentBytes: number; canSendMore: boolean } {
-    const enciphered = new Uint8ArrayList();
-    for (const part of data) enciphered.append(this.#outgoing.update(part));
+    // The TCP transport writes each part separately, so the two bytes of Noise's length would be a packet of their own.
+    const enciphered = this.#outgoing.update(data.subarray());
     return { sentBytes: data.byteLength, canSendMore: this.#connection.send(enciphered) };
   }
 

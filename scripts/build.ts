@@ -21,6 +21,7 @@ import {
   fewMediaTypes,
   levelAddonBesideBundle,
   locksOfOneProcess,
+  oneErrorOfNoise,
   sha256OfNode,
   systemOfSystemInformation,
 } from "./bundle-plugins.ts";
@@ -131,6 +132,7 @@ export async function buildPeer(): Promise<void> {
       fewMediaTypes,
       locksOfOneProcess,
       sha256OfNode,
+      oneErrorOfNoise,
       systemOfSystemInformation,
     ],
     define: {

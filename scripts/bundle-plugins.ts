@@ -1,5 +1,5 @@
 // What the bundle does differently from the sources, each to spare a small machine memory and start-up time.
-import { copyFileSync, mkdirSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { builtinModules, createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
@@ -109,6 +109,19 @@ export const sha256OfNode: Plugin = {
         'import { createHash } from "node:crypto"; export const digest = (data) => createHash("sha256").update(data).digest();',
       loader: "js",
     }));
+  },
+};
+
+/** Noise ends every read by throwing and catching an error. Reusing one spares each packet a stack trace. */
+export const oneErrorOfNoise: Plugin = {
+  name: "one-error-of-noise",
+  setup(build) {
+    build.onLoad({ filter: /@libp2p\/noise\/dist\/src\/encoder\.js$/ }, ({ path }) => {
+      const source = readFileSync(path, "utf8");
+      const error = "RangeError('Could not decode int16BE')";
+      if (!source.includes(error)) throw new Error(`${path} no longer throws ${error}`);
+      return { contents: `const tooShort = ${error};\n${source.replace(error, "tooShort")}`, loader: "js" };
+    });
   },
 };
 

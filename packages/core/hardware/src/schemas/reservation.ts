@@ -127,6 +127,8 @@ export const reservationRecordSchema = z.object({
    * is set. Left out if there is no end.
    */
   uptimeEnd: z.object({ bootId: z.string().max(64), endsAtMs: z.number().nonnegative() }).optional(),
+  /** The id of the boot during which it was requested, if a reboot ends it, as it does for the pins of a job. */
+  onlyInBoot: z.string().max(64).optional(),
   /** The last value written with `keep`; null if there was none since the grant or the last emergency stop. */
   desired: gpioValueSchema.nullable(),
   /** There has been an emergency stop since the grant. Unless a value was kept after it, a restart leaves the pin safe. */

@@ -44,7 +44,11 @@ describe("JobPins", () => {
     const env = await pins.hold({ id: "a", jobName: "water", needs }, ada);
     expect(Object.keys(env)).toEqual(["GPIO17_SOCKET", "GPIO18_SOCKET", "I2C_1_SOCKET", "SPI_0_1_SOCKET"]);
     expect(records.get("GPIO17")).toMatchObject({ mode: { kind: "output" }, onExpire: "low", keep: false });
-    expect(records.get("GPIO18")).toMatchObject({ mode: { kind: "input" }, onExpire: "input" });
+    expect(records.get("GPIO18")).toMatchObject({
+      mode: { kind: "input" },
+      onExpire: "input",
+      endsAtReboot: true,
+    });
 
     await pins.stop();
     expect([records.size, sockets.size]).toEqual([5, 0]);

@@ -18,7 +18,7 @@ type Reserved = { readonly record: ReservationRecord };
 /** Port: the owner of this node's pins. Every method throws MeshError. */
 export interface PinOwnerPort {
   list(ids: undefined, origin: CallOrigin): Promise<readonly Reserved[]>;
-  reserve(request: Request, origin: CallOrigin): Promise<Reserved>;
+  reserve(request: Request & { readonly endsAtReboot: boolean }, origin: CallOrigin): Promise<Reserved>;
   release(
     id: ReservationId,
     options: { readonly token: FencingToken | undefined; readonly force: boolean },
@@ -71,7 +71,8 @@ export class JobPins {
     try {
       const held = new Set((await this.#reservationsOf(run.id)).map(({ name }) => name));
       for (const request of requestsOf(run).filter(({ name }) => !held.has(name))) {
-        await owner.reserve(request, originOf(run.id, signer));
+        // Otherwise the pins of a run that a power cut has ended would be driven again.
+        await owner.reserve({ ...request, endsAtReboot: true }, originOf(run.id, signer));
       }
       return await this.resume(run.id);
     } catch (error) {
@@ -147,7 +148,6 @@ function requestsOf({ id, jobName, needs }: RunWithPins): readonly Request[] {
       mode: { kind, ...(kind === "input" ? { edges: "both" } : {}), ...electrical },
       onExpire,
       ttlMs: null,
-      // A kept value would come back after a reboot, which the run does not survive.
       keep: false,
     });
   });

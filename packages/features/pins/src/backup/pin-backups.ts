@@ -106,7 +106,10 @@ function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPar
           .node(node)
           .collection(reservationsCollection)
           .all()
-          .filter(({ state, ttlMs }) => state === "granted" && ttlMs === null)
+          .filter(
+            ({ onlyInBoot, state, ttlMs }) =>
+              state === "granted" && ttlMs === null && onlyInBoot === undefined,
+          )
           .map((record) => ({ ...record, node })),
       ),
   };

@@ -3,7 +3,6 @@ import type {
   EmergencyStop,
   I2cTransaction,
   ReservationId,
-  ReservationRequest,
   SpiTransaction,
 } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, demand, Idempotency } from "@pi-controller/procedures";
@@ -11,6 +10,7 @@ import { MeshError, type Verb } from "@pi-controller/schema";
 import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
 import type { StopRequest } from "../contract/schemas/safety.ts";
 import { reserve } from "./granting/granting.ts";
+import type { OwnRequest } from "./granting/own-request.ts";
 import { release, renew, transfer } from "./leases/handover.ts";
 import type { OwnerParts } from "./parts.ts";
 import type {
@@ -75,7 +75,7 @@ export class OwnerRequests implements PinOwner {
       .sort((one, other) => (one.record.id < other.record.id ? -1 : 1));
   }
 
-  async reserve(request: Omit<ReservationRequest, "node">, context: CallOrigin): Promise<OwnedReservation> {
+  async reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation> {
     const { queue } = this.#parts;
     this.#demandReady();
     demandRight(context.requester, "create", request.namespace);

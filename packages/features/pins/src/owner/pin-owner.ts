@@ -7,7 +7,6 @@ import {
   type NodeGpio,
   observedSchema,
   type ReservationId,
-  type ReservationRequest,
   reservationIdSchema,
   reservationRecordSchema,
   type SpiTransaction,
@@ -18,6 +17,7 @@ import * as z from "zod";
 import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
 import type { StopRequest } from "../contract/schemas/safety.ts";
 import { gpioBatchSchema } from "../contract/schemas/writes.ts";
+import type { OwnRequest } from "./granting/own-request.ts";
 
 /** A reservation as its owner reports it. */
 export const ownedReservationSchema = z.object({
@@ -67,7 +67,7 @@ export interface PinOwner {
    *
    * @throws ALREADY_EXISTS if the resource is taken and the request does not wait
    */
-  reserve(request: Omit<ReservationRequest, "node">, context: CallOrigin): Promise<OwnedReservation>;
+  reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation>;
   renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed>;
   transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
   /** Succeeds if the reservation has already ended. */

@@ -1,5 +1,5 @@
 import { canonicalJson } from "@pi-controller/document";
-import { isDriven, type ReservationRecord, type ReservationRequest } from "@pi-controller/hardware/schemas";
+import { isDriven, type ReservationRecord } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, keyReused, requestKeyOf } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { decide } from "../../ledger/decide.ts";
@@ -12,8 +12,7 @@ import { eventDataOf } from "../reporting/events.ts";
 import { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
 import { bringUp } from "./bring-up.ts";
-
-export type OwnRequest = Omit<ReservationRequest, "node">;
+import type { OwnRequest } from "./own-request.ts";
 
 /** Implements `PinOwner.reserve` for an authorised caller. Runs in the change queue. */
 export async function reserve(
@@ -190,7 +189,7 @@ function grantedRecord(parts: OwnerParts, { record }: Reservation): ReservationR
 
 function waitingRecord(parts: OwnerParts, request: OwnRequest, context: CallOrigin): ReservationRecord {
   const { newId, machineTime, trustedNow } = parts;
-  const { waitMs, preempt: _, ...terms } = request;
+  const { endsAtReboot = false, waitMs, preempt: _, ...terms } = request;
   const nowMs = trustedNow();
   const { userName, userId } = context.requester;
   return {
@@ -204,6 +203,7 @@ function waitingRecord(parts: OwnerParts, request: OwnRequest, context: CallOrig
     grantedAt: null,
     waitsUntil: new Date(nowMs + waitMs).toISOString(),
     ...uptimeEndIn(waitMs, machineTime),
+    ...(endsAtReboot && { onlyInBoot: machineTime.bootId }),
     expiresAt: null,
     desired: null,
     requestKey: requestKeyOf(context),
@@ -225,7 +225,7 @@ function earlierGrant(parts: OwnerParts, request: OwnRequest, context: CallOrigi
 
 /** Whether the record resulted from this request. */
 function isOf(record: ReservationRecord, request: OwnRequest): boolean {
-  const { waitMs: _, preempt: __, mode, keep: ___, ...terms } = request;
+  const { waitMs: _, preempt: __, mode, keep: _keep, endsAtReboot: _endsAtReboot, ...terms } = request;
   const same = Object.entries(terms).every(
     ([name, value]) => canonicalJson(value) === canonicalJson(record[name as keyof typeof terms]),
   );

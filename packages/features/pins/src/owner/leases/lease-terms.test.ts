@@ -40,6 +40,12 @@ const leases: Leases = {
 };
 
 describe("a lease at the start", () => {
+  it("survives a restart but not a reboot if it is tied to one boot", () => {
+    const record = { ...recordOf(null), onlyInBoot: "one" };
+    expect(termAtStart(record, leases, at(0))).toMatchObject({ kind: "stands" });
+    expect(termAtStart(record, leases, at(0, { bootId: "two" }))).toEqual({ kind: "over" });
+  });
+
   it("goes on to its very end while the machine went on, whatever the wall clock says", () => {
     const now = { ...at(9_999), wallMs: GRANTED_MS - 3_600_000 };
     expect(termAtStart(recordOf(10_000), leases, now)).toMatchObject({ kind: "stands", endsAtMs: 110_000 });

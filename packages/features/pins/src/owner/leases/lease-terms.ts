@@ -25,6 +25,7 @@ export function termAtStart(
   now: StartTimes,
 ): TermAtStart {
   if (isMarkedAsEnded(record)) return OVER;
+  if (record.onlyInBoot !== undefined && record.onlyInBoot !== now.bootId) return OVER;
   if (record.ttlMs === null) return { kind: "stands", endsAtMs: null, ttlMs: null };
   const lease = leases?.leases[ulidOf(record.id)];
   const granted = record.uptimeEnd?.bootId === now.bootId ? record.uptimeEnd : undefined;

@@ -16,6 +16,7 @@ export function lazyRunner(create: () => Promise<Runner>): Runner {
     extend: async (...args) => (await runner()).extend(...args),
     signal: async (...args) => (await runner()).signal(...args),
     stop: async (...args) => (await runner()).stop(...args),
+    waitUntilDead: async (...args) => (await runner()).waitUntilDead(...args),
     wait: async (...args) => (await runner()).wait(...args),
     readOutput: async (...args) => (await runner()).readOutput(...args),
     write: async (...args) => (await runner()).write(...args),

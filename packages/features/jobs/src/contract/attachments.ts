@@ -4,14 +4,14 @@ import { downloadProcedure } from "@pi-controller/procedures/download";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
+import { MAX_JOB_FILE_BYTES, MAX_JOB_FILES } from "./file-limits.ts";
+
+export { MAX_JOB_FILE_BYTES, MAX_JOB_FILES };
 
 const MAX_SECRETS = 32;
 /** Of all names and values of one job, as JSON. */
 export const MAX_SECRETS_BYTES = 32 * 1024;
 export const MAX_KEEPERS = 3;
-/** Input files of one job, and likewise output files. */
-export const MAX_JOB_FILES = 16;
-export const MAX_JOB_FILE_BYTES = 256 * 1024 ** 2;
 
 const secretNameSchema = z
   .string()

@@ -1,5 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { triggerJob } from "../contract/index.ts";
 import type { SchedulerPorts } from "../scheduler.ts";
 import { TestMesh } from "../testing/test-mesh.ts";
@@ -87,6 +87,30 @@ it("waits for a pin, holds it across a restart, and frees it when the run ends",
   expect(held.size).toBe(0);
   const [counter] = mesh.node("pi-a").peer?.scheduler.metrics() ?? [];
   expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
+});
+
+it("frees a dead run's pin although its result cannot be stored", async () => {
+  const held = new Set<string>();
+  const mesh = await meshWith({
+    pins: {
+      taken: async () => [],
+      async hold({ id }) {
+        held.add(id);
+        return {};
+      },
+      resume: async () => ({}),
+      release: async (id) => void held.delete(id),
+    },
+  });
+  const { runner } = mesh.node("pi-a");
+  const death = Promise.withResolvers<void>();
+  vi.spyOn(runner, "waitUntilDead").mockReturnValue(death.promise);
+  await mesh.submit({ command: ["sleep", "600"], needs: { pins: ["GPIO17"] } });
+  await mesh.clock.advance(1_000);
+  expect(held.size).toBe(1);
+  death.resolve();
+  await mesh.clock.advance(1_000);
+  expect(held.size).toBe(0);
 });
 
 it("keeps running a schedule with pins after its author's password has changed, but not without the author", async () => {

@@ -19,7 +19,7 @@ import {
 } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { demandNotRevoked } from "../revocation.ts";
-import type { Runner } from "../runner/runner.ts";
+import type { RunExit, Runner } from "../runner/runner.ts";
 import type { Capacity } from "./capacity.ts";
 import type { JobLock } from "./job-lock.ts";
 import { runRequestOf } from "./run-request.ts";
@@ -173,7 +173,7 @@ export class Task {
     if (wasStarting) this.#save({ ...this.#run, state: "running" });
     // The lease may have been renewed while the run was starting.
     if (this.#lock?.isHeld) await runner.extend(id, this.#lock.deadlineMs);
-    const exit = runner.wait(id, signal);
+    const exit = this.#awaitExit(id, signal);
     try {
       await abortable(exit, this.#stopping.signal);
     } catch (error) {
@@ -184,6 +184,17 @@ export class Task {
     // The start that the earlier process asked for may still be under way, and only its deadline is sure to end it.
     if (isInherited && wasStarting && ending.state === "lost") this.#lock?.abandon();
     return ending;
+  }
+
+  /** Pins go safe as soon as the run is dead, because storing its files can be slow, or fail on a full disk. */
+  async #awaitExit(id: string, signal: AbortSignal): Promise<RunExit> {
+    const { runner } = this.#components;
+    const pins = pinsFor(this.#components, this.job);
+    if (pins !== undefined) {
+      await runner.waitUntilDead(id, signal);
+      await pins.release(id);
+    }
+    return runner.wait(id, signal);
   }
 
   /** Records the end of the current run. @returns whether another attempt follows */

@@ -1,8 +1,9 @@
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { describeProcessContract, runToEnd } from "../testing/process-contract.ts";
 import {
   describeRunnerContract,
@@ -56,6 +57,31 @@ describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
       stdout: "",
       stderr: "pi-controller: echo a; echo b: command not found\n",
     });
+  });
+
+  it("keeps no more output files than fit into the working directory, however sparse they are", async () => {
+    const sizes = { huge: 2 ** 28 + 1, first: 3_000, second: 3_000, small: 10 };
+    const text = '#!/usr/bin/env perl\nwhile (@ARGV) { open my $file, ">", shift; truncate $file, shift }';
+    const { id, stderr } = await runToEnd(runner, {
+      program: { kind: "script", text, args: Object.entries(sizes).flat().map(String) },
+      outputs: Object.keys(sizes),
+      limits: { diskBytes: 4_096 },
+    });
+    expect(await runner.outputFiles(id)).toMatchObject([{ name: "first" }, { name: "small" }]);
+    expect(stderr).toContain("huge was not kept: it is larger than 268435456 bytes");
+    expect(stderr).toContain("second was not kept: the output files may take 4096 bytes in all");
+  });
+
+  it("knows that a run is dead before its result is recorded", async () => {
+    const id = newRunId();
+    await runner.start({ id, program: shell("echo $PPID; exec sleep 600") });
+    const supervisor = Number.parseInt((await outputOf(runner, id, /\n/)).stdout, 10);
+    // The supervisor blocks when it opens this pipe, as it would on a stalled disk.
+    execFileSync("mkfifo", [join(directory, "runs", id, "unfinished")]);
+    onTestFinished(() => void process.kill(supervisor, "SIGKILL"));
+    await runner.stop(id);
+    await runner.waitUntilDead(id);
+    expect(existsSync(join(directory, "runs", id, "exit"))).toBe(false);
   });
 
   it("does not pass on the peer's environment", async () => {

@@ -330,6 +330,8 @@ sub start_segment {
 
 sub keep_output_files {
   my $work_device = (stat $spec{work})[0];
+  # Sparse files and hard links take little room in the working directory, but their copies take all of it.
+  my $room = $spec{max_total_bytes};
   for my $name (@{ $spec{output} }) {
     my $file;
     {
@@ -338,7 +340,15 @@ sub keep_output_files {
       sysopen $file, "$spec{work}/$name", O_RDONLY | O_NOFOLLOW | O_NONBLOCK or next;
     }
     next unless defined fileno $file && -f $file && (stat _)[0] == $work_device;
-    if (eval { copy($file, "$state/unfinished"); 1 }) {
+    my $bytes = (stat _)[7];
+    my $is_copied = eval {
+      die "it is larger than $spec{max_file_bytes} bytes\n" if $bytes > $spec{max_file_bytes};
+      die "the output files may take $spec{max_total_bytes} bytes in all\n" if defined $room && $bytes > $room;
+      copy($file, "$state/unfinished");
+      1;
+    };
+    if ($is_copied) {
+      $room -= $bytes if defined $room;
       rename "$state/unfinished", "$state/file.$name";
     } else {
       append_output($STDERR, "pi-controller: the output file $name was not kept: $@");
@@ -374,7 +384,9 @@ sub recover {
   umask 022;
   my %reason_of_result = (watchdog => 'deadline', timeout => 'time-limit');
   my @noted = split ' ', read_file("$live/status") // '';
-  record_result(@noted == 2 ? @noted : ($reason_of_result{ $ENV{SERVICE_RESULT} // '' } // 'lost', '-'));
+  @noted = ($reason_of_result{ $ENV{SERVICE_RESULT} // '' } // 'lost', '-') if @noted != 2;
+  eval { write_file("$live/status", "@noted") };
+  record_result(@noted);
 }
 
 sub has_run_out_of_memory {

@@ -2,11 +2,11 @@
 import { createHash } from "node:crypto";
 import { uptime } from "node:os";
 import * as z from "zod";
+import { MAX_JOB_FILE_BYTES, MAX_JOB_FILES } from "../contract/file-limits.ts";
 import { STOP_GRACE_MS } from "./runner.ts";
 
 /** As JSON. It fits into a request to the root helper, and each part into the kernel's limit for one argument. */
 const MAX_SPEC_BYTES = 120 * 1024;
-const MAX_FILES = 16;
 
 /** With one of these prefixes, podman would read the image from a path on the machine. See containers-transports(5). */
 const LOCAL_TRANSPORT =
@@ -59,8 +59,8 @@ export const runSpecSchema = z
     timeLimitMs: z.number().positive().max(Number.MAX_SAFE_INTEGER).optional(),
     /** When the run is killed, in `machineSeconds`. */
     killAtSeconds: z.number().optional(),
-    inputs: z.array(fileNameSchema).max(MAX_FILES),
-    outputs: z.array(fileNameSchema).max(MAX_FILES),
+    inputs: z.array(fileNameSchema).max(MAX_JOB_FILES),
+    outputs: z.array(fileNameSchema).max(MAX_JOB_FILES),
     asRoot: z.boolean(),
     terminal: terminalSizeSchema.optional(),
     hasPins: z.boolean(),
@@ -131,6 +131,8 @@ export function encodeSpec(spec: RunSpec, execution: Execution): string {
     script_path: scriptPath(execution.workDirectory),
     input: spec.inputs,
     output: spec.outputs,
+    max_file_bytes: MAX_JOB_FILE_BYTES,
+    max_total_bytes: spec.asRoot ? undefined : spec.limits.diskBytes,
     terminal: terminal && `${terminal.columns} ${terminal.rows}`,
     deadline: spec.killAtSeconds?.toFixed(3),
     time_limit: timeLimitMs && timeLimitMs / 1_000,

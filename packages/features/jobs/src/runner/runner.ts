@@ -138,7 +138,9 @@ export interface Runner {
   signal(id: string, signal: RunSignal): Promise<void>;
   /** Sends SIGTERM (SIGHUP to a terminal), and SIGKILL after `STOP_GRACE_MS`. Does not wait for the end. */
   stop(id: string): Promise<void>;
-  /** Resolves once all of the run's processes are dead. An unknown run is `lost`. Rejects if `signal` aborts. */
+  /** Resolves once all of the run's processes are dead, without waiting for the disk. Rejects if `signal` aborts. */
+  waitUntilDead(id: string, signal?: AbortSignal): Promise<void>;
+  /** Resolves once the run is dead, and its result and files are stored. An unknown run is `lost`. Rejects if `signal` aborts. */
   wait(id: string, signal?: AbortSignal): Promise<RunExit>;
   /**
    * Reads output from `cursor`, which starts at 0. An unknown run has ended without output.

@@ -92,6 +92,14 @@ export class SupervisedRunner implements Runner {
     await this.#send(id, `resize ${columns} ${rows}`);
   }
 
+  async waitUntilDead(id: string, signal?: AbortSignal): Promise<void> {
+    // The live directory changes with all output. This one changes right after the status is written.
+    using watch = new DirectoryWatch(this.#clock, [this.#state(id)]);
+    while ((await this.#exitOf(id)) === undefined && !existsSync(join(this.#live(id), "status"))) {
+      await watch.sleep(CHECK_MS, signal);
+    }
+  }
+
   async wait(id: string, signal?: AbortSignal): Promise<RunExit> {
     using watch = new DirectoryWatch(this.#clock, [this.#state(id)]);
     for (;;) {

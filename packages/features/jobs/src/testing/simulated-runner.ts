@@ -129,6 +129,10 @@ export class SimulatedRunner implements Runner {
     this.end(id, { exitCode: null, signal: "SIGTERM", reason: "stopped" });
   }
 
+  async waitUntilDead(id: string, signal?: AbortSignal): Promise<void> {
+    await this.wait(id, signal);
+  }
+
   async wait(id: string, signal?: AbortSignal): Promise<RunExit> {
     return abortable(this.#runs.get(id)?.ended.promise ?? Promise.resolve(LOST), signal);
   }

@@ -330,6 +330,18 @@ describe.skipIf(skipWithout(capabilities.machines))(
       expect(stored).toMatchObject({ code: 1, stdout: "" });
     });
 
+    it("leaves no container on the card after a power cut", async () => {
+      const containers = () => machine.run(["podman", "ps", "--all", "--format={{.Names}}"]);
+      const id = await serve({ program: inContainer("echo ready; exec sleep 600") });
+      await machine.run(["podman", "create", "--name=bystander", "--network=host", BUSYBOX_IMAGE, "true"]);
+      await machine.pullPlug();
+      await machine.powerOn();
+      runner = newRunner();
+      expect(await containers()).toContain(id);
+      expect(await runner.wait(id)).toMatchObject({ reason: "lost" });
+      expect(await containers()).toBe("bystander");
+    });
+
     it("keeps results and output across a reboot, and reports what was running as lost", async () => {
       const finished = await runToEnd(runner, { program: onHost("exit 4") });
       const running = await serve({ program: onHost("echo ready; exec sleep 600") });

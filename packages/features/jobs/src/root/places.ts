@@ -8,6 +8,8 @@ export const PINS_DIRECTORY = "/run/pi-controller-pins";
 export const SETTINGS_FILE = "/etc/pi-controller/jobs.yaml";
 const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
 export const PEER_GROUP = "pi-controller";
+/** Of units and containers. */
+export const NAME_PREFIX = "pi-controller-job-";
 
 /** Has no dashes, which would make it a child of other slices. */
 export const SLICE = "pi_controller_jobs.slice";
@@ -27,11 +29,11 @@ export interface RunPlaces {
 
 export function placesOf(id: string): RunPlaces {
   const pins = `${PINS_DIRECTORY}/${pinsDirectoryName(id)}`;
-  const unit = `pi-controller-job-${id}.service`;
+  const unit = `${NAME_PREFIX}${id}.service`;
   return {
     unit,
     unitFile: `/run/systemd/transient/${unit}`,
-    container: `pi-controller-job-${id}`,
+    container: `${NAME_PREFIX}${id}`,
     live: `${LIVE_DIRECTORY}/${id}`,
     state: `${STATE_DIRECTORY}/${id}`,
     pins,

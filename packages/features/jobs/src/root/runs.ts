@@ -6,6 +6,7 @@ import type { RunSpec } from "../runner/run-spec.ts";
 import { allowsRoot, hasPodman } from "./capabilities.ts";
 import {
   LIVE_DIRECTORY,
+  NAME_PREFIX,
   PEER_GROUP,
   PINS_DIRECTORY,
   placesOf,
@@ -15,7 +16,7 @@ import {
   STATE_DIRECTORY,
   supervisorCommand,
 } from "./places.ts";
-import { CONTAINER_INIT } from "./podman.ts";
+import { CONTAINER_INIT, PODMAN } from "./podman.ts";
 import { planUnit } from "./unit.ts";
 
 /**
@@ -74,6 +75,7 @@ export async function settleRun(access: RootAccess, id: string): Promise<void> {
   const exit = `${places.state}/exit`;
   const result = await stopUnit(access, places);
   if (await access.exists(exit)) return;
+  await removeContainers(access, `^${places.container}$`);
   await access.run("env", [`SERVICE_RESULT=${result}`, ...supervisorCommand("recover", places)]);
   // After a power cut, there is nothing to recover.
   if (!(await access.exists(exit))) await access.write(exit, "lost -\n", 0o644);
@@ -87,6 +89,7 @@ export async function removeRun(access: RootAccess, id: string): Promise<void> {
 
 export async function removeAllRuns(access: RootAccess): Promise<void> {
   await runChecked(access, "systemctl", ["stop", SLICE], { timeoutMs: STOP_WITHIN_MS });
+  await removeContainers(access, `^${NAME_PREFIX}`);
   await access.remove(LIVE_DIRECTORY);
   for (const name of await listFolder(access, PINS_DIRECTORY))
     await access.remove(`${PINS_DIRECTORY}/${name}`);
@@ -99,6 +102,19 @@ export async function createPinsDirectory(access: RootAccess, id: string): Promi
   await runChecked(access, "install", ["--directory", `--group=${PEER_GROUP}`, "--mode=0750", pins]);
   await runChecked(access, "install", ["--directory", `--group=${PEER_GROUP}`, "--mode=0775", pinSockets]);
   return pinSockets;
+}
+
+/**
+ * Removes containers that a power cut has left on the card, along with their secrets. A unit removes its own when it stops.
+ *
+ * @param names a regular expression
+ */
+async function removeContainers(access: RootAccess, names: string): Promise<void> {
+  if (!(await hasPodman(access))) return;
+  // In a unit, because the helper's sandbox is too tight for podman. If it fails, the run must still get its result.
+  const unit = ["--quiet", "--collect", "--service-type=oneshot", "--property=TimeoutStartSec=20"];
+  const remove = [PODMAN, "rm", "--force", "--time=0", `--filter=name=${names}`];
+  await access.run("systemd-run", [...unit, "--", ...remove], { timeoutMs: STOP_WITHIN_MS });
 }
 
 /** Stops a unit, and has systemd forget it. @returns how it had ended, such as `watchdog` */

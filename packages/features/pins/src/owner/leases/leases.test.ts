@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, LEASES, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
+import { codeOf, LEASES, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 
 describe("leases of pins", () => {
   let machine: OwnerFixture;
@@ -216,6 +216,19 @@ describe("leases over a restart", () => {
     const now = machine.trustedNow;
     machine.trustedNow = () => now() - 3_600_000;
     await machine.begin();
+    expect(await machine.list()).toEqual([]);
+  });
+
+  it("restores a grant that ends at a reboot after a restart, but makes its pin safe after a reboot", async () => {
+    const request = wanted({ resource: "GPIO18", ttlMs: null, mode: { initial: "high" }, onExpire: "low" });
+    await machine.finish(machine.owner.reserve({ ...request, endsAtReboot: true }, originOf()));
+    await machine.kill();
+    await machine.begin();
+    expect(machine.drives(18)).toBe("high");
+    await machine.kill();
+    machine.reboot();
+    await machine.begin();
+    expect(machine.drives(18)).toBe("low");
     expect(await machine.list()).toEqual([]);
   });
 

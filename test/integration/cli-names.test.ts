@@ -89,8 +89,13 @@ describe("every command", () => {
         .filter(({ flag, type }) => flag !== "correlation-id" && firstType(type).kind === "text")
         .map(({ flag }) => `${command.name} ${flag}`),
     );
-    // This id is the name of the new cluster.
-    expect(plain).toEqual(["clusters.create id"]);
+    // A new cluster's id is its name, and terminals have no names.
+    expect(plain).toEqual([
+      "clusters.create id",
+      "terminals.close id",
+      "terminals.read id",
+      "terminals.send id",
+    ]);
   });
 
   it("accepts the flags and values that it completes", async () => {

@@ -146,7 +146,12 @@ describe("the REST routes of a member", () => {
 describe("the WebSockets of a member", () => {
   it("refuse strangers, and users without a role", async () => {
     const sockets = names("websocket");
-    expect(sockets).toEqual(["/api/v1/events", "/api/v1/gpio/changes"]);
+    expect(sockets.toSorted()).toEqual([
+      "/api/v1/events",
+      "/api/v1/flag-values/changes",
+      "/api/v1/gpio/changes",
+      "/api/v1/topology/changes",
+    ]);
     const { cookie } = await logIn(member, nemo);
     for (const path of sockets) {
       expect(await handshake(path, {})).toBe(401);

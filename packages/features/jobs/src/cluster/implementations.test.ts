@@ -67,7 +67,7 @@ function setUp() {
   const newId = ulidFactory({ clock: wired.clock, random: seededRandom(1) });
   const start = (nodeId: string) => {
     const node = wired.start(nodeId);
-    node.calls.add(withClusterJobs(mesh, { ...node, clusters, newId, evidence: testEvidence(now) }));
+    node.calls.add(withClusterJobs(mesh, { ...node, clusters, newId, evidence: testEvidence(now, {}) }));
     return node;
   };
   const [{ calls }, server] = [start(AGENT), start(SERVER)];

@@ -150,7 +150,7 @@ export class LockEngine {
       // The renewals may have reached only the other voters.
       const [held] = (await this.leases.read(name)).held;
       if (held?.token === token && held.expiresInMs > held.ttlMs / 4) return;
-      events.emit("lock.lease.expired", { node: network.self, data: { name, holder, token } });
+      events.emit("locks.lease.expired", { node: network.self, data: { name, holder, token } });
     } catch (error) {
       logger.debug({ error, name }, "Could not confirm that a lock has expired");
     }
@@ -159,6 +159,6 @@ export class LockEngine {
   #reportSet({ epoch, isForced, voters }: VoterSet): void {
     const { events, network } = this.#components;
     const data = { epoch, voters: [...nodesOf(voters)] };
-    events.emit(isForced ? "lock.voters.reset" : "lock.voters.changed", { node: network.self, data });
+    events.emit(isForced ? "locks.voters.reset" : "locks.voters.changed", { node: network.self, data });
   }
 }

@@ -57,8 +57,8 @@ describe("a lock", () => {
     expect(await mesh.acquire("b")).toBeUndefined();
     await mesh.clock.advance(2_000);
     expect(await mesh.renew("a", lease)).toBeUndefined();
-    expect(mesh.events.filter(({ type }) => type === "lock.lease.expired")).toEqual([
-      { type: "lock.lease.expired", data: { name: "door", holder: "a", token: lease.token } },
+    expect(mesh.events.filter(({ type }) => type === "locks.lease.expired")).toEqual([
+      { type: "locks.lease.expired", data: { name: "door", holder: "a", token: lease.token } },
     ]);
   });
 

@@ -11,16 +11,16 @@ export const manifest = defineManifest({
     "lock-voters": adminOnly,
   },
   events: {
-    "lock.lease.expired": meshEvent(lease, ({ holder, name }) =>
+    "locks.lease.expired": meshEvent(lease, ({ holder, name }) =>
       eventText.warning(`saw lock ${name} expire: ${holder} stopped renewing it`),
     ),
-    "lock.lease.revoked": meshEvent(lease, ({ holder, name }) =>
+    "locks.lease.revoked": meshEvent(lease, ({ holder, name }) =>
       eventText.warning(`revoked lock ${name} from ${holder}`),
     ),
-    "lock.voters.changed": meshEvent(voters, ({ voters }, format) =>
+    "locks.voters.changed": meshEvent(voters, ({ voters }, format) =>
       eventText.info(`set the lock voters to ${voters.map((id) => format.nodeName(id)).join(", ")}`),
     ),
-    "lock.voters.reset": meshEvent(voters, ({ voters }, format) =>
+    "locks.voters.reset": meshEvent(voters, ({ voters }, format) =>
       eventText.warning(`forced new lock voters: ${voters.map((id) => format.nodeName(id)).join(", ")}`),
     ),
   },

@@ -27,7 +27,7 @@ describe("an interrupted change of voters", () => {
     mesh.add();
     mesh.add();
     await mesh.clock.advance(20_000);
-    const [, second] = mesh.events.filter(({ type }) => type === "lock.voters.changed");
+    const [, second] = mesh.events.filter(({ type }) => type === "locks.voters.changed");
     expect(second?.data).toEqual({ epoch: 2, voters: [next.voters[0]?.node] });
   });
 

@@ -72,7 +72,7 @@ export function lockProcedures(components: ProcedureComponents): readonly Implem
     implement(revokeLock, async ({ cluster, name }, call) => {
       const held = (await backendOf(cluster, call).revoke(name)) ?? notHeld(name);
       const data = { name, holder: held.holder, token: held.token };
-      events.emit("lock.lease.revoked", { node: nodes.self, data, correlationId: call.correlationId });
+      events.emit("locks.lease.revoked", { node: nodes.self, data, correlationId: call.correlationId });
       return held;
     }),
     implement(listVoters, () => components.voters()),

@@ -10,6 +10,7 @@ import { WebSocket } from "ws";
 import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { approve, findPending, json, makeJoinToken, nodeOf } from "../support/acts.ts";
 import { atTime } from "../support/fake-time.ts";
+import { pacedFetch } from "../support/paced-fetch.ts";
 import {
   allSee,
   Cleanup,
@@ -114,7 +115,7 @@ describe("a peer that belongs to no mesh", () => {
     for (const route of routes) {
       const [method = "", path = ""] = route.split(" ");
       const filled = path.replaceAll(/\{[a-z]+\}/g, "12D3KooWE7XUorSRHsrBFijDfBCnEY5zYijaFnauygbSGqJjCd7K");
-      const answer = await fetch(unclaimed.url + filled, { method, redirect: "manual" });
+      const answer = await pacedFetch(unclaimed.url + filled, { method }, 20);
       await answer.text();
       if (![403, 404, 405].includes(answer.status)) answered.push(route);
     }

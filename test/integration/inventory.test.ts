@@ -4,6 +4,7 @@ import { trustIntroduction } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { addUser, bearerOf, logIn, nodeOf, type Person } from "../support/acts.ts";
+import { pacedFetch } from "../support/paced-fetch.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import { copyCard, readCard, type StolenCard } from "../support/stolen-card.ts";
 import { type StrangerOptions, speak, startBareNode, startStranger } from "../support/strangers.ts";
@@ -76,7 +77,7 @@ async function statusOf(route: string, headers: Readonly<Record<string, string>>
     .replace("{namespace}", "garden")
     .replace("{bus}", "1")
     .replace("{id}", path.includes("nodes") ? node : "0".repeat(16));
-  const answer = await fetch(member.url + filled, { method, headers, redirect: "manual" });
+  const answer = await pacedFetch(member.url + filled, { method, headers });
   await answer.text();
   return answer.status;
 }

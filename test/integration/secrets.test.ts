@@ -28,6 +28,7 @@ import {
   nodeOf,
   revoke,
 } from "../support/acts.ts";
+import { pacedFetch } from "../support/paced-fetch.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput, tokenOf } from "../support/pins.ts";
 import { encodingsOf } from "../support/secrets.ts";
@@ -57,15 +58,15 @@ async function start(name: string, joinToken?: string): Promise<PeerProcess> {
 /** All that an admin can read of a peer, and what strangers are told. */
 async function answersOf(peer: PeerProcess): Promise<string> {
   const { items } = (await peer.request("/api/v1/inventory")).body as Inventory;
+  const node = await nodeOf(peer);
   const texts: string[] = [];
   for (const { name, protocol } of items) {
     const [method, path = ""] = name.split(" ");
     if (protocol !== "rest" || method !== "GET") continue;
-    const node = await nodeOf(peer);
     const filled = path.replace("{id}", path.includes("users") ? "user-0000000000000000" : node);
     for (const query of ["", "?all=true", "?limit=500"]) {
       for (const headers of [bearerOf(peer.access.apiToken), {}]) {
-        const answer = await fetch(peer.url + filled + query, { headers, redirect: "manual" });
+        const answer = await pacedFetch(peer.url + filled + query, { headers });
         texts.push(JSON.stringify([...answer.headers]), await answer.text());
       }
     }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Grant } from "@pi-controller/locks/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { repositoryRoot } from "../../scripts/processes.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { Cleanup, type JsonAnswer, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PATIENT = { withinMs: 60_000, everyMs: 100 };
@@ -24,9 +24,7 @@ const send = (peer: PeerProcess, name: string, verb: string, body: object = {}) 
   peer.send("POST", `/api/v1/locks/${encodeURIComponent(name)}/${verb}`, body);
 
 /** Repeats a request while the voters are too slow to decide it, as a client should. */
-function decided<Answer extends { readonly status: number }>(
-  request: () => Promise<Answer>,
-): Promise<Answer> {
+function decided(request: () => Promise<JsonAnswer>): Promise<JsonAnswer> {
   const ask = async () => {
     const answer = await request();
     return UNDECIDED.includes(answer.status) ? undefined : answer;

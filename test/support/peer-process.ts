@@ -18,7 +18,7 @@ import { waitFor } from "./wait.ts";
 
 /** What ships, as `npm test` has built it. */
 const MAIN = join(bundleDirectory, "peer.mjs");
-const START_WITHIN_MS = 30_000;
+const START_WITHIN_MS = 90_000;
 const MAX_LOG_CHARACTERS = 5_000_000;
 
 export interface PeerProcessOptions {

@@ -45,7 +45,15 @@ export async function runLocked(
   environment: Environment,
 ): Promise<number> {
   const { cluster, name } = request;
-  const held = await acquire(mesh, request, environment);
+  let held: Held;
+  try {
+    held = await acquire(mesh, request, environment);
+  } catch (error) {
+    // pictl would exit with 1 for an outage that a node reports, which a script cannot tell from the command's own 1.
+    if (!(error instanceof MeshError) || exitCodeOf(error.code) !== exitCodes.unreachable) throw error;
+    for (const line of error.message.split("\n")) environment.terminal.note(`${plainText(line)}\n`);
+    return exitCodes.unreachable;
+  }
   // If this throws, the command may still be running, so the lock is left to expire.
   const code = await supervise(mesh, { ...held, cluster }, commandLine, environment);
   try {

@@ -1,5 +1,5 @@
 // The secrets and files of `pictl run`.
-import { createWriteStream, openAsBlob } from "node:fs";
+import { createWriteStream, existsSync, openAsBlob } from "node:fs";
 import { mkdir, rename, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -89,19 +89,30 @@ export async function uploadInputFiles(mesh: Mesh, files: readonly LocalFile[]):
   return uploaded;
 }
 
-interface Destination {
+export interface Destination {
   /** The files that the user asked for. A node cannot make pictl write any other. */
   readonly names: readonly string[];
   readonly directory: string;
   /** Whether each node gets a directory of its own. */
   readonly isPerNode: boolean;
+  readonly mayOverwrite: boolean;
+}
+
+/** Finds a clash before the job runs, unless the paths depend on its nodes. @throws UsageError */
+export function requireFreePaths({ directory, isPerNode, mayOverwrite, names }: Destination): void {
+  if (mayOverwrite || isPerNode) return;
+  const taken = names.map((name) => join(directory, name)).find((path) => existsSync(path));
+  if (taken === undefined) return;
+  throw new UsageError(
+    `--output-file: ${taken} already exists. Add --overwrite, or choose another --output-dir`,
+  );
 }
 
 /** Saves the output files of the runs, and reports each one. @returns whether all of them were saved */
 export async function downloadOutputFiles(
   { mesh, terminal }: { readonly mesh: Mesh; readonly terminal: Terminal },
   runs: readonly Run[],
-  { directory, isPerNode, names }: Destination,
+  { directory, isPerNode, mayOverwrite, names }: Destination,
 ): Promise<boolean> {
   let isComplete = true;
   for (const { id: run, node, nodeName, startedAt } of runs) {
@@ -113,12 +124,18 @@ export async function downloadOutputFiles(
     try {
       const { items } = await mesh.call(listOutputFiles, { node, run });
       for (const name of names) {
-        if (items.some((item) => item.name === name)) {
-          await save((await mesh.download(downloadOutputFile, { node, run, name })).content, folder, name);
-          report(`saved ${join(folder, name)}`);
-        } else {
+        const path = join(folder, name);
+        if (!items.some((item) => item.name === name)) {
           isComplete = false;
           report(`the job left no file called ${name}`);
+        } else if (!mayOverwrite && existsSync(path)) {
+          isComplete = false;
+          report(
+            `${path} already exists, and is kept without --overwrite. The new file stays with run ${run}`,
+          );
+        } else {
+          await save((await mesh.download(downloadOutputFile, { node, run, name })).content, folder, name);
+          report(`saved ${path}`);
         }
       }
     } catch (error) {

@@ -69,6 +69,7 @@ export const runFlags = {
   detach: { short: "d", help: "Print the job's id, and do not wait" },
   raw: rawFlag,
   "output-dir": { value: "DIRECTORY", help: "Where to save output files; the current directory by default" },
+  overwrite: { help: "Let output files replace local files of the same name" },
   output: outputFlag,
   context: contextFlag,
 } as const satisfies Record<string, Flag>;

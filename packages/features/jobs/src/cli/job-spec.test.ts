@@ -60,6 +60,12 @@ describe("the flags of a job", () => {
   ])("refuse %j", (options, message) => {
     expect(() => spec(options)).toThrow(message);
   });
+
+  it("refuse a script that is too long", () => {
+    expect(() => specOf({ script: "big" }, { ...surroundings, script: "x".repeat(32_769) })).toThrow(
+      "--script: must be a text file of at most 32768 characters",
+    );
+  });
 });
 
 describe("a job file", () => {

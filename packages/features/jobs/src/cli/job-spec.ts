@@ -173,6 +173,9 @@ function bytesOf(text: string): number {
 /** The schema states its limits in bytes and milliseconds, which nobody types. */
 function problemOf(issue: z.core.$ZodIssue): string | undefined {
   if (issue.code === "invalid_key") return issue.issues[0]?.message;
+  if (issue.code === "too_big" && issue.path[0] === "script") {
+    return `must be a text file of at most ${issue.maximum} characters. Send a larger program with --input-file`;
+  }
   const units = UNITS_OF_FIELD.find(([field]) => field.test(String(issue.path.at(-1))))?.[1];
   if (units === undefined || (issue.code !== "too_small" && issue.code !== "too_big")) return issue.message;
   const [bound, limit] =

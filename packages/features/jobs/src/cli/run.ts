@@ -16,7 +16,14 @@ import {
 import { decodeTyped } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type Job, type JobSpec, jobKindOf, planJob, submitJob } from "../contract/index.ts";
-import { downloadOutputFiles, openInputFiles, readSecrets, uploadInputFiles } from "./attachments.ts";
+import {
+  type Destination,
+  downloadOutputFiles,
+  openInputFiles,
+  readSecrets,
+  requireFreePaths,
+  uploadInputFiles,
+} from "./attachments.ts";
 import { type JobOptions, runFlags } from "./flags.ts";
 import { noTargetsText, shellHint, WAITING_HINT } from "./hints.ts";
 import { Interruption } from "./interruption.ts";
@@ -24,6 +31,7 @@ import { listOf, mergeOptions, specOf } from "./job-spec.ts";
 import { exitCodeOfJob } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
+import { wouldReplace } from "./replacement.ts";
 import { StatusNotes } from "./status-notes.ts";
 import { previewProblem, previewText, submittedText } from "./texts.ts";
 
@@ -94,9 +102,11 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   const waits = options.detach !== true && jobKindOf(spec) === "once";
   if (waits && options.output !== undefined) throw new UsageError("-o needs --detach or --dry-run");
   if (options.raw === true && hasSeveralNodes(spec)) throw new UsageError("--raw is for a job on one node");
+  if (waits) requireFreePaths(destinationOf(spec, options));
   const files = await openInputFiles(options);
   const secrets = await readSecrets(options, session);
   const inputs = await uploadInputFiles(mesh, files);
+  const replaces = await wouldReplace(mesh, spec);
   const submitted = mesh
     .call(submitJob, { ...spec, inputs, ...(Object.keys(secrets).length > 0 && { secrets }) })
     .catch((error: unknown) => {
@@ -106,6 +116,7 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   if (waits) return attend(session, submitted, { ...options, spec });
   const job = await submitted;
   await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
+  if (replaces) terminal.note(`Replaced the existing job ${job.id}.\n`);
   if (options.output === undefined) terminal.note(submittedText(job));
   return exitCodes.done;
 }
@@ -136,17 +147,22 @@ async function attend(
     },
   );
   if (ended === undefined) return exitCodeOfSignal(String(detached.reason));
-  const destination = {
-    names: spec.outputs,
-    directory: options["output-dir"] ?? ".",
-    isPerNode: hasSeveralNodes(spec),
-  };
+  const destination = destinationOf(spec, options);
   const hasAllFiles =
     spec.outputs.length === 0 || (await downloadOutputFiles(session, ended.latestRuns, destination));
   for (const line of [...notes.summary(ended), shellHint(spec, ended)]) {
     if (line !== null) terminal.note(`${line}\n`);
   }
   return exitCodeOfJob(ended) || (hasAllFiles && !printer.hasGap ? exitCodes.done : exitCodes.failed);
+}
+
+function destinationOf(spec: JobSpec, options: Pick<RunOptions, "output-dir" | "overwrite">): Destination {
+  return {
+    names: spec.outputs,
+    directory: options["output-dir"] ?? ".",
+    isPerNode: hasSeveralNodes(spec),
+    mayOverwrite: options.overwrite === true,
+  };
 }
 
 /** Decided by the placement and not by today's nodes, so that a script always finds its files in the same place. */

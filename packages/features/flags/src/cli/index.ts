@@ -1,4 +1,5 @@
 import { command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
+import { parseJson } from "@pi-controller/schema";
 import {
   deleteFlag,
   type Flag,
@@ -38,11 +39,10 @@ export const cli: FeatureCli = {
         { title: "For", of: ({ target }) => target },
         { title: "Value", of: ({ value }) => JSON.stringify(value) },
       ],
-      note: ({ changedBy, name, revision, type }) =>
-        `${name} (${type}), revision ${revision} by ${changedBy}`,
+      note: revisionNote,
     }),
     command(getFlag, { example: "watering.minutes" }),
-    command(setFlag, { positional: ["text"], example: "watering.minutes 10" }),
+    command(setFlag, { positional: ["text"], example: "watering.minutes 10", note: setNote }),
     command(overrideFlag, { positional: ["text"], example: "watering.minutes 25 -l room=garden" }),
     command(removeOverride, { example: "watering.minutes -l room=garden" }),
     command(deleteFlag, { example: "watering.minutes" }),
@@ -90,6 +90,21 @@ export const cli: FeatureCli = {
 function valueRows({ overrides, value }: Flag): { target: string | undefined; value: FlagValue }[] {
   const rows = overrides.map((each) => ({ target: each.node ?? each.labels, value: each.value }));
   return [...rows, { target: rows.length === 0 ? "all nodes" : "other nodes", value }];
+}
+
+type Revised = Pick<Flag, "changedBy" | "name" | "revision" | "type" | "value">;
+
+function revisionNote({ changedBy, name, revision, type }: Revised): string {
+  return `${name} (${type}), revision ${revision} by ${changedBy}`;
+}
+
+/** Points out a string that was probably meant as JSON. */
+export function setNote(flag: Revised): string {
+  const { value } = flag;
+  const isBrokenJson = typeof value === "string" && /^\s*[[{]/.test(value) && parseJson(value) === undefined;
+  const hint =
+    ". The value is a string, and not valid JSON. If you meant JSON, correct it and add --type json";
+  return revisionNote(flag) + (isBrokenJson ? hint : "");
 }
 
 function summaryOf(definition: FlagDefinition | null): string {

@@ -1,5 +1,5 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
-import { getRing, lookUpKey } from "../contract/index.ts";
+import { getRing, lookUpKey, type RingLayout } from "../contract/index.ts";
 
 export const cli: FeatureCli = {
   commands: [
@@ -13,8 +13,7 @@ export const cli: FeatureCli = {
         { title: "Virtual nodes", of: ({ virtualNodes }) => virtualNodes, isWide: true },
         { title: "Share", of: ({ share }) => `${(share * 100).toFixed(1)}%` },
       ],
-      note: ({ problems, replicas, version }) =>
-        [`Version ${version}, replication factor ${replicas}`, ...problems].join(". "),
+      note: ringNote,
     }),
     command(lookUpKey, {
       example: "sensor-17 --replicas 2",
@@ -26,3 +25,16 @@ export const cli: FeatureCli = {
     }),
   ],
 };
+
+export function ringNote({
+  members,
+  problems,
+  replicas,
+  version,
+}: Omit<RingLayout, "members"> & { readonly members: readonly unknown[] }): string {
+  const summary =
+    members.length === 0
+      ? "No node matches these labels"
+      : `Version ${version}, replication factor ${replicas}`;
+  return [summary, ...problems].join(". ");
+}

@@ -1,0 +1,12 @@
+import { expect, it } from "vitest";
+import { setNote } from "./index.ts";
+
+it.each([
+  ['{"days": [1, 3', true],
+  ["[1, 3", true],
+  ["[1, 3]", false],
+  ["eco", false],
+])("takes the string %s for broken JSON: %s", (value, isBroken) => {
+  const note = setNote({ changedBy: "admin", name: "days", revision: 1, type: "string", value });
+  expect(note.includes("not valid JSON")).toBe(isBroken);
+});

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { resumeJob } from "./contract/index.ts";
+import { listJobs, resumeJob } from "./contract/index.ts";
 import { REVOKED } from "./revocation.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
 
@@ -25,6 +25,16 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
     expect(await mesh.runs(id)).toMatchObject([{ state: "failed", reason: `could not start: ${REVOKED}` }]);
     expect(mesh.started).toEqual([]);
   });
+
+  it.each([{ schedule: { cron: "* * * * *" } }, { service: true }])(
+    "is shown with the reason (%j)",
+    async (spec) => {
+      const mesh = await revokedAfterStart(spec);
+      const suspended = { state: "waiting", reason: REVOKED };
+      expect(await mesh.job(id)).toMatchObject(suspended);
+      expect((await mesh.call(listJobs, {})).items).toMatchObject([suspended]);
+    },
+  );
 
   it("is not restarted as a service until a user resumes it", async () => {
     const mesh = await revokedAfterStart({ service: true });

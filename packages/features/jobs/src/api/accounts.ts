@@ -28,6 +28,8 @@ export interface KnownJob {
   readonly waitingReason: string | null;
   /** Newest first. */
   readonly runs: readonly RunRecord[];
+  /** Whether none of its custodians has given an account, so that results may be missing. */
+  readonly lacksCustodian?: boolean;
 }
 
 /**
@@ -83,12 +85,19 @@ export function combine(
       runs.length === 0 &&
       !group.some(({ node }) => [...summary.custodians, ...summary.targets].includes(node));
     if (isOrphan) return [];
-    return [{ summary, signed: newest?.signed, waitingReason, runs }];
+    const lacksCustodian = !group.some(({ node }) => summary.custodians.includes(node));
+    return [{ summary, signed: newest?.signed, waitingReason, runs, lacksCustodian }];
   });
 }
 
-export function viewOf({ members, now }: GatherComponents, job: Omit<KnownJob, "signed">): Job {
+export function viewOf({ members, nodes, now }: GatherComponents, job: Omit<KnownJob, "signed">): Job {
   const { kind, placement, targets } = job.summary;
   const ids = kind === "once" ? targets : members.targetsOf(placement);
-  return jobView({ ...job, targets: ids.map((id) => members.named(id)), nowMs: now() });
+  const current = new Set(nodes.all());
+  const named = ids.map((id) => {
+    // Only its runs still have the name of a node that has been removed.
+    const formerName = current.has(id) ? undefined : job.runs.find(({ node }) => node === id)?.nodeName;
+    return formerName === undefined ? members.named(id) : { id, name: formerName };
+  });
+  return jobView({ ...job, targets: named, nowMs: now() });
 }

@@ -3,6 +3,7 @@ import { hasRunEnded } from "../contract/views.ts";
 import { JobLoops, type Loop } from "../job-loops.ts";
 import type { InputOf } from "../messages.ts";
 import { isStanding } from "../model/definition.ts";
+import { finalRuns, witnessesOf } from "../model/witnesses.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
 import { Delivery, type DeliveryComponents } from "./delivery.ts";
 import { Placer, type PlacerComponents } from "./placer.ts";
@@ -68,8 +69,10 @@ export class Custodian {
   receive(report: InputOf<"jobs.report">, from: NodeId): void {
     const { journal, members, nodes, store } = this.#components;
     const job = store.job(report.job);
-    if (job === undefined || job.state === "deleted" || !members.custodiansOf(job).includes(nodes.self))
-      return;
+    if (job === undefined || job.state === "deleted") return;
+    if (witnessesOf(job, from).includes(nodes.self))
+      journal.absorb(job, from, { ...report, runs: finalRuns(job, report.runs) });
+    if (!members.custodiansOf(job).includes(nodes.self)) return;
     if (job.targets.length > 0 && !job.targets.includes(from)) return;
     journal.absorb(job, from, report);
     if (job.targets.length === 0) this.#loops.wake(job.id);

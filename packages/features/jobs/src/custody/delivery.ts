@@ -65,7 +65,7 @@ export class Delivery {
   }
 
   async #check(job: AcceptedJob, node: NodeId): Promise<void> {
-    const { clock, journal, peers } = this.#components;
+    const { clock, journal, nodes, peers, store } = this.#components;
     const { signal } = this.#loop;
     const hasJob = this.#contacts.get(node)?.revision === job.revision;
     const status = await (hasJob
@@ -78,6 +78,8 @@ export class Delivery {
     if (status === undefined) return;
     this.#contacts.set(node, { revision: job.revision, heardMs: clock.monotonic() });
     journal.absorb(job, node, status);
+    // A short run here may have ended before that node had the job.
+    if (!hasJob) journal.shareResult(job, store.runs(job.id, 1, nodes.self), [node]);
     const run = this.#latestRun(job, node) ?? this.#placeholder(job, node);
     if (status.isExecuting || run === undefined || hasRunEnded(run)) return;
     if (job.state === "active")

@@ -7,6 +7,7 @@ import { type AcceptedJob, runsAnywhere } from "../model/definition.ts";
 import { credibleProgress, isFromTheFuture } from "../model/due-work.ts";
 import { type Attempt, type LatestAttempt, mergeProgress, type Progress } from "../model/progress.ts";
 import { type Ending, endRun, isAsRecent, newRun, type RunRecord, runIdOf } from "../model/runs.ts";
+import { finalRuns, witnessesOf } from "../model/witnesses.ts";
 import type { Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
 import type { JobStore, JobUpdate } from "./job-store.ts";
@@ -67,6 +68,16 @@ export class Journal {
         void this.#components.peers.tryAsk(node, "jobs.report", { job: job.id, progress, runs: [...runs] });
       }
     }
+    this.shareResult(job, runs, job.targets);
+  }
+
+  /** Sends the final one of this node's runs, if any, to those of the given nodes that are its witnesses. */
+  shareResult(job: AcceptedJob, ownRuns: readonly RunRecord[], among: readonly NodeId[]): void {
+    const { nodes, peers, store } = this.#components;
+    const runs = finalRuns(job, ownRuns);
+    if (runs.length === 0) return;
+    for (const node of witnessesOf(job, nodes.self).filter((each) => among.includes(each)))
+      void peers.tryAsk(node, "jobs.report", { job: job.id, progress: store.progress(job.id), runs });
   }
 
   /** Stores what another node says about its own runs. */

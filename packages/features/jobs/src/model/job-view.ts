@@ -12,6 +12,8 @@ export interface JobFacts {
   /** Newest first. */
   readonly runs: readonly RunRecord[];
   readonly targets: readonly { readonly id: NodeId; readonly name: string }[];
+  /** Whether none of its custodians has given an account, so that results may be missing. */
+  readonly lacksCustodian?: boolean;
   readonly nowMs: number;
 }
 
@@ -66,7 +68,7 @@ function statusOf(facts: JobFacts, latest: readonly RunRecord[]): Status {
 
 /** The status of a one-off job that has no run under way. */
 function outcomeOf(
-  { nowMs, summary, targets, waitingReason }: JobFacts,
+  { lacksCustodian = false, nowMs, summary, targets, waitingReason }: JobFacts,
   latest: readonly RunRecord[],
 ): Status {
   const isAnywhere = summary.placement.kind === "anywhere";
@@ -79,6 +81,12 @@ function outcomeOf(
   if (needsNode && !isTooLate) return { state: "waiting", reason: waitingReason };
   const unsuccessful = latest.filter(({ state }) => state !== "succeeded");
   if (!needsNode && unsuccessful.length === 0) return { state: "succeeded", reason: null };
+  // The silent targets may well have succeeded, and a user who is told otherwise would repeat their work.
+  if (lacksCustodian && !isAnywhere && unsuccessful.length === 0)
+    return {
+      state: "waiting",
+      reason: silent.map(({ name }) => `${name}: its result is unknown`).join("; "),
+    };
   const reasons = [
     reasonsOf(unsuccessful),
     ...silent.map(({ name }) => `${name}: did not report a run`),

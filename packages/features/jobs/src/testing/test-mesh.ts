@@ -73,6 +73,7 @@ export class TestMesh {
   /** What commands do. */
   behaviourOf: (request: RunRequest) => Behaviour = defaultBehaviour;
   readonly #network: SimulatedNetwork;
+  readonly #removed = new Set<NodeId>();
   readonly #random = seededRandom(1);
   readonly #membership = new Emitter<NodeId>((error) => void this.problems.push(error));
   readonly #now = (): number => this.clock.now();
@@ -147,6 +148,12 @@ export class TestMesh {
   async powerOff(name: string): Promise<void> {
     await this.kill(name);
     this.node(name).runner.powerOff();
+  }
+
+  /** Powers a node off, and ends its membership. */
+  async remove(name: string): Promise<void> {
+    this.#removed.add(this.node(name).id);
+    await this.powerOff(name);
   }
 
   /** Cuts a node off from all others and from the voters, or reconnects it. */
@@ -240,9 +247,10 @@ export class TestMesh {
       if (node === self) return "alive";
       return node.seenAs ?? (node.peer !== undefined && !node.isCutOff && !self.isCutOff ? "alive" : "dead");
     };
+    const members = (): TestNode[] => this.nodes.filter(({ id }) => !this.#removed.has(id));
     const known = {
-      all: () => this.nodes.map(({ id }) => id),
-      nameOf: (id: NodeId) => this.nodes.find((node) => node.id === id)?.name ?? id,
+      all: () => members().map(({ id }) => id),
+      nameOf: (id: NodeId) => members().find((node) => node.id === id)?.name ?? id,
     };
     return {
       nodes: { ...known, self: self.id, isAlive: (id) => stateOf(id) === "alive" },

@@ -1,0 +1,60 @@
+import { describe, expect, it, vi } from "vitest";
+import { listJobs } from "./contract/index.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
+
+const ABC = ["pi-a", "pi-b", "pi-c"];
+const placement = { kind: "all" } as const;
+
+/** What `get` and `list` say once the job has expired and pi-b is off. */
+async function viewsWithoutB(mesh: TestMesh, id: string): Promise<unknown[]> {
+  await mesh.powerOff("pi-b");
+  await mesh.clock.advance(120_000);
+  return [await mesh.job(id), ...(await mesh.call(listJobs, {})).items];
+}
+
+describe("the result of a job on all nodes", () => {
+  it.each([
+    { submitter: "pi-a", durationMs: 0 },
+    { submitter: "pi-b", durationMs: 0 },
+    { submitter: "pi-b", durationMs: 20_000 },
+  ])("outlives pi-b (%j)", async ({ durationMs, submitter }) => {
+    const mesh = await TestMesh.start(ABC);
+    mesh.behaviourOf = () => ({ durationMs, exitCode: 0 });
+    const { id } = await mesh.submit({ command: ["uptime"], placement }, submitter);
+    await mesh.clock.advance(durationMs + 100);
+    expect(await viewsWithoutB(mesh, id)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
+    expect(mesh.problems).toEqual([]);
+  });
+
+  it("reaches targets that get the job only after the submitter has finished", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { network } = mesh.node("pi-b").peer ?? expect.unreachable();
+    const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
+    const { id } = await mesh.submit({ command: ["true"], placement }, "pi-b");
+    await mesh.clock.advance(500);
+    outage.mockRestore();
+    await mesh.clock.advance(2_000);
+    expect(await viewsWithoutB(mesh, id)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
+  });
+
+  it("still names a submitter that has been removed", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["true"], placement }, "pi-b");
+    await mesh.clock.advance(100);
+    await mesh.remove("pi-b");
+    await mesh.clock.advance(120_000);
+    const { state, targets } = await mesh.job(id);
+    expect([state, ...targets.map(({ name }) => name)]).toEqual(["succeeded", ...ABC]);
+  });
+
+  it("is not called a failure while it is unknown", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["sleep", "10"], placement }, "pi-b");
+    await mesh.clock.advance(1_000);
+    const unknown = { state: "waiting", reason: "pi-b: its result is unknown" };
+    expect(await viewsWithoutB(mesh, id)).toMatchObject([unknown, unknown]);
+    await mesh.boot("pi-b");
+    await mesh.clock.advance(1_000);
+    expect(await mesh.job(id)).toMatchObject({ state: "failed" });
+  });
+});

@@ -48,7 +48,8 @@ export async function runProcedure(
   const isWatching = line.common.watch === true || procedure.yields === true;
   if (isWatching && procedure.effect !== "read")
     throw new UsageError("--watch is for commands that only read");
-  const mesh = new MeshSession(env, line.common.context, { streams: isWatching });
+  const staysOnNode = optionsOf(procedure.name).waitFor !== undefined;
+  const mesh = new MeshSession(env, line.common.context, { staysOnNode, streams: isWatching });
   try {
     return await mesh.withAdvice(() =>
       invoke({ env, fields, format, isWatching, line, mesh, procedure, terminal }),

@@ -52,3 +52,24 @@ it("asks for what is followed, and not how", async () => {
   expect(printed.join("")).toContain("--namespace");
   expect(printed.join("")).not.toContain("--cursor");
 });
+
+it("says once that the connection is lost, and when it is back", async () => {
+  const { notes, terminal } = testTerminal();
+  const waiting = { state: "waiting", retryInMs: 1, error: new MeshError("UNAVAILABLE", "Lost") } as const;
+  const client = {
+    gpio: {
+      follow(_query: unknown, { onStatus }: GpioStreamHandlers) {
+        onStatus?.(waiting);
+        onStatus?.({ state: "connecting", attempt: 2 });
+        onStatus?.(waiting);
+        onStatus?.({ state: "live", node: NODE });
+        onStatus?.({ state: "closed", error: new MeshError("UNAUTHENTICATED", "The login has ended") });
+        return { close: () => {} };
+      },
+    },
+  } as unknown as Client;
+  const names = { forget: () => {}, labels: async () => new Map<string, string>() };
+  const watching = { procedure: watchPins, names, call: async () => null, format: undefined, terminal };
+  await expect(watch(client, { ...watching, input: {} })).rejects.toThrow("The login has ended");
+  expect(notes).toEqual(["Lost. Reconnecting...\n", "Reconnected\n"]);
+});

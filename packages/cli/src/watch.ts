@@ -68,7 +68,7 @@ function followEvents(
   const { print, flushed } = printer(options);
   const { correlationId, node, type } = filter;
   const given = Object.entries({ correlationId, node, type }).filter(([, value]) => value !== undefined);
-  return untilInterrupted(flushed, (onStatus) =>
+  return untilInterrupted(options.terminal, flushed, (onStatus) =>
     client.events.stream({
       filter: Object.fromEntries(given),
       onEvent: (event) => print(event, event.data),
@@ -85,7 +85,7 @@ function followPins(
 ): Promise<number> {
   const { print, flushed } = printer(options);
   const { terminal } = options;
-  return untilInterrupted(flushed, (onStatus) =>
+  return untilInterrupted(terminal, flushed, (onStatus) =>
     client.gpio.follow(query, {
       onChanges(changes, coalesced) {
         if (coalesced > 0) terminal.note(`${coalesced} changes were left out\n`);
@@ -105,6 +105,7 @@ function followPins(
 function followProcedure(client: Pick<Client, "follow">, options: WatchOptions): Promise<number> {
   const { input, procedure, terminal } = options;
   return untilInterrupted(
+    terminal,
     async () => {},
     (onStatus) =>
       client.follow(procedure as StreamDefinition<z.ZodObject, unknown>, input, {
@@ -152,14 +153,20 @@ function printer({ format, names, terminal }: WatchOptions): Printer {
 
 /** Follows a stream until Ctrl-C. @throws the error that closes it */
 function untilInterrupted(
+  terminal: Terminal,
   flushed: Printer["flushed"],
-  open: (onStatus: (status: { readonly state: string; readonly error?: unknown }) => void) => {
+  open: (onStatus: (status: { readonly state: string; readonly error?: Error | null }) => void) => {
     close(): void;
   },
 ): Promise<number> {
   return interruptible(async (signal) => {
     const { promise, reject } = Promise.withResolvers<number>();
+    let isLost = false;
     const stream = open(({ state, error }) => {
+      if (state === "waiting" && !isLost)
+        terminal.note(`${plainText(error?.message ?? "")}. Reconnecting...\n`);
+      if (state === "live" && isLost) terminal.note("Reconnected\n");
+      if (state !== "connecting") isLost = state === "waiting";
       if (state === "closed" && error !== undefined) reject(error);
     });
     try {

@@ -1,27 +1,52 @@
-import { connect } from "node:net";
+import type { Socket } from "node:net";
 import type { MeshOptions } from "@pi-controller/cli-kit";
-import { type Client, createClient } from "@pi-controller/client";
+import { type Client, type ClientFetch, createClient } from "@pi-controller/client";
 import type { Connection } from "./contexts.ts";
-import { streamingTransportOf, transportOf } from "./transport.ts";
+import { dial, Failover } from "./failover.ts";
+import { socketClassOf, transportOf } from "./transport.ts";
 
 const TIMEOUT_MS = 30_000;
 
 export interface ConnectOptions extends MeshOptions {
   /** Whether the command follows a WebSocket. */
   readonly streams?: boolean;
+  /** Never move to another node, because the command waits for work that only this one knows about. */
+  readonly staysOnNode?: boolean;
 }
 
-/** Creates a client for the first node of the mesh that is reachable. */
+/** Creates a client for the first node of the mesh that is reachable. It moves on if that node goes down. */
 export async function connectTo(
   { rootCertificate, socketPath, token, urls }: Connection,
-  { keepAlive = false, streams = false }: ConnectOptions = {},
+  { keepAlive = false, repeatable = [], staysOnNode = false, streams = false }: ConnectOptions = {},
 ): Promise<Client> {
-  const transport = streams
-    ? await streamingTransportOf(rootCertificate, socketPath)
-    : transportOf(rootCertificate, socketPath, keepAlive);
   const baseUrl = await reachableUrl(urls);
+  const failover = new Failover(staysOnNode ? [baseUrl] : urls, baseUrl);
+  const transport = {
+    fetch: withFailover(transportOf(rootCertificate, socketPath, keepAlive).fetch, failover, repeatable),
+    ...(streams && { WebSocket: await socketClassOf(failover, rootCertificate, socketPath) }),
+  };
   const credentials = token === null ? {} : { credentials: { bearer: token } };
   return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS });
+}
+
+/** Sends requests to the current node. Only GET requests and the `repeatable` procedures are ever sent twice. */
+export function withFailover(
+  fetch: ClientFetch,
+  failover: Failover,
+  repeatable: NonNullable<MeshOptions["repeatable"]>,
+): ClientFetch {
+  const routes = repeatable.flatMap(({ http }) =>
+    http === undefined ? [] : [new RegExp(`^${http.method} .*${http.path.replace(/\{\w+\}/g, "[^/]+")}$`)],
+  );
+  return (url, request) => {
+    const { method, signal } = request;
+    const isRepeatable = method === "GET" || routes.some((route) => route.test(`${method} ${url.pathname}`));
+    if (!isRepeatable) return fetch(failover.locate(url), request);
+    return failover.repeat(
+      (replaced) => fetch(failover.locate(url), { ...request, signal: AbortSignal.any([signal, replaced]) }),
+      signal,
+    );
+  };
 }
 
 /** Delay before the next node is tried. A running node on a LAN accepts within a few ms. */
@@ -38,15 +63,9 @@ export async function reachableUrl(urls: readonly string[]): Promise<string> {
   if (urls.length < 2) return first;
   const { promise, resolve } = Promise.withResolvers<string>();
   const attempts = urls.map((url, index) => {
-    const { hostname, port, protocol } = new URL(url);
-    const host = hostname.replace(/^\[|\]$/g, "");
-    const start = () => {
-      const socket = connect({ host, port: Number(port) || (protocol === "https:" ? 443 : 80) });
-      socket.once("connect", () => resolve(url)).on("error", () => {});
-      return socket;
-    };
+    const start = () => dial(url).once("connect", () => resolve(url));
     if (index === 0) return { socket: start() };
-    const attempt: { socket?: ReturnType<typeof connect>; timer?: NodeJS.Timeout } = {};
+    const attempt: { socket?: Socket; timer?: NodeJS.Timeout } = {};
     attempt.timer = setTimeout(() => {
       attempt.socket = start();
     }, index * NEXT_AFTER_MS);

@@ -1,12 +1,20 @@
+import { once } from "node:events";
 import { type IncomingMessage, request as requestPlain } from "node:http";
 import { request as requestByTls } from "node:https";
 import { connect } from "node:net";
 import { pipeline, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { ReadableStream } from "node:stream/web";
-import type { ClientFetch, ClientOptions, ClientRequest } from "@pi-controller/client";
+import {
+  type ClientFetch,
+  type ClientOptions,
+  type ClientRequest,
+  errorOfAnswer,
+} from "@pi-controller/client";
+import { parseJson, statusOfCode } from "@pi-controller/schema";
+import type { Failover } from "./failover.ts";
 
-export type Transport = Required<Pick<ClientOptions, "fetch">> & Pick<ClientOptions, "WebSocket">;
+export type Transport = Required<Pick<ClientOptions, "fetch">>;
 
 /**
  * The transport for requests to a mesh.
@@ -25,11 +33,15 @@ export function transportOf(
   return { fetch: quickFetch(keepAlive ? { ...route, agent: undefined } : route) };
 }
 
-/** Like `transportOf`, with WebSockets. Loads `ws` on demand, which also works on a Node without built-in WebSockets. */
-export async function streamingTransportOf(
+/**
+ * The WebSocket class for streams from a mesh, which reports every failure as a `close` event. Loads `ws` on demand, which also
+ * works on a Node without built-in WebSockets.
+ */
+export async function socketClassOf(
+  failover: Failover,
   rootCertificate: string | null,
   socketPath?: string,
-): Promise<Transport> {
+): Promise<typeof WebSocket> {
   const { WebSocket: Socket } = await import("ws");
   const route =
     socketPath === undefined
@@ -37,13 +49,26 @@ export async function streamingTransportOf(
       : { createConnection: () => connect({ path: socketPath }) };
   class TrustingSocket extends Socket {
     constructor(url: URL, options: object = {}) {
-      super(url, { ...options, ...route });
+      super(failover.locate(url), { ...options, ...route });
+      // `ws` throws an error that has no listener. A `close` event follows each one.
+      this.on("error", () => {});
+      this.on("unexpected-response", (_request, answer) => void this.#refused(answer));
+      failover
+        .monitor((signal) => once(this, "open", { signal }))
+        .catch(() => {
+          if (this.readyState === Socket.CONNECTING) this.terminate();
+        });
+    }
+
+    /** Reports a refused handshake with the close code of its error, which tells whether to try again. */
+    async #refused(answer: IncomingMessage): Promise<void> {
+      const body = parseJson(await text(answer).catch(() => ""));
+      const { code, message } = errorOfAnswer(answer.statusCode ?? 0, body, null);
+      this.emit("close", statusOfCode[code].webSocket, Buffer.from(message));
+      this.terminate();
     }
   }
-  return {
-    ...transportOf(rootCertificate, socketPath),
-    WebSocket: TrustingSocket as unknown as typeof WebSocket,
-  };
+  return TrustingSocket as unknown as typeof WebSocket;
 }
 
 /** TLS options that trust only this root certificate; empty for null. */

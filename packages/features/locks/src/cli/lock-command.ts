@@ -8,6 +8,7 @@ import {
   splitCommand,
   UsageError,
 } from "@pi-controller/cli-kit";
+import { releaseLock, renewLock } from "../contract/index.ts";
 import { DEFAULT_TTL_MS, MAX_TTL_MS, MIN_TTL_MS } from "../limits.ts";
 
 const flags = {
@@ -44,7 +45,7 @@ export const lockCommand: CustomCommand = {
     return environment.withMesh(
       values.context,
       (mesh) => runLocked(mesh, request, { program, args: programArgs }, environment),
-      { keepAlive: true },
+      { keepAlive: true, repeatable: [renewLock, releaseLock] },
     );
   },
 };

@@ -1,0 +1,108 @@
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+
+/** How often the node is probed while a request waits, since a node that loses power closes no connection. */
+const PROBE_EVERY_MS = 1_500;
+/** Long enough for one lost packet to be sent again. */
+const PROBE_TIMEOUT_MS = 2_000;
+
+type Probe = (node: string) => Promise<boolean>;
+
+/** Tracks which node a command talks to, and moves to another when that one stops accepting connections. */
+export class Failover {
+  readonly #nodes: readonly string[];
+  readonly #first: string;
+  readonly #isUp: Probe;
+  #current: string;
+  #checking: Promise<void> | undefined;
+
+  /** @param nodes base URLs. @param first the one to start with */
+  constructor(nodes: readonly string[], first: string, isUp: Probe = acceptsConnections) {
+    this.#nodes = nodes;
+    this.#first = first;
+    this.#current = first;
+    this.#isUp = isUp;
+  }
+
+  /** Translates a URL of the first node to the current node. */
+  locate(url: URL): URL {
+    if (this.#current === this.#first) return url;
+    const prefixOf = (node: string) => new URL(node).pathname.replace(/\/$/, "");
+    const path = prefixOf(this.#current) + url.pathname.slice(prefixOf(this.#first).length);
+    const located = new URL(path + url.search, this.#current);
+    if (url.protocol.startsWith("ws")) located.protocol = located.protocol.replace("http", "ws");
+    return located;
+  }
+
+  /**
+   * Runs a request that is safe to repeat, and runs it again whenever its node is replaced.
+   *
+   * @param request must give up when its signal aborts, which means that the node was replaced
+   * @throws the request's error if its node is up, no other node is, or `cancelled` has aborted
+   */
+  async repeat<T>(request: (replaced: AbortSignal) => Promise<T>, cancelled: AbortSignal): Promise<T> {
+    for (;;) {
+      const node = this.#current;
+      try {
+        return await this.monitor(request, cancelled);
+      } catch (error) {
+        if (cancelled.aborted || this.#current === node) throw error;
+      }
+    }
+  }
+
+  /** Like `repeat`, but only once: the caller's next attempt goes to the replacement. */
+  async monitor<T>(request: (replaced: AbortSignal) => Promise<T>, cancelled?: AbortSignal): Promise<T> {
+    const node = this.#current;
+    const replaced = new AbortController();
+    let isPending = true;
+    const probe = async () => {
+      await this.#check();
+      if (isPending && this.#current !== node) replaced.abort();
+    };
+    const probing = setInterval(() => void probe(), PROBE_EVERY_MS);
+    try {
+      return await request(replaced.signal);
+    } catch (error) {
+      if (!cancelled?.aborted && this.#current === node) await this.#check();
+      throw error;
+    } finally {
+      isPending = false;
+      clearInterval(probing);
+    }
+  }
+
+  #check(): Promise<void> {
+    this.#checking ??= this.#replaceIfDown().finally(() => {
+      this.#checking = undefined;
+    });
+    return this.#checking;
+  }
+
+  async #replaceIfDown(): Promise<void> {
+    const others = this.#nodes.filter((node) => node !== this.#current);
+    if (others.length === 0 || (await this.#isUp(this.#current))) return;
+    const probes = others.map(async (node) => {
+      if (await this.#isUp(node)) return node;
+      throw new Error(`${node} is down`);
+    });
+    this.#current = await Promise.any(probes).catch(() => this.#current);
+  }
+}
+
+/** Opens a TCP connection to the host and port of a URL. */
+export function dial(url: string): Socket {
+  const { hostname, port, protocol } = new URL(url);
+  const host = hostname.replace(/^\[|\]$/g, "");
+  return connect({ host, port: Number(port) || (protocol === "https:" ? 443 : 80) }).on("error", () => {});
+}
+
+function acceptsConnections(node: string): Promise<boolean> {
+  const socket = dial(node);
+  return once(socket, "connect", { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}

@@ -106,8 +106,8 @@ describe("a change of a job in a cluster", () => {
     const { admin, now, objects, server, submit } = setUp();
     const signers: CallContext["signIntent"][] = [
       async () => "unsigned",
-      testCall("operator", now).signIntent,
-      testCall("admin", () => now() - 60_000).signIntent,
+      (...args) => testCall("operator", now).signIntent(...args),
+      (...args) => testCall("admin", () => now() - 60_000).signIntent(...args),
     ];
     for (const signIntent of signers) {
       await expect(submit(inCluster, { ...admin, signIntent })).rejects.toThrow(/not valid|may not/);

@@ -90,7 +90,7 @@ describe("every command", () => {
         .map(({ flag }) => `${command.name} ${flag}`),
     );
     // A new cluster's id is its name, and terminals have no names.
-    expect(plain).toEqual([
+    expect(plain.toSorted()).toEqual([
       "clusters.create id",
       "terminals.close id",
       "terminals.read id",

@@ -23,7 +23,7 @@ export async function waitFor<T>(
   }
 }
 
-/** The codes with which a peer says that a request took too long, as any may on a busy machine. */
+/** Error codes for timeouts and outages, which any request can get on a busy machine. */
 const TRANSIENT_CODES: readonly unknown[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
 
 /** Repeats an idempotent call of the SDK for up to two minutes while it fails with a transient error. Throws any other at once. */

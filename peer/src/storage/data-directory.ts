@@ -21,7 +21,7 @@ export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
 export const DOCUMENT_CLOCKS = "document-clocks";
 /** The expiry times of the leases on this node's pins. */
 export const GPIO_LEASES = "gpio-leases";
-/** What this node has promised as a voter for locks. */
+/** This node's persistent state as a lock voter. */
 export const LOCK_VOTER = "lock-voter";
 /** Exists while another machine has this node's identity. */
 export const IDENTITY_CONTEST = "identity-contest";

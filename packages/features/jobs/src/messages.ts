@@ -13,7 +13,7 @@ const reasonSchema = z.string().max(MAX_REASON_LENGTH);
 
 /** What a node has done about a job. */
 export const statusSchema = z.object({
-  /** Of the job as the node has it; 0 if it does not know the job. */
+  /** The revision of the node's copy of the job; 0 if it has none. */
   revision: z.int().nonnegative(),
   progress: progressSchema,
   /** Whether it is working on the job, and holds the lock if the job needs one. */

@@ -38,7 +38,7 @@ export function mergeOptions(file: JobOptions, typed: JobOptions): JobOptions {
   return merged;
 }
 
-/** What the options refer to, but do not contain. */
+/** Values that the caller has looked up for the options, such as node ids and the script's text. */
 export interface Surroundings {
   readonly nodeIds: readonly string[];
   readonly script: string | undefined;

@@ -22,7 +22,7 @@ export interface UnitPlan {
   readonly args: readonly string[];
 }
 
-/** What differs between sandboxed runs, runs as root, and containers. */
+/** The parts of a unit that depend on the kind of run: sandboxed, as root, or in a container. */
 interface Confinement {
   readonly execution: Execution;
   readonly properties: readonly string[];

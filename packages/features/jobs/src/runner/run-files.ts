@@ -32,7 +32,7 @@ export function parseExit(text: string): RunExit {
   return { exitCode: null, signal: name ?? `SIG${signalNumber}`, reason };
 }
 
-/** Reads the output from `cursor` to the end of the first segment that has any. */
+/** Reads the next page of output: from `cursor` to the end of the first segment with unread bytes. */
 export async function readSegment(directory: string, cursor: number): Promise<Omit<OutputPage, "isEnd">> {
   const starts = (await namesAfter(directory, SEGMENT)).map(Number).toSorted((a, b) => a - b);
   const first = starts.findLastIndex((start) => start <= cursor);

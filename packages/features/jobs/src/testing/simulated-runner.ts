@@ -12,7 +12,7 @@ import {
   type RunSignal,
 } from "../runner/runner.ts";
 
-/** What a simulated run does. It prints when it starts. */
+/** The scripted behaviour of a simulated run. All of its output appears at its start. */
 export interface Behaviour {
   /** 0 by default; `Infinity` for a service. */
   readonly durationMs?: number;

@@ -14,7 +14,7 @@ import {
 
 export interface ClusterLocksFeature {
   readonly backend: ClusterLocks;
-  /** What this node answers while it is a server of a cluster. */
+  /** The procedures that other nodes call on a cluster server to reach its Leases. */
   readonly procedures: readonly Implementation[];
 }
 

@@ -101,7 +101,11 @@ export function readArguments<const Given extends Flags>(
   const { positionals, values } = parseWords(args, Object.fromEntries(options));
   const extra = positionals[maxWords];
   if (extra !== undefined) throw new UsageError(`“${extra}” is one argument too many`);
-  return { words: positionals, values: values as Arguments<Given>["values"] };
+  // parseArgs takes `--no-wait` for the negation of `--wait`, even though a flag has that name.
+  const entries = Object.entries(values).map(([name, value]) =>
+    value === false && `no-${name}` in flags ? [`no-${name}`, true] : [name, value],
+  );
+  return { words: positionals, values: Object.fromEntries(entries) as Arguments<Given>["values"] };
 }
 
 /** Splits a command line at its first `--`, into pictl's own arguments and the command to run, which pictl does not interpret. */

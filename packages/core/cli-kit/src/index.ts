@@ -1,3 +1,4 @@
+export { didYouMean } from "@pi-controller/runtime";
 export { allPages, type Page } from "./all-pages.ts";
 export type { Caller, CallOptions } from "./caller.ts";
 export { ageText, dataText, marked } from "./cells.ts";
@@ -51,7 +52,6 @@ export { askPassword, PASSWORD_VARIABLE } from "./password.ts";
 export { numberedLines, plainText } from "./plain-text.ts";
 export { readTextFile, unreadableFile } from "./read-text-file.ts";
 export { exitCodeOfSignal, type TerminationSignal, trappingSignals } from "./signals.ts";
-export { didYouMean } from "./suggest.ts";
 export { plainSwitches, yesOrNo } from "./switches.ts";
 export { type Column, type Table, table, tableText } from "./table.ts";
 export {

@@ -1,4 +1,5 @@
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
+import type { SendRelayRequest } from "@pi-controller/procedures/relay";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import type { NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -8,6 +9,7 @@ import type { NameLookup } from "./name-catalog.ts";
 /** Port: the mesh that the user is logged in to. All methods throw MeshError. */
 export interface Mesh extends Caller {
   readonly names: NameLookup;
+  readonly relay: SendRelayRequest;
   nodes(): Promise<readonly NodeView[]>;
   /** @returns the ids of the nodes that have all these labels. @throws MeshError NOT_FOUND if there are none */
   selectNodes(selector: readonly string[]): Promise<readonly string[]>;

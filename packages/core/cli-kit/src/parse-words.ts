@@ -1,5 +1,5 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
-import { didYouMean } from "./suggest.ts";
+import { didYouMean } from "@pi-controller/runtime";
 import { plainSwitches } from "./switches.ts";
 import { UsageError } from "./usage-error.ts";
 

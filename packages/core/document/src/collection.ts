@@ -1,7 +1,7 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { fieldProblems, issueMessage, MeshError, parseInput, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
-import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./content/inspect-update.ts";
+import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./content/limits.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
 
 /** A collection's name and record schema. Define it once, as a shared constant. */

@@ -16,6 +16,7 @@ import type {
   UserEvidence,
 } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
+import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { NodeUseCases } from "@pi-controller/roster";
 import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
@@ -34,6 +35,8 @@ export interface Feature {
   readonly downloads?: readonly DownloadImplementation[];
   /** Procedures that accept a file. */
   readonly uploads?: readonly UploadImplementation[];
+  /** Routes that pass requests on to users' programs. */
+  readonly relays?: readonly RelayImplementation[];
   /** The steps that its operations run on a node. */
   readonly actions?: readonly StepAction[];
   /** What it saves in backups of the mesh, and how that is restored. */

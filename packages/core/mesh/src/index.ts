@@ -1,5 +1,5 @@
 export { AddressBook } from "./address-book.ts";
-export { Connector } from "./connector/connector.ts";
+export { Connector, type MissingNeighbour } from "./connector/connector.ts";
 export {
   addressesOf,
   type JoinTarget,
@@ -7,7 +7,7 @@ export {
   lookUpHost,
   parseJoinTarget,
 } from "./connector/join.ts";
-export { neighbours } from "./connector/neighbours.ts";
+export { FULL_MESH_SIZE, neighbours } from "./connector/neighbours.ts";
 export { directGossip } from "./direct-gossip.ts";
 export { type HostMesh, hostAnnouncer } from "./discovery/host-announcer.ts";
 export { type Mdns, mdns } from "./discovery/mdns.ts";
@@ -41,3 +41,4 @@ export {
   type RequestHandler,
   type RequestOptions,
 } from "./network.ts";
+export { isNotConnected } from "./request-calls.ts";

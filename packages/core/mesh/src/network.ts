@@ -62,6 +62,15 @@ export interface Network extends Service {
   readonly self: NodeId;
   /** Connects to a peer, and returns at once if it is already connected. Network failures are results, not exceptions. */
   dial(target: DialTarget, timeoutMs: number): Promise<DialResult>;
+  /**
+   * Checks whether this peer could dial another, even while they are connected. It opens a TCP connection to the peer's port
+   * and closes it without a handshake.
+   *
+   * @returns undefined if the port accepted the connection, otherwise the reason
+   */
+  checkPort(peer: NodeId, timeoutMs: number): Promise<string | undefined>;
+  /** Whether a connection is still open, although the peer has stopped answering its keep-alive pings. */
+  isSilent(peer: NodeId): boolean;
   /** Closes all connections to a peer. */
   disconnect(peer: NodeId): Promise<void>;
   /**

@@ -110,6 +110,11 @@ export function tooLate(method: string, timeoutMs: number): MeshError {
   return new MeshError("DEADLINE_EXCEEDED", `No answer to ${method} within ${Math.round(timeoutMs)} ms`);
 }
 
+/** Whether a request failed before it was sent, because there was no connection to its peer. */
+export function isNotConnected(error: unknown, peer: NodeId): boolean {
+  return error instanceof MeshError && error.message.startsWith(notConnected(peer, "").message);
+}
+
 export function notConnected(peer: NodeId, reason: string): MeshError {
   return new MeshError("UNAVAILABLE", `No connection to ${peer}: ${reason}`);
 }

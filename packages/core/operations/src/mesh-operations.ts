@@ -94,8 +94,9 @@ export class MeshOperations implements Operations {
     return store
       .all()
       .filter(({ plan }) => plan.kind === kind)
-      .map(({ id, plan }) => {
-        const facts = { run: store.run(id), cancellation: store.cancellation(id) };
+      .map((operation) => {
+        const { id, plan } = operation;
+        const facts = { run: store.settledRun(operation), cancellation: store.cancellation(id) };
         return { plan, state: operationState(plan, facts) };
       });
   }
@@ -103,9 +104,10 @@ export class MeshOperations implements Operations {
   async cancel(id: string, context: CallContext): Promise<OperationView> {
     const { documents, events, now, store } = this.#components;
     const { correlationId, requester } = context;
-    const { plan } = this.#find(id);
+    const operation = this.#find(id);
+    const { plan } = operation;
     demand(requester, plan.access);
-    if (hasEnded(store.run(id)))
+    if (hasEnded(store.settledRun(operation)))
       throw new MeshError("FAILED_PRECONDITION", "The operation has already ended");
     if (!this.get(id).cancellable) return this.get(id);
     const signature = await context.signIntent(cancellationDigest(id), LIFETIME_MS);
@@ -146,7 +148,7 @@ export class MeshOperations implements Operations {
   /** @throws MeshError ABORTED while another operation on the same subject is running */
   #requireNoConflict(draft: Pick<StoredOperation, "plan" | "id">): void {
     const { store } = this.#components;
-    const other = store.all().find((each) => isSameSubject(each, draft) && !hasEnded(store.run(each.id)));
+    const other = store.all().find((each) => isSameSubject(each, draft) && !hasEnded(store.settledRun(each)));
     if (other === undefined) return;
     throw new MeshError(
       "ABORTED",
@@ -167,7 +169,7 @@ export class MeshOperations implements Operations {
     return operationView(operation, {
       nameOf: (node) => nodes.nameOf(node),
       isAway: (node) => !["alive", "suspect"].includes(nodes.stateOf(node)),
-      run: store.run(id),
+      run: store.settledRun(operation),
       cancellation: store.cancellation(id),
       outcomes: store.outcomes(operation),
       progressOf: (step) => progress.get(id, step),

@@ -27,6 +27,8 @@ export class OperationStore {
   readonly #documents: OperationsComponents["documents"];
   /** Cache of assembled operations. A changed record is a new object, so entries never go stale. */
   readonly #whole = new WeakMap<OperationRecord, StoredOperation>();
+  /** The last record seen of each operation that has ended. */
+  readonly #ended = new WeakMap<StoredOperation, OperationRun>();
 
   constructor(documents: OperationsComponents["documents"]) {
     this.#documents = documents;
@@ -58,6 +60,16 @@ export class OperationStore {
 
   run(id: string): OperationRun | undefined {
     return this.#documents.mesh.collection(runsCollection).get(id);
+  }
+
+  /**
+   * Like `run`, but an operation that was seen to end stays ended. The claim of a coordinator that had not heard of the
+   * end can win the merge, and the record then lacks the end until the next coordinator writes it again.
+   */
+  settledRun(operation: StoredOperation): OperationRun | undefined {
+    const run = this.run(operation.id);
+    if (run !== undefined && hasEnded(run)) this.#ended.set(operation, run);
+    return this.#ended.get(operation) ?? run;
   }
 
   cancellation(id: string) {

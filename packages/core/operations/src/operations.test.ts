@@ -127,6 +127,20 @@ describe("an operation", () => {
     expect(world.violations).toEqual([]);
   });
 
+  it("stays ended when the claim of a coordinator that had not seen the end wins the merge", async () => {
+    const world = await new OperationsWorld(3).start();
+    const plan = planOf(world.machines.map(({ id }) => ({ id })));
+    const { id } = await world.finish(world.of(0).start(plan, contextOf()));
+    await world.until("it is done", () => world.of(0).get(id).state === "done");
+    const runs = processOf(world, 0).documents.mesh.collection(runsCollection);
+    const shown = new Set<string>();
+    runs.observe(() => void shown.add(world.of(0).get(id).state));
+
+    await world.finish(runs.put(id, { ...(runs.get(id) as OperationRun), end: null }));
+    await world.until("the record is repaired", () => runs.get(id)?.end?.state === "done");
+    expect([...shown]).toEqual(["done"]);
+  });
+
   it("names the node that stays away, and ends", async () => {
     const world = await new OperationsWorld(3).start();
     const nodes = world.machines.map(({ id }) => ({ id }));

@@ -58,7 +58,7 @@ export interface Operations {
   /**
    * Stores the plan, signed by the user, and starts it.
    *
-   * @throws MeshError PERMISSION_DENIED if the user lacks the right, or has a login that cannot sign (OpenID);
+   * @throws MeshError PERMISSION_DENIED if the user lacks the right, or has a login that cannot sign;
    *   ABORTED while another operation on the same subject runs
    */
   start(plan: OperationPlan, context: CallContext): Promise<OperationView>;

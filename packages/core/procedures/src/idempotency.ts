@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { canonicalJson } from "@pi-controller/document";
+import { canonicalJson } from "@pi-controller/document/definitions";
 import type { Clock } from "@pi-controller/runtime";
 import { fieldError, type MeshError } from "@pi-controller/schema";
 import type { CallOrigin } from "./call-context.ts";

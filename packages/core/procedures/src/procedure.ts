@@ -1,4 +1,11 @@
-import type { ErrorCode, MeshError, NodeId, Resource, Verb } from "@pi-controller/schema";
+import {
+  type ErrorCode,
+  errorCodeSchema,
+  type MeshError,
+  type NodeId,
+  type Resource,
+  type Verb,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 export interface Right {
@@ -50,6 +57,13 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   readonly mediaType?: string;
   /** Allows requests from pages that another node served, with a bearer token but never a cookie. */
   readonly fromOtherNodes?: true;
+}
+
+/** A WebSocket on which a client sends requests, and gets one `ChannelAnswer` for each, in order. */
+export interface ChannelBinding {
+  readonly path: string;
+  /** By the field `op` of a request: the procedure as which it is audited. */
+  readonly equivalents: Readonly<Record<string, ProcedureDefinition>>;
 }
 
 export interface ProcedureDefinition<
@@ -114,6 +128,8 @@ export interface ProcedureDefinition<
   readonly meanings?: Readonly<Partial<Record<ErrorCode, string>>>;
   /** Left out if only other procedures call it; see `Procedures.call`. */
   readonly http?: HttpBinding<Output>;
+  /** Instead of `http`, for a `ChannelDefinition`. The edge calls it with batches of a client's requests. */
+  readonly channel?: ChannelBinding;
 }
 
 /** Returns a procedure's input without the polling fields, which clients do not control. */
@@ -219,4 +235,32 @@ export function batchSchema<Change extends z.ZodType>(change: Change) {
     changes: z.array(change).max(512).readonly(),
     coalesced: z.int().nonnegative(),
   });
+}
+
+export const MAX_CHANNEL_BATCH = 64;
+
+/** The handler validates each request itself, so that an invalid one does not fail the others. */
+export const channelRequestsSchema = z.array(z.unknown()).min(1).max(MAX_CHANNEL_BATCH).readonly();
+
+export const channelAnswerSchema = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("result"), result: z.unknown() }),
+  z.object({
+    kind: z.literal("error"),
+    code: errorCodeSchema.catch("INTERNAL"),
+    detail: z.string(),
+    retryAfterMs: z.number().optional(),
+  }),
+]);
+export type ChannelAnswer = z.infer<typeof channelAnswerSchema>;
+
+/** Answers to the first requests of a batch. The others have not run, and come again in the next call. */
+export const channelAnswersSchema = z.array(channelAnswerSchema).min(1).max(MAX_CHANNEL_BATCH).readonly();
+
+export type ChannelDefinition = ProcedureDefinition<
+  z.ZodObject<{ node: z.ZodType<NodeId, string>; requests: typeof channelRequestsSchema }>,
+  typeof channelAnswersSchema
+>;
+
+export function errorAnswer({ code, details, message }: MeshError): ChannelAnswer {
+  return { kind: "error", code, detail: message, retryAfterMs: details.retryAfterMs };
 }

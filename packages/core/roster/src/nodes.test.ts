@@ -1,5 +1,5 @@
 import { nodeQuerySchema } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { nodesCollection } from "./collections.ts";
 import { Fixture, type FixturePeer, PENDING_ADDRESS } from "./testing/nodes.fixture.ts";
 
@@ -19,6 +19,21 @@ async function mesh(count: number) {
 }
 
 describe("a node", () => {
+  it("keeps announcing its last addresses while its cable is out", async () => {
+    const { fixture, one, two } = await mesh(2);
+    const status = one.network.status();
+    const shownWith = async (...hosts: readonly string[]) => {
+      const addresses = hosts.map((host) => `/ip4/${host}/tcp/4101`);
+      vi.spyOn(one.network, "status").mockReturnValue({ ...status, addresses });
+      await fixture.finish(one.registration.start(new AbortController().signal));
+      await fixture.run(1_000);
+      return two.nodes.get(one.id).value.addresses;
+    };
+    expect(await shownWith("192.168.1.7", "127.0.0.1")).toEqual(["/ip4/192.168.1.7/tcp/4101"]);
+    expect(await shownWith("127.0.0.1")).toEqual(["/ip4/192.168.1.7/tcp/4101"]);
+    expect(await shownWith("192.168.1.8", "127.0.0.1")).toEqual(["/ip4/192.168.1.8/tcp/4101"]);
+  });
+
   it("enters itself in the roster, with its board and where it answers", async () => {
     const { one, two } = await mesh(2);
     for (const peer of [one, two]) {

@@ -12,7 +12,7 @@ import {
 import type { Announcement, Board, NodeRecord } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 import { handOver, registeredAt, uniqueNodeName } from "./entries.ts";
-import { addressesForOthers, MAX_ADDRESSES } from "./host-address.ts";
+import { addressesForOthers, hostOf, isLoopbackHost, MAX_ADDRESSES } from "./host-address.ts";
 import type { EventsPort } from "./ports.ts";
 
 /**
@@ -67,6 +67,8 @@ class SelfRegistration implements Service {
   #queue: Promise<void> = Promise.resolve();
   /** Whether a correction is queued. One is enough, however many changes arrive before it runs. */
   #isScheduled = false;
+  /** Whether this process has had an address that other machines can reach. */
+  #wasOnNetwork = false;
 
   constructor(components: SelfRegistrationComponents, options: SelfRegistrationOptions) {
     this.#components = components;
@@ -199,9 +201,14 @@ class SelfRegistration implements Service {
   async #announce(): Promise<void> {
     const { documents, network } = this.#components;
     const announcements = documents.mesh.collection(announcementsCollection);
+    const addresses = addressesForOthers(network.status().addresses);
+    const isOnNetwork = addresses.some((address) => !isLoopbackHost(hostOf(address)));
+    // The cable is out. Peers would receive loopback addresses once it is back, and forget the ones that work.
+    if (this.#wasOnNetwork && !isOnNetwork) return;
+    this.#wasOnNetwork = isOnNetwork;
     const announcement: Announcement = {
       id: network.self,
-      addresses: addressesForOthers(network.status().addresses),
+      addresses,
       version: this.#options.version,
       apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
       ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),

@@ -118,6 +118,21 @@ export function parseTypedYaml(typed: string, keys: readonly string[]): TypedYam
   return { text, problems, root: root === undefined || isEmpty(root) ? undefined : root };
 }
 
+/** Writes YAML that `parseTypedYaml` reads back exactly, and that is safe to print. Undefined fields are left out. */
+export function yamlText(value: object): string {
+  const text = yaml.stringify(value, {
+    aliasDuplicateObjects: false,
+    defaultKeyType: "PLAIN",
+    defaultStringType: "QUOTE_DOUBLE",
+    doubleQuotedAsJSON: true,
+    lineWidth: 0,
+  });
+  return text.replaceAll(
+    /(?!\n)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,
+    (character) => `\\U${(character.codePointAt(0) ?? 0).toString(16).padStart(8, "0")}`,
+  );
+}
+
 /** Whether the value was left out. */
 export function isEmpty(node: TypedNode): boolean {
   return node.kind === "scalar" && node.isPlain && node.value === null && !node.lostPrefix;

@@ -4,6 +4,7 @@ const REFUSED = "the connection was refused";
 const CLOSED = "the other side closed the connection";
 const TIMED_OUT = "the connection timed out";
 const UNKNOWN_ISSUER = "its TLS certificate is not signed by a trusted certificate authority";
+const SELF_SIGNED = "its TLS certificate is self-signed";
 const NOT_TLS = "the server does not use TLS on this port";
 
 const CAUSES: ReadonlyMap<string, string> = new Map([
@@ -19,7 +20,7 @@ const CAUSES: ReadonlyMap<string, string> = new Map([
   ["ENETDOWN", "the network is down"],
   ["CERT_HAS_EXPIRED", "its TLS certificate has expired, or this machine's clock is wrong"],
   ["CERT_NOT_YET_VALID", "its TLS certificate is not valid yet, or this machine's clock is wrong"],
-  ["DEPTH_ZERO_SELF_SIGNED_CERT", "its TLS certificate is self-signed"],
+  ["DEPTH_ZERO_SELF_SIGNED_CERT", SELF_SIGNED],
   ["SELF_SIGNED_CERT_IN_CHAIN", UNKNOWN_ISSUER],
   ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", UNKNOWN_ISSUER],
   ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", UNKNOWN_ISSUER],
@@ -46,6 +47,11 @@ export function networkErrorCause(error: unknown): string | undefined {
 export function describeNetworkError(error: unknown): string {
   const innermost = nestedErrors(error).findLast(({ message }) => message !== "");
   return networkErrorCause(error) ?? innermost?.message.trim() ?? String(error);
+}
+
+/** Whether a TLS handshake failed because the server's own certificate is self-signed. */
+export function isSelfSignedError(error: unknown): boolean {
+  return networkErrorCause(error) === SELF_SIGNED;
 }
 
 function causeOf(error: Error): string | undefined {

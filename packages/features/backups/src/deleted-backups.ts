@@ -128,7 +128,7 @@ export class DeletedBackups {
     this.#told.add(deletion.id);
   }
 
-  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as one through OpenID */
+  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as a JWT */
   async delete(backup: Pick<Deletion, "id" | "files">, context: CallContext): Promise<void> {
     const { mesh, now } = this.#components;
     const signature = await context.signIntent(digestOf(backup), SIGNED_FOR_MS);

@@ -1,10 +1,10 @@
+import { memoryCollection } from "@pi-controller/document/simulated";
 import type { CallContext } from "@pi-controller/procedures";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
 import { protectionsBackupPart } from "./backup-part.ts";
 import { protectNode } from "./contract/index.ts";
 import { type Protection, Protections } from "./protections.ts";
-import { memoryCollection } from "./testing/memory-collection.ts";
 
 const user = { signIntent: async (digest: string, _validForMs: number) => `signed ${digest}` } as CallContext;
 

@@ -1,3 +1,4 @@
+import { memoryCollection } from "@pi-controller/document/simulated";
 import type { StepContext } from "@pi-controller/operations";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -6,7 +7,6 @@ import { describe, expect, it, vi } from "vitest";
 import { DOWN_WITHIN_MS, LocalMachine } from "./local-machine.ts";
 import type { Downtime } from "./power-state.ts";
 import { powerSteps } from "./steps.ts";
-import { memoryCollection } from "./testing/memory-collection.ts";
 
 /** A node in its boot `first`, with everything that is done to it in `calls`. */
 function createNode() {

@@ -1,11 +1,6 @@
 import * as Y from "yjs";
+import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./limits.ts";
 import type { SharedDocument } from "./shared-document.ts";
-
-/** Maximum length of a collection name or record id, in UTF-16 code units. */
-export const MAX_KEY_LENGTH = 256;
-
-/** Maximum length of a record's JSON, in UTF-16 code units. Larger data does not belong in a document. */
-export const MAX_RECORD_LENGTH = 64 * 1024;
 
 /** Far above any legitimate clock. Keeps sums of clocks and lengths exact. */
 const MAX_CLOCK = 2 ** 48;

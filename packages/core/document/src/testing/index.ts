@@ -1,4 +1,5 @@
 /** Stand-ins for real disks in simulations and tests. */
+export { memoryCollection } from "./memory-collection.ts";
 export { type DiskSnapshot, SimulatedDisk } from "./simulated-disk.ts";
 export { SimulatedFile } from "./simulated-file.ts";
 export { SimulatedStore } from "./simulated-store.ts";

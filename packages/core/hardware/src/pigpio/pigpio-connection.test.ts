@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { PigpioConnection } from "./pigpio-connection.ts";
 import { pigpioGpio } from "./pigpio-gpio.ts";
 import { pigpioPwm } from "./pigpio-pwm.ts";
-import { command } from "./wire.ts";
+import { BRIDGE_VERSION, command } from "./wire.ts";
 
 const ANY_PORT = 0;
 /** Steps of a duty cycle at 50 Hz. */
@@ -30,6 +30,7 @@ class FarEnd {
   server: Server | undefined;
   port = ANY_PORT;
   silent = false;
+  version = 78;
 
   async listen(): Promise<void> {
     const server = createServer((socket) => {
@@ -40,7 +41,11 @@ class FarEnd {
         for (let at = 0; at + 16 <= chunk.length; at += 16 + chunk.readUInt32LE(at + 12)) {
           const answer = Buffer.from(chunk.subarray(at, at + 16));
           this.commands.push([0, 4, 8].map((offset) => chunk.readUInt32LE(at + offset)).join(" "));
-          answer.writeInt32LE(answerTo(chunk.readUInt32LE(at), chunk.readUInt32LE(at + 8)), 12);
+          const asked = chunk.readUInt32LE(at);
+          answer.writeInt32LE(
+            asked === command.PIGPV ? this.version : answerTo(asked, chunk.readUInt32LE(at + 8)),
+            12,
+          );
           socket.write(answer);
         }
       });
@@ -107,6 +112,11 @@ describe("the connection to pigpiod", () => {
       code: "FAILED_PRECONDITION",
       message: expect.stringContaining("systemctl enable --now pigpiod"),
     });
+  });
+
+  it("does not take pictl pigpiod for the daemon", async () => {
+    far.version = BRIDGE_VERSION;
+    await expect(make().gpio.start(new AbortController().signal)).rejects.toThrow("belongs to pictl pigpiod");
   });
 
   it.each(["nowhere", "host:port", ":8888", "host:99999"])("takes no address such as %s", (address) => {

@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { DaemonSocket } from "./daemon-socket.ts";
-import { type Command, command, type Report, type TickAnchor, timeOfTick } from "./wire.ts";
+import { BRIDGE_VERSION, type Command, command, type Report, type TickAnchor, timeOfTick } from "./wire.ts";
 
 export interface PigpioConnectionComponents {
   readonly clock: Clock;
@@ -138,6 +138,13 @@ export class PigpioConnection implements Service {
     const commands = await DaemonSocket.open(this.#components, this.#where);
     let reports: DaemonSocket | undefined;
     try {
+      // It listens on the same port, but its pins may be those of another node.
+      if ((await commands.request(command.PIGPV)) === BRIDGE_VERSION) {
+        throw new MeshError(
+          "UNAVAILABLE",
+          `Port ${this.#where.port} belongs to pictl pigpiod, not to pigpiod`,
+        );
+      }
       reports = await DaemonSocket.open(this.#components, this.#where);
       const handle = await reports.beginReports((received) => this.#reported(received));
       const request: Request = (which, gpio, second, extension) =>

@@ -69,5 +69,10 @@ export const nodeGpioSchema = z.object({
     source: z.string(),
   }),
   stops: z.array(emergencyStopSchema),
+  /**
+   * When the latest emergency stop that the node knows of was set, even if it has been cleared. It advances with each stop, so a
+   * program that was away can tell that it missed one. Left out if there was none.
+   */
+  lastStopAt: timestampSchema.optional(),
 });
 export type NodeGpio = z.infer<typeof nodeGpioSchema>;

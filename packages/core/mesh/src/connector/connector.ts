@@ -27,6 +27,13 @@ interface Options {
   readonly join?: readonly string[];
 }
 
+/** A neighbour to which there is no connection. */
+export interface MissingNeighbour {
+  readonly peer: NodeId;
+  /** Why the last dial failed; undefined until one has. */
+  readonly reason: string | undefined;
+}
+
 const DIAL_TIMEOUT_MS = 3_000;
 const MAX_DIALS_AT_A_TIME = 8;
 /** How long to keep dialling a discovered peer that is not in the roster. */
@@ -71,6 +78,8 @@ export class Connector implements Service {
   readonly #connected = new Map<NodeId, number>();
   readonly #redials = new Map<NodeId, Redial>();
   readonly #dialling = new Set<NodeId>();
+  /** Why the last dial failed, for each peer that is still wanted. */
+  readonly #dialErrors = new Map<NodeId, string>();
   /** Peers whose connections close soon after opening. */
   readonly #unstable = new Map<NodeId, Redial>();
   /** When each discovered peer was last seen. */
@@ -121,6 +130,7 @@ export class Connector implements Service {
     this.#subscriptions.end();
     this.#connected.clear();
     this.#redials.clear();
+    this.#dialErrors.clear();
     this.#discovered.clear();
   }
 
@@ -133,11 +143,18 @@ export class Connector implements Service {
     return others < this.#neighbours.size;
   }
 
+  missingNeighbours(): MissingNeighbour[] {
+    return [...this.#neighbours]
+      .filter((peer) => !this.#connected.has(peer))
+      .map((peer) => ({ peer, reason: this.#dialErrors.get(peer) }));
+  }
+
   #onNetworkEvent(event: NetworkEvent): void {
     switch (event.kind) {
       case "connected":
         this.#connected.set(event.peer, this.#components.clock.monotonic());
         this.#redials.delete(event.peer);
+        this.#dialErrors.delete(event.peer);
         break;
       case "disconnected":
         this.#onDisconnected(event.peer);
@@ -235,6 +252,7 @@ export class Connector implements Service {
       if (!wanted.has(peer) || this.#connected.has(peer)) this.#redials.delete(peer);
     }
     for (const peer of this.#unstable.keys()) if (!wanted.has(peer)) this.#unstable.delete(peer);
+    for (const peer of this.#dialErrors.keys()) if (!wanted.has(peer)) this.#dialErrors.delete(peer);
     for (const peer of wanted) {
       if (this.#connected.has(peer) || this.#redials.has(peer) || this.#dialling.has(peer)) continue;
       this.#redials.set(peer, firstRedial(this.#self, peer, nowMs, this.#components.random));
@@ -265,6 +283,7 @@ export class Connector implements Service {
     if (result.outcome === "connected") this.#redials.delete(peer);
     else if (redial !== undefined) {
       if (redial.failures === 0) logger.info({ peer, ...result }, "Cannot reach a peer; trying again");
+      this.#dialErrors.set(peer, result.reason ?? result.outcome);
       // A failed substitute is dropped, to make room for another.
       if (this.#neighbours.has(peer) || this.#discovered.has(peer)) {
         this.#redials.set(peer, nextRedial(redial, clock.monotonic(), random));

@@ -1,5 +1,5 @@
-import { type GossipSub, gossipsub } from "@libp2p/gossipsub";
-import { type Identify, identify } from "@libp2p/identify";
+import type { GossipSub } from "@libp2p/gossipsub";
+import type { Identify } from "@libp2p/identify";
 import type {
   ComponentLogger,
   Connection,
@@ -88,12 +88,13 @@ const silentLibp2pLogger: ComponentLogger = { forComponent: () => log };
  * Creates a libp2p node without starting it. It serves the protocols registered later, plus gossip if
  * enabled.
  */
-export function createNode(
+export async function createNode(
   { privateKey, clock, logger, gater, networkKeys, whenReady }: NodeComponents,
   options: NodeOptions & { readonly gossip: boolean },
 ): Promise<Node> {
   const peer = peerIdFromPrivateKey(privateKey).toString();
   const { listen } = options;
+  const gossip = options.gossip ? await import("./gossip-services.ts") : undefined;
   let listeners: Listeners | undefined;
   return createLibp2p<Services>({
     privateKey,
@@ -146,14 +147,14 @@ export function createNode(
         };
         return listeners;
       },
-      ...(options.gossip && {
+      ...(gossip && {
         identify: (components) =>
-          identify({
+          gossip.identify({
             protocolPrefix: protocolPrefix(options.meshName),
             // The gossip overlay runs identify after the introduction.
             runOnConnectionOpen: false,
           })(holdStreams(components, whenReady)),
-        gossipsub: (components) => gossipsub(gossipOptions)(holdStreams(components, whenReady)),
+        gossipsub: (components) => gossip.gossipsub(gossipOptions)(holdStreams(components, whenReady)),
       }),
     },
   });

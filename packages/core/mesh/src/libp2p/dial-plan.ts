@@ -85,6 +85,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused",
   EHOSTUNREACH: "no route to the machine",
   ENETUNREACH: "no route to the network",
+  EACCES: "prohibited by a firewall or routing rule",
   ENETDOWN: "the network is down",
   ETIMEDOUT: "no answer",
   ECONNRESET: "the connection was reset",

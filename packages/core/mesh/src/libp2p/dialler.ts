@@ -72,12 +72,7 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
     if ("addresses" in target) {
       return target.addresses.map((address) => ({ address, decisive: true, spare: false }));
     }
-    return planDial({
-      addresses: addressBook.addressesOf(target.peer).map(withoutPeerId),
-      lastReached: addressBook.lastReachedOf(target.peer),
-      seenHosts: addressBook.seenHostsOf(target.peer),
-      own: own().map(withoutPeerId),
-    });
+    return candidatesFor(target.peer, addressBook, own());
   }
 
   async function dialOne(target: DialTarget, { address }: DialCandidate, timeoutMs: number): Promise<NodeId> {
@@ -102,4 +97,18 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
     const isConnected = "peer" in target && links.of(target.peer) !== undefined;
     return isConnected ? { outcome: "connected", peer: target.peer } : undefined;
   }
+}
+
+/** The addresses at which to try a known peer, in order. @param own this peer's listen addresses */
+export function candidatesFor(
+  peer: NodeId,
+  addressBook: AddressBook,
+  own: readonly string[],
+): DialCandidate[] {
+  return planDial({
+    addresses: addressBook.addressesOf(peer).map(withoutPeerId),
+    lastReached: addressBook.lastReachedOf(peer),
+    seenHosts: addressBook.seenHostsOf(peer),
+    own: own.map(withoutPeerId),
+  });
 }

@@ -1,4 +1,4 @@
-import { type GossipSub, type Message, TopicValidatorResult } from "@libp2p/gossipsub";
+import type { GossipSub, Message, TopicValidatorResult } from "@libp2p/gossipsub";
 import type { PeerId } from "@libp2p/interface";
 import { Emitter, type Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -6,10 +6,13 @@ import type { ConnectionGater } from "../gating/ports.ts";
 import { type Gossip, type GossipMessage, MAX_GOSSIP_BYTES } from "../network.ts";
 import { protocolPrefix } from "./create-node.ts";
 
+/** Passed in, because importing the enum would load all of gossipsub; see gossip-services.ts. */
+type Verdicts = typeof TopicValidatorResult;
+
 export interface Libp2pGossip extends Gossip {
   topics(): readonly string[];
   /** Attaches to the gossipsub service of a started node. */
-  attach(gossipsub: GossipSub): void;
+  attach(gossipsub: GossipSub, verdicts: Verdicts): void;
   detach(): void;
 }
 
@@ -21,11 +24,11 @@ export function libp2pGossip(
 ): Libp2pGossip {
   const prefix = `/${protocolPrefix(meshName)}/`;
   const topics = new Map<string, Emitter<GossipMessage>>();
-  let attached: GossipSub | undefined;
+  let attached: { readonly gossipsub: GossipSub; readonly verdicts: Verdicts } | undefined;
   return {
     topics: () => [...topics.keys()].sort(),
-    attach(gossipsub) {
-      attached = gossipsub;
+    attach(gossipsub, verdicts) {
+      attached = { gossipsub, verdicts };
       gossipsub.addEventListener("message", ({ detail }) => onMessage(detail));
       for (const topic of topics.keys()) listenTo(topic);
     },
@@ -39,7 +42,7 @@ export function libp2pGossip(
           `${payload.byteLength} bytes of ${topic} are more than the ${MAX_GOSSIP_BYTES} that can be gossiped`,
         );
       }
-      const result = await attached?.publish(prefix + topic, payload);
+      const result = await attached?.gossipsub.publish(prefix + topic, payload);
       return result?.recipients.map((peer) => peer.toString()) ?? [];
     },
     subscribe: (topic, listener) => (topics.get(topic) ?? join(topic)).on(listener),
@@ -56,18 +59,22 @@ export function libp2pGossip(
   }
 
   function listenTo(topic: string): void {
-    attached?.topicValidators.set(prefix + topic, judge);
-    attached?.subscribe(prefix + topic);
+    if (attached === undefined) return;
+    const { gossipsub, verdicts } = attached;
+    gossipsub.topicValidators.set(prefix + topic, (source, message) =>
+      isAllowed(source, message) ? verdicts.Accept : verdicts.Ignore,
+    );
+    gossipsub.subscribe(prefix + topic);
   }
 
   /**
    * A message that is not accepted is neither delivered nor forwarded. It is ignored rather than rejected,
    * because the relaying peer may not know yet that the author was revoked, and must not be penalised.
    */
-  function judge(source: PeerId, message: Message): TopicValidatorResult {
-    const allowed =
-      message.type === "signed" && gater.allows(source.toString()) && gater.allows(message.from.toString());
-    return allowed ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore;
+  function isAllowed(source: PeerId, message: Message): boolean {
+    return (
+      message.type === "signed" && gater.allows(source.toString()) && gater.allows(message.from.toString())
+    );
   }
 
   function onMessage(message: Message): void {

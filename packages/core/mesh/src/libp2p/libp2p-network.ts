@@ -26,12 +26,13 @@ import type {
 import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, protocolPrefix, startNode } from "./create-node.ts";
 import { explainDialError, isLoopback, machineOf } from "./dial-plan.ts";
-import { type Dial, dialler } from "./dialler.ts";
+import { candidatesFor, type Dial, dialler } from "./dialler.ts";
 import { GossipOverlay } from "./gossip-overlay.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
 import { type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
 import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
 import { PeerLinks } from "./peer-links.ts";
+import { checkPort } from "./port-check.ts";
 import { answerRequests } from "./request-answerer.ts";
 import { type Route, sendRequest } from "./request-sender.ts";
 
@@ -119,6 +120,7 @@ class Libp2pNetwork implements Network {
       },
       { ...this.#options, gossip: this.#gossip !== undefined },
     );
+    const verdicts = this.#gossip && (await import("./gossip-services.ts")).TopicValidatorResult;
     signal.throwIfAborted();
     const overlay = new GossipOverlay({ ...this.#components, node });
     node.addEventListener("connection:open", ({ detail }) => this.#onConnection(links, detail));
@@ -133,7 +135,7 @@ class Libp2pNetwork implements Network {
     const dial = dialler({ ...this.#components, links, node, own: () => this.#addresses });
     this.#subscriptions.add(gater.observe(() => this.#cutDisallowed()));
     this.#running = { node, links, overlay, dial };
-    if (node.services.gossipsub !== undefined) this.#gossip?.attach(node.services.gossipsub);
+    if (node.services.gossipsub && verdicts) this.#gossip?.attach(node.services.gossipsub, verdicts);
     this.#cutDisallowed();
     this.#noticeAddresses();
   }
@@ -151,6 +153,14 @@ class Libp2pNetwork implements Network {
   async dial(target: DialTarget, timeoutMs: number): Promise<DialResult> {
     if (this.#running === undefined) return { outcome: "unreachable", reason: "the network is not started" };
     return this.#running.dial(target, timeoutMs);
+  }
+
+  checkPort(peer: NodeId, timeoutMs: number): Promise<string | undefined> {
+    return checkPort(candidatesFor(peer, this.#components.addressBook, this.#addresses), timeoutMs);
+  }
+
+  isSilent(peer: NodeId): boolean {
+    return this.#running?.links.of(peer)?.isSilent ?? false;
   }
 
   async disconnect(peer: NodeId): Promise<void> {

@@ -62,6 +62,11 @@ export class PeerLink {
     return this.#caller?.heardMs ?? 0;
   }
 
+  /** Whether the answer to a keep-alive ping is overdue by half an interval. */
+  get isSilent(): boolean {
+    return this.#components.clock.monotonic() - this.heardMs > 1.5 * KEEP_ALIVE_INTERVAL_MS;
+  }
+
   /**
    * Returns the request stream, reopening it if the other side closed it.
    *

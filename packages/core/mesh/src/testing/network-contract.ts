@@ -60,6 +60,16 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
       return { mesh, one, other };
     }
 
+    it("checks a peer's port without connecting to the peer", async () => {
+      const { mesh, one, other } = await startPair();
+      const check = (peer: string) => settle(mesh, one.network.checkPort(peer, TIMEOUT_MS));
+      expect(await check(other.network.self)).toBeUndefined();
+      expect(other.network.status().connections).toEqual([]);
+      expect(await check("somebody-else")).toBe("no address is known");
+      await settle(mesh, other.network.stop());
+      expect(await check(other.network.self)).toBeTypeOf("string");
+    });
+
     describe("dial", () => {
       it("connects both sides, which hear of it once and count one connection", async () => {
         const { mesh, one, other } = await startPair();

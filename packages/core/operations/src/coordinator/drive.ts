@@ -177,7 +177,9 @@ export class Drive {
     const { id, plan } = this.#operation;
     const older = store
       .all()
-      .find((each) => each.id < id && isSameSubject(each, this.#operation) && !hasEnded(store.run(each.id)));
+      .find(
+        (each) => each.id < id && isSameSubject(each, this.#operation) && !hasEnded(store.settledRun(each)),
+      );
     if (older === undefined) return undefined;
     const message = `“${older.plan.title}” was started at the same time`;
     return { step: null, message, advice: `Start “${plan.title}” again when it has ended` };

@@ -56,6 +56,9 @@ export async function whileAlive<T>(
   }
 }
 
+/** How released peers refuse evidence from a kind of login that they do not know, such as a client certificate. */
+const UNKNOWN_LOGIN = "The token is not valid: it cannot be read";
+
 /**
  * Translates the error of a forwarded call for the caller. The other node's distrust of the evidence says nothing about the
  * login here, and a cancelled request means that the connection broke.
@@ -63,6 +66,13 @@ export async function whileAlive<T>(
 export function forwardedError(error: unknown, node: NodeId): unknown {
   if (!(error instanceof MeshError)) return error;
   const { code, message } = error;
+  if (code === "UNAUTHENTICATED" && message === UNKNOWN_LOGIN) {
+    const advice = "upgrade it, log in with your password, or use an API token";
+    return new MeshError(
+      "PERMISSION_DENIED",
+      `${node} is too old to accept this kind of login from another node: ${advice}`,
+    );
+  }
   if (code === "UNAUTHENTICATED") {
     return new MeshError("PERMISSION_DENIED", `${node} does not accept the evidence of who asks: ${message}`);
   }

@@ -1,4 +1,5 @@
-import { defineCollection, type WritableDocument } from "@pi-controller/document";
+import type { WritableDocument } from "@pi-controller/document";
+import { defineCollection } from "@pi-controller/document/definitions";
 import {
   type Clock,
   type Logger,

@@ -49,6 +49,7 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
     case "role":
     case "certificate":
     case "client-certificate":
+    case "oidc-provider":
       return byAuthority ? undefined : "the authority has not signed it";
     case "member":
       return whyNoMember(signed as Signed<"member">, byAuthority, foundation);

@@ -200,6 +200,39 @@ export const clientCertificateSchema = statement("client-certificate", {
   name: z.string().min(1).max(100),
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
+  /** Ed25519, derived from the certificate. It is missing for certificates that earlier releases issued. */
+  loginKey: bytes(32).optional(),
+  revoked: z.boolean(),
+});
+
+const jwkField = z.string().max(255).exactOptional();
+/** The public parts of a JSON Web Key (RFC 7517). */
+export const providerKeySchema = z.object({
+  kty: z.enum(["RSA", "EC", "OKP"]),
+  kid: jwkField,
+  alg: jwkField,
+  /** Up to 8,192 bits. */
+  n: z.base64url().max(1_366).exactOptional(),
+  e: jwkField,
+  crv: jwkField,
+  x: jwkField,
+  y: jwkField,
+});
+export const MAX_PROVIDER_KEYS = 24;
+
+/** An OpenID provider whose ID tokens all nodes accept. */
+export const oidcProviderSchema = statement("oidc-provider", {
+  /** Random. A provider that is trusted again after a revocation gets a new id, so that its earlier logins stay invalid. */
+  id: tokenIdSchema,
+  issuer: z.url().max(1_024),
+  clientId: z.string().min(1).max(255),
+  /** The ID token's claim that limits a user's roles. */
+  roleClaim: z.string().min(1).max(255).nullable(),
+  jwksUri: z.url().max(1_024),
+  /** Newest first. Retired keys stay, because they are needed to verify earlier signatures. */
+  keys: z.array(providerKeySchema).max(MAX_PROVIDER_KEYS),
+  /** How long a login lasts after its ID token was issued. */
+  loginSeconds: z.int().min(1),
   revoked: z.boolean(),
 });
 
@@ -218,6 +251,7 @@ export const statementSchema = z.discriminatedUnion("kind", [
   apiTokenSchema,
   datingSchema,
   clientCertificateSchema,
+  oidcProviderSchema,
 ]);
 export type Statement = z.infer<typeof statementSchema>;
 export type StatementKind = Statement["kind"];
@@ -262,6 +296,7 @@ export function keyOf(statement: Statement): string {
     case "join-token":
     case "user":
     case "api-token":
+    case "oidc-provider":
       return `${statement.kind}/${statement.id}`;
     case "credential":
       return `${statement.kind}/${statement.user}`;

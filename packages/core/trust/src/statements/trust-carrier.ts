@@ -1,4 +1,5 @@
-import { type Collection, defineCollection, type WritableDocument } from "@pi-controller/document";
+import type { Collection, WritableDocument } from "@pi-controller/document";
+import { defineCollection } from "@pi-controller/document/definitions";
 import {
   backoffMs,
   type Clock,

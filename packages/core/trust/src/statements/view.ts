@@ -44,6 +44,8 @@ export interface TrustView {
   readonly joinTokens: ReadonlyMap<string, StatementOf<"join-token">>;
   readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
   readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
+  /** Includes revoked ones. */
+  readonly oidcProviders: ReadonlyMap<string, StatementOf<"oidc-provider">>;
   /** How many valid members a join token has admitted. */
   usesOf(joinToken: string): number;
 }
@@ -114,6 +116,7 @@ export function viewOf(
     joinTokens: indexed(joinTokens, "id"),
     apiTokens: indexed(apiTokens, "id"),
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
+    oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
   };
 }

@@ -52,6 +52,8 @@ export class DirectNetwork implements Pick<Network, "self" | "handle" | "observe
       start: async () => {},
       stop: async () => this.#events.emit({ kind: "disconnected", peer: self }),
       dial: async () => ({ outcome: "connected", peer: pending }),
+      checkPort: async () => undefined,
+      isSilent: () => false,
       disconnect: async () => {},
       request: (_peer, method, payload) => ask(self, address, method, payload),
       handle: () => () => {},

@@ -23,7 +23,8 @@ export const lockCommand: CustomCommand = {
   summary: "Run a command on this machine while holding a lock",
   description:
     "The command gets the fencing token in PI_CONTROLLER_FENCING_TOKEN. If the lock cannot be renewed, the command is " +
-    "ended before anybody else can get the lock. pictl exits with the command's code, or with 6 if the lock was held or lost.",
+    "ended before anybody else can get the lock. pictl exits with the command's code; with 6 if the lock was held or lost; " +
+    "or with 3 if the mesh or a majority of its voters did not answer.",
   usage: "NAME",
   trailing: "-- COMMAND [ARGUMENT...]",
   flags,

@@ -54,7 +54,7 @@ export class PackageCatalogue {
     return records.filter((_, index) => confirmed[index] === true);
   }
 
-  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as one through OpenID */
+  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as a JWT */
   async put(file: SignedPackage, author: PackageAuthor): Promise<PeerPackage> {
     const added = {
       ...file,

@@ -20,6 +20,7 @@ export class SimulatedLinks {
   readonly #clock: Clock;
   readonly #directions = new Map<NodeId, Map<NodeId, LinkDirection>>();
   readonly #exceptions = new Set<Exception>();
+  readonly #blockedDials = new Set<string>();
   #conditions: LinkConditions;
   /** Incremented when conditions change. Each direction refreshes its copy lazily, when it is used. */
   #version = 1;
@@ -56,6 +57,15 @@ export class SimulatedLinks {
    */
   cutOneWay(from: NodeId, to: NodeId): Unsubscribe {
     return this.#direction(from, to).cut(this.#clock.monotonic());
+  }
+
+  /** Rejects new connections in one direction, as a stateful firewall does. Open connections keep working both ways. */
+  blockDials(from: NodeId, to: NodeId): void {
+    this.#blockedDials.add(`${from} ${to}`);
+  }
+
+  blocksDials(from: NodeId, to: NodeId): boolean {
+    return this.#blockedDials.has(`${from} ${to}`);
   }
 
   /** Undoes all cuts in one direction. */

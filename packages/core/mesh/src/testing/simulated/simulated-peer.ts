@@ -28,6 +28,8 @@ import { shakeHands } from "./simulated-handshake.ts";
 import type { SimulatedLinks } from "./simulated-links.ts";
 import type { Wire } from "./wire.ts";
 
+const BLOCKED = "no route to the machine";
+
 interface Components extends Partial<Trust> {
   readonly addressBook: AddressBook;
   readonly clock: PausableClock;
@@ -40,6 +42,7 @@ interface Hub {
   readonly links: SimulatedLinks;
   readonly wire: Wire;
   machineAt(address: string): Host | undefined;
+  reach(one: NodeId, other: NodeId): boolean;
   nextSerial(): number;
   flood(author: Peer, topic: string, message: GossipMessage): void;
   opened(connection: Connection): void;
@@ -120,12 +123,28 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     for (const address of addresses) {
       const to = this.#hub.machineAt(address);
       if (to === this.host) return { outcome: "unreachable", reason: "that address is this peer's own" };
+      if (to !== undefined && this.#hub.links.blocksDials(this.self, to.id)) {
+        return { outcome: "unreachable", reason: BLOCKED };
+      }
       if (to !== undefined) {
         const ends = { from: this, to, expected: expected ?? peerIn(address) };
         return shakeHands({ clock: this.clock, hub: this.#hub }, ends, timeoutMs);
       }
     }
     return { outcome: "unreachable", reason: "no address is known" };
+  }
+
+  async checkPort(peer: NodeId): Promise<string | undefined> {
+    const addresses = this.#addressBook.addressesOf(peer);
+    if (addresses.length === 0) return "no address is known";
+    if (this.#hub.links.blocksDials(this.self, peer)) return BLOCKED;
+    const isKnown = addresses.some((address) => this.#hub.machineAt(address)?.id === peer);
+    return isKnown && this.#hub.reach(this.self, peer) ? undefined : "no answer in time";
+  }
+
+  /** Keep-alive pings are not simulated, so this notices a cut at once. */
+  isSilent(peer: NodeId): boolean {
+    return this.connections.of(peer) !== undefined && !this.#hub.reach(this.self, peer);
   }
 
   async disconnect(peer: NodeId): Promise<void> {

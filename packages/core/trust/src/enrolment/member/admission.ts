@@ -160,6 +160,7 @@ function isNeeded(node: NodeId, statement: Statement): boolean {
     case "api-token":
     case "dating":
     case "client-certificate":
+    case "oidc-provider":
       return false;
   }
 }

@@ -1,4 +1,4 @@
-import { canonicalJson } from "@pi-controller/document";
+import { canonicalJson } from "@pi-controller/document/definitions";
 import { backoffMs, rendezvousOrder, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, type PendingNode, parseJson } from "@pi-controller/schema";
 import { coSign } from "../../statements/signed-statement.ts";

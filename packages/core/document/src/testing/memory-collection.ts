@@ -1,4 +1,4 @@
-import type { Collection } from "@pi-controller/document";
+import type { Collection } from "../collection.ts";
 
 /** A collection in memory, for tests that do not need records to spread. */
 export function memoryCollection<T extends object>(): Collection<T> {

@@ -11,6 +11,8 @@ export interface Principal {
   readonly via: PrincipalView["via"] | "unix-group";
   /** Identifies the session, token or certificate, so that it can be looked up and revoked. */
   readonly credentialId: string;
+  /** The name of the API token or client certificate, for the audit log. */
+  readonly credentialName?: string;
   readonly idleExpiresAt: string | null;
   readonly expiresAt: string | null;
   readonly canUnseal: boolean;
@@ -26,6 +28,8 @@ export interface PresentedCredentials {
   readonly bearer?: string;
   /** SHA-256 of the client certificate's DER, in lower-case hexadecimal. TLS has proven that the client holds its key. */
   readonly clientCertificate?: string;
+  /** That certificate, which is needed to act for its user on other nodes. Never log or store it: see `login-key.ts`. */
+  readonly clientCertificateDer?: Uint8Array;
   /** The Unix user at the other end of the local socket, as the kernel reports it. */
   readonly unixUser?: string;
 }

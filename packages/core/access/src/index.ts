@@ -8,14 +8,16 @@ export { CertificateUseCases } from "./certificates/certificate-use-cases.ts";
 export type { AuditedRequest } from "./gateway/audit-trail.ts";
 export type { Endpoint } from "./gateway/endpoint.ts";
 export {
+  auditTargetOf,
   Gateway,
   type GatewayCaller,
+  type GatewayCallOptions,
   type GatewayLimits,
   type KnownCaller,
-  notLoggedIn,
 } from "./gateway/gateway.ts";
 export { createOidcLogins } from "./oidc/oidc.ts";
 export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
+export { TrustedProviders } from "./oidc/trusted-providers.ts";
 export {
   earlierAuditMethod,
   LocalRequester,

@@ -15,7 +15,14 @@ import type { SecurityUseCases } from "./use-cases.ts";
 export interface SecurityProceduresComponents {
   readonly security: Pick<
     SecurityUseCases,
-    "apiTokens" | "audit" | "certificates" | "enrolment" | "sessions" | "terminalLogins" | "users"
+    | "apiTokens"
+    | "audit"
+    | "certificates"
+    | "enrolment"
+    | "oidcProviders"
+    | "sessions"
+    | "terminalLogins"
+    | "users"
   >;
   /** Lists every entry point of this peer. */
   readonly inventory: () => Inventory;
@@ -23,7 +30,8 @@ export interface SecurityProceduresComponents {
 
 /** Implements the procedures for users, logins, certificates, enrolment and the audit log. */
 export function securityProcedures(components: SecurityProceduresComponents): readonly Implementation[] {
-  const { apiTokens, audit, certificates, enrolment, sessions, terminalLogins, users } = components.security;
+  const { apiTokens, audit, certificates, enrolment, oidcProviders, sessions, terminalLogins, users } =
+    components.security;
   return [
     local(contract.changePassword, (change, by) => sessions.changePassword(change, by)),
     local(contract.createJwt, (_, by, { credentials }) => sessions.jwt(by, credentials)),
@@ -46,6 +54,11 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     implement(contract.listRoles, () => ({ items: [...users.roles()] })),
     local(contract.putRole, ({ name, ...change }, by) => users.putRole(name, change, by)),
     local(contract.removeRole, ({ name, ...confirmation }, by) => users.removeRole(name, confirmation, by)),
+    implement(contract.listOidcProviders, () => ({ items: [...oidcProviders.list()] })),
+    local(contract.trustOidcProvider, (confirmation, by) => oidcProviders.trust(confirmation, by)),
+    local(contract.revokeOidcProvider, ({ id, ...confirmation }, by) =>
+      oidcProviders.revoke(id, confirmation, by),
+    ),
     implement(contract.listPendingNodes, () => ({ items: [...enrolment.pending()] })),
     implement(contract.lookUpPendingNode, (lookup) => enrolment.lookUp(lookup)),
     local(contract.approveNode, ({ id, ...approval }, by) => enrolment.approve(id, approval, by)),

@@ -6,6 +6,7 @@ import type { CredentialAuthenticator } from "./authentication/authenticator.ts"
 import type { Authorize, Principal } from "./caller.ts";
 import type { CertificateUseCases } from "./certificates/certificate-use-cases.ts";
 import type { OidcLogins } from "./oidc/oidc.ts";
+import type { TrustedProviders } from "./oidc/trusted-providers.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import type { ApiTokens } from "./tokens/api-tokens.ts";
 import type { Evidence } from "./tokens/evidence.ts";
@@ -24,6 +25,7 @@ export interface SecurityUseCases {
   readonly evidence: Evidence;
   readonly intents: PublicPart<Intents>;
   readonly oidc: OidcLogins;
+  readonly oidcProviders: PublicPart<TrustedProviders>;
   readonly users: PublicPart<Users>;
   readonly apiTokens: Omit<ApiTokens, "register">;
   readonly terminalLogins: PublicPart<TerminalLogins>;

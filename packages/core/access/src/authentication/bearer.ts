@@ -33,7 +33,7 @@ export async function findBearer(text: string, view: TrustView, nowMs: number): 
   }
   const isPass = isStopPass(text);
   const jwt = await verifyUserJwt(isPass ? stopPass : accessJwt, text, view, nowMs);
-  // Only sessions get one: an API token has a scope of its own.
+  // An API token gets none, because it has a scope of its own.
   if (isPass && jwt.apiToken !== undefined) refuse();
   const renewed = (later: TrustView, laterMs: number) => {
     const principal = principalOfJwt(jwt, later, laterMs, isPass ? stopPassScope : jwt.apiToken?.scope);
@@ -67,15 +67,17 @@ export function findApiToken(
 
 /** Evaluates a verified JWT against a view. @returns undefined if it is no longer valid */
 export function principalOfJwt(
-  jwt: Pick<VerifiedJwt, "userId" | "credentialId" | "apiToken" | "expiresAtMs" | "holds">,
+  jwt: Pick<VerifiedJwt, "userId" | "credentialId" | "apiToken" | "oidc" | "expiresAtMs" | "holds">,
   view: TrustView,
   nowMs: number,
   scope: readonly Rule[] | null = jwt.apiToken?.scope ?? null,
 ): Principal | undefined {
-  const { userId, credentialId, expiresAtMs } = jwt;
+  const { userId, credentialId, expiresAtMs, oidc } = jwt;
   const user = view.users.get(userId);
   if (user === undefined || nowMs >= expiresAtMs || !jwt.holds(view, nowMs)) return undefined;
-  return principalOf(user, view, { via: "jwt", credentialId, expiresAtMs, scope });
+  const facts = { via: "jwt", credentialId, expiresAtMs, scope } as const;
+  if (oidc === undefined) return principalOf(user, view, facts);
+  return { ...principalOf(user, view, { ...facts, onlyRoles: oidc.roles }), canUnseal: false };
 }
 
 function refuse(): never {

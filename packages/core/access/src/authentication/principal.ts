@@ -82,7 +82,8 @@ export function principalOfCredential(
       ? { credentialId: credential.id, scope: credential.scope }
       : { credentialId: credential.fingerprint };
   const expiresAtMs = Date.parse(credential.expiresAt);
-  return user && principalOf(user, view, { ...own, via: credential.kind, expiresAtMs });
+  const principal = user && principalOf(user, view, { ...own, via: credential.kind, expiresAtMs });
+  return principal && { ...principal, credentialName: credential.name };
 }
 
 /**
@@ -153,7 +154,7 @@ export function sessionStatus(
 
 /** Describes a principal to that same user. */
 export function principalView(
-  { credentialId: _hidden, roles, rules, via, ...principal }: Principal,
+  { credentialId: _id, credentialName: _name, roles, rules, via, ...principal }: Principal,
   { users }: Pick<TrustView, "users">,
 ): PrincipalView {
   const displayName = principal.userId === null ? undefined : users.get(principal.userId)?.displayName;

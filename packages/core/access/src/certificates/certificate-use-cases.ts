@@ -25,6 +25,7 @@ import {
 } from "@pi-controller/trust";
 import { credentialState } from "../authentication/principal.ts";
 import type { Acting } from "../caller.ts";
+import { certificateLoginSeed, loginKeyOf } from "../tokens/login-key.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 
 export interface CertificateUseCaseComponents {
@@ -109,7 +110,7 @@ export class CertificateUseCases {
       const root = rootIssuer(trust.view, authority);
       const nowMs = trust.now();
       const subject = { commonName: user.name, key, days: request.expiresInDays };
-      const { pem, fingerprint, notAfterMs } = readCertificate(
+      const { pem, fingerprint, notAfterMs, parsed } = readCertificate(
         buildCertificate(clientTemplate(subject, root, nowMs), root),
       );
       const at = new Date(nowMs).toISOString();
@@ -123,6 +124,7 @@ export class CertificateUseCases {
         name: request.name,
         createdAt: at,
         expiresAt: new Date(notAfterMs).toISOString(),
+        loginKey: loginKeyOf(certificateLoginSeed(parsed.raw)),
         revoked: false,
       };
       await trust.publish([trust.sign(statement, [authority])]);

@@ -9,6 +9,7 @@ import {
   listApiTokens,
   listClientCertificates,
   listJoinTokens,
+  listOidcProviders,
   listPendingNodes,
   listRoles,
   listSessions,
@@ -64,6 +65,15 @@ export const catalogs: Readonly<Record<string, NameCatalog>> = {
       (await client.call(listClientCertificates, ownOrAll(query))).items
         .filter(isNotRevoked)
         .map(({ fingerprint, name }) => ({ id: fingerprint, name })),
+  },
+  "OpenID provider": {
+    sample: "https://login.example.org",
+    idPattern: ANY_ID_PATTERN,
+    async list(client) {
+      const trusted = (await client.call(listOidcProviders, {})).items.filter(isNotRevoked);
+      // One for each issuer, because revoking any of its entries revokes them all.
+      return [...new Map(trusted.map(({ id, issuer }) => [issuer, { id, name: issuer }])).values()];
+    },
   },
   session: {
     sample: "4f9c2a7be1d03c58",

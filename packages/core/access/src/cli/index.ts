@@ -13,10 +13,16 @@ import {
   putRole,
   removeRole,
   removeUser,
+  revokeNode,
   updateUser,
 } from "../contract/index.ts";
 import { catalogs } from "./catalogs.ts";
 import { tables } from "./tables.ts";
+
+const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes stop accepting it, and:
+  - jobs that were submitted through it are suspended, on whichever node they run; submit them again
+  - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
+`;
 
 export const cli: FeatureCli = {
   catalogs,
@@ -25,6 +31,7 @@ export const cli: FeatureCli = {
     "client-certificates fingerprint": "client certificate",
     "client-certificates user-id": "user",
     "join-tokens id": "join token",
+    "oidc-providers id": "OpenID provider",
     "pending-nodes id": "pending node",
     "roles name": "role",
     "sessions id": "session",
@@ -40,6 +47,7 @@ export const cli: FeatureCli = {
     command(createJoinToken, { example: "24h 5 --label garden" }),
     command(lookUpPendingNode, { example: "192.168.1.30" }),
     command(approveNode, { example: "porch ABCD-EFGH" }),
+    command(revokeNode, { plan: async () => REVOCATION_WARNING }),
     command(putRole, { verb: "set", example: "gardener get,list,resources=gpio" }),
     command(removeRole, { verb: "delete" }),
     command(endSession, { verb: "revoke" }),

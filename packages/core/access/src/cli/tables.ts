@@ -5,6 +5,7 @@ import {
   listCertificates,
   listClientCertificates,
   listJoinTokens,
+  listOidcProviders,
   listPendingNodes,
   listSessions,
   listUsers,
@@ -73,6 +74,16 @@ export const tables: readonly CommandEntry[] = [
       { title: "Roles", of: ({ roles }) => roles.join(", ") },
       { title: "State", of: ({ disabled }) => (disabled ? "disabled" : "active") },
       { title: "Id", isWide: true, of: ({ id }) => id },
+    ],
+  }),
+  command(listOidcProviders, {
+    rows: ({ items }) => items,
+    columns: [
+      { title: "Issuer", of: ({ issuer }) => issuer },
+      { title: "Client", of: ({ clientId }) => clientId },
+      { title: "State", of: ({ state }) => state },
+      { title: "Changed", of: ({ updatedAt }) => ageText(updatedAt) },
+      { title: "Id", of: ({ id }) => id },
     ],
   }),
   command(listPendingNodes, {

@@ -54,6 +54,7 @@ export const issueClientCertificate = procedure({
   ...confirmedByPassword,
   name: "client-certificates.issue",
   summary: "Sign a client certificate for a program",
+  description: "Do not publish the certificate: with it, a stolen node could act as its user.",
   input: clientCertificateRequestSchema,
   output: newClientCertificateSchema,
   returns: "The certificate",

@@ -49,6 +49,34 @@ describe("AuditTrail", () => {
     expect(records.at(-1)).toMatchObject({ action: "delete nodes", outcome: "allowed" });
   });
 
+  function detailOf(request: Partial<AuditedRequest>): string | undefined {
+    const records: AuditEntry[] = [];
+    const audit = { record: (entry: AuditEntry) => void records.push(entry) };
+    const { status: _status, ...refused } = stranger("10.0.0.1");
+    new AuditTrail({ audit, clock: new VirtualClock() }).record({ ...refused, ...request });
+    return records[0]?.detail;
+  }
+
+  it("names the edge, the credential and the client", () => {
+    const token = { ...ada, via: "api-token", credentialName: "laptop" };
+    const client = { name: "inspector", version: "1.2" };
+    expect(detailOf({ edge: "mcp", actor: token, client, code: "PERMISSION_DENIED" })).toBe(
+      'via mcp PERMISSION_DENIED, token "laptop", client "inspector 1.2"',
+    );
+    const certificate = { ...token, via: "client-certificate" };
+    expect(detailOf({ edge: "grpc", actor: certificate, endpoint: change("x"), code: undefined })).toBe(
+      'via grpc, certificate "laptop"',
+    );
+    expect(detailOf({ actor: token, status: 401 })).toBe("401 UNAUTHENTICATED");
+  });
+
+  it("keeps a client's name short, on one line and inside its quotes", () => {
+    const client = { name: `a", token "b\n\u202e${"c".repeat(1_000)}`, version: "9".repeat(1_000) };
+    expect(detailOf({ edge: "mcp", client })).toBe(
+      `via mcp UNAUTHENTICATED, client "a', token 'b  ${"c".repeat(50)} ${"9".repeat(20)}"`,
+    );
+  });
+
   const inVain: readonly Partial<AuditedRequest>[] = [
     { endpoint: change("login"), status: 400, code: "INVALID_ARGUMENT" },
     { endpoint: change("POST none"), status: 404, code: "NOT_FOUND" },

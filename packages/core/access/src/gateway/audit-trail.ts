@@ -5,17 +5,25 @@ import type { AuditEntry } from "../audit/audit-record.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { FrequentCalls } from "./frequent-calls.ts";
 
+/** Who made a request. Every `Principal` is one. */
+interface AuditedActor {
+  readonly userName: string;
+  readonly userId: string | null;
+  readonly via: string;
+  readonly credentialName?: string;
+}
+
 /** A finished request. */
 export interface AuditedRequest {
-  /** How the request arrived, such as `http` or `pod-socket`. */
+  /** How the request arrived, such as `http`, `grpc`, `mcp` or `pod-socket`. */
   readonly edge: string;
   readonly endpoint: Pick<Endpoint, "name" | "effect" | "isSecret" | "isFrequent" | "isSampled">;
   /** The object that it acted on. Never unchecked input, which could be a token that was pasted by mistake. */
   readonly target: string;
   /** Undefined for a stranger. */
-  readonly actor:
-    | { readonly userName: string; readonly userId: string | null; readonly via: string }
-    | undefined;
+  readonly actor: AuditedActor | undefined;
+  /** The name and version that the client reports. Unverified, so they are shortened and quoted. */
+  readonly client?: { readonly name: string; readonly version?: string | undefined } | undefined;
   /** `address` identifies the client. */
   readonly origin: Pick<RequestOrigin, "address" | "correlationId">;
   /** Undefined on success. */
@@ -40,6 +48,9 @@ const REFUSALS: readonly (ErrorCode | undefined)[] = [
 const SAMPLES_PER_SENDER = { perSecond: 1 / 60, burst: 100, maxSenders: 1_024 };
 /** Shared by all strangers, however many addresses they have: filling a log of 50,000 records takes them weeks. */
 const SAMPLES_OF_STRANGERS = { perSecond: 1 / 30, burst: 1_000, maxSenders: 1 };
+/** These leave room for a count at the end of a record's detail, which has 256 characters. */
+const MAX_NAME_LENGTH = 64;
+const MAX_VERSION_LENGTH = 20;
 
 /**
  * Decides which requests reach the audit log. Every change by a known caller does. A stranger must not be able to push those
@@ -99,8 +110,8 @@ function needsRecord({ always, code, endpoint }: AuditedRequest): boolean {
   );
 }
 
-function entryOf({ actor, code, edge, endpoint, origin, status, target }: AuditedRequest): AuditEntry {
-  const how = status === undefined ? `via ${edge}` : String(status);
+function entryOf(request: AuditedRequest): AuditEntry {
+  const { actor, code, endpoint, origin, target } = request;
   return {
     actor: actor?.userName ?? "anonymous",
     userId: actor?.userId ?? null,
@@ -109,8 +120,29 @@ function entryOf({ actor, code, edge, endpoint, origin, status, target }: Audite
     action: endpoint.name,
     target,
     outcome: REFUSALS.includes(code) ? "denied" : code === undefined ? "allowed" : "failed",
-    // Not the error's message, which may quote what was sent.
-    detail: code === undefined ? how : `${how} ${code}`,
+    detail: detailOf(request),
     correlationId: origin.correlationId,
   };
+}
+
+/** For example `via mcp NOT_FOUND, token "laptop", client "inspector 1.2"`. It omits the error's message, which may quote input. */
+function detailOf({ actor, client, code, edge, status }: AuditedRequest): string {
+  const failure = code === undefined ? "" : ` ${code}`;
+  if (status !== undefined) return `${status}${failure}`;
+  const parts = [`via ${edge}${failure}`];
+  if (actor?.credentialName !== undefined) {
+    const kind = actor.via === "client-certificate" ? "certificate" : "token";
+    parts.push(`${kind} ${quoted(actor.credentialName.slice(0, MAX_NAME_LENGTH))}`);
+  }
+  if (client !== undefined) {
+    const { name, version = "" } = client;
+    const label = `${name.slice(0, MAX_NAME_LENGTH)} ${version.slice(0, MAX_VERSION_LENGTH)}`;
+    parts.push(`client ${quoted(label.trim())}`);
+  }
+  return parts.join(", ");
+}
+
+/** Quotes untrusted text so that it cannot close the quotes, or reorder the text around it with invisible characters. */
+function quoted(text: string): string {
+  return `"${text.replaceAll('"', "'").replaceAll(/\p{C}/gu, " ")}"`;
 }

@@ -16,4 +16,6 @@ export interface Endpoint {
   readonly isSecret?: true | undefined;
   readonly isFrequent?: true | undefined;
   readonly isSampled?: true | undefined;
+  /** Has a separate, higher rate limit, so that calls of a user's functions do not lock them out of the API. */
+  readonly isHighRate?: true | undefined;
 }

@@ -9,7 +9,7 @@ interface Repeated {
 }
 
 const WINDOW_MS = 15 * 60_000;
-/** Combinations of user, action and target. Beyond this, the oldest one's count is written early. */
+/** Combinations of user, client, action and target. Beyond this, the oldest one's count is written early. */
 const MAX_KEPT = 1_024;
 
 /**
@@ -20,7 +20,7 @@ const MAX_KEPT = 1_024;
  */
 export class FrequentCalls {
   readonly #record: (entry: AuditEntry) => void;
-  /** By user, action and target, oldest first. */
+  /** By user, client, action and target, oldest first. */
   readonly #calls = new Map<string, Repeated>();
   readonly #window: SingleTimer;
 
@@ -30,7 +30,7 @@ export class FrequentCalls {
   }
 
   add(entry: AuditEntry): void {
-    const key = JSON.stringify([entry.userId ?? entry.actor, entry.action, entry.target]);
+    const key = JSON.stringify([entry.userId ?? entry.actor, entry.detail, entry.action, entry.target]);
     const known = this.#calls.get(key);
     if (known !== undefined) {
       known.entry = entry;

@@ -17,6 +17,7 @@ import { sessionExpired } from "../sessions/session.ts";
 import type { SecurityUseCases } from "../use-cases.ts";
 import { type AuditedRequest, AuditTrail } from "./audit-trail.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { notLoggedIn } from "./errors.ts";
 
 export interface GatewayComponents {
   readonly security: Pick<SecurityUseCases, "authenticator" | "authorize"> & {
@@ -32,6 +33,8 @@ export interface GatewayComponents {
 export interface GatewayLimits {
   readonly requestsPerSecondOfUser: number;
   readonly requestBurstOfUser: number;
+  /** For endpoints with `isHighRate`. The burst is twice this. */
+  readonly highRatePerSecondOfUser: number;
   readonly maxRateLimitedUsers: number;
 }
 
@@ -54,18 +57,19 @@ export interface GatewayCallOptions
   extends Partial<Pick<CallContext, "arrival" | "idempotencyKey" | "ifMatch" | "tell">> {
   /** Time that the request has already taken. It counts against the deadline. */
   readonly elapsedMs?: number;
+  /** What is left of the client's own deadline. It can only shorten the gateway's. */
+  readonly timeoutMs?: number | undefined;
 }
 
 const DEFAULT_LIMITS: GatewayLimits = {
   requestsPerSecondOfUser: 100,
   requestBurstOfUser: 400,
+  highRatePerSecondOfUser: 2_000,
   maxRateLimitedUsers: 1_024,
 };
 
 /** Deadline of a request, however many peers take part. People wait no longer, and programs retry. */
 const BUDGET_MS = 8_000;
-
-export const notLoggedIn = (): MeshError => new MeshError("UNAUTHENTICATED", "Log in or send an API token");
 
 /**
  * The one entry for requests from outside the mesh. It authenticates, limits, authorizes, dispatches and audits, so that an
@@ -76,10 +80,11 @@ export class Gateway implements Service {
   readonly name = "gateway";
   readonly #components: GatewayComponents;
   readonly #rate: RateLimiter;
+  readonly #highRate: RateLimiter;
   readonly #trail: AuditTrail;
 
   constructor(components: GatewayComponents, limits: Partial<GatewayLimits> = {}) {
-    const { maxRateLimitedUsers, requestBurstOfUser, requestsPerSecondOfUser } = {
+    const { highRatePerSecondOfUser, maxRateLimitedUsers, requestBurstOfUser, requestsPerSecondOfUser } = {
       ...DEFAULT_LIMITS,
       ...limits,
     };
@@ -87,6 +92,11 @@ export class Gateway implements Service {
     this.#rate = new RateLimiter({
       perSecond: requestsPerSecondOfUser,
       burst: requestBurstOfUser,
+      maxSenders: maxRateLimitedUsers,
+    });
+    this.#highRate = new RateLimiter({
+      perSecond: highRatePerSecondOfUser,
+      burst: 2 * highRatePerSecondOfUser,
       maxSenders: maxRateLimitedUsers,
     });
     this.#trail = new AuditTrail({ audit: components.security.audit, clock: components.clock });
@@ -109,14 +119,15 @@ export class Gateway implements Service {
   async authenticate(
     credentials: PresentedCredentials,
     origin: RequestOrigin,
-    { isUrgent, right }: Pick<Endpoint, "isUrgent" | "right">,
+    { isHighRate, isUrgent, right }: Pick<Endpoint, "isHighRate" | "isUrgent" | "right">,
   ): Promise<Principal | undefined> {
     const { clock, security } = this.#components;
     const principal = await security.authenticator.authenticate(credentials, origin);
     if (principal === undefined && right !== "public") throw notLoggedIn();
     if (principal !== undefined && isUrgent !== true) {
       const user = principal.userId ?? `oidc ${principal.userName}`;
-      requireNoWait(this.#rate.take(user, clock.monotonic()), "Too many requests from this user");
+      const rate = isHighRate === true ? this.#highRate : this.#rate;
+      requireNoWait(rate.take(user, clock.monotonic()), "Too many requests from this user");
     }
     return principal;
   }
@@ -141,6 +152,18 @@ export class Gateway implements Service {
     }
     const refusal = (access: Access) => this.#components.security.authorize(principal, access);
     demandRight({ right, withForce, allUsersRight }, input, { requester: { refusal } });
+  }
+
+  /**
+   * Limits and authorizes a caller that is not a user, such as a pod whose token a feature has verified.
+   *
+   * @param input as for `authorize`
+   * @throws MeshError RESOURCE_EXHAUSTED, PERMISSION_DENIED
+   */
+  admitService(requester: Requester, { right }: Pick<Endpoint, "right">, input: unknown): void {
+    const waitMs = this.#highRate.take(`service ${requester.userName}`, this.#components.clock.monotonic());
+    requireNoWait(waitMs, "Too many requests from this service");
+    if (right !== "public") demandRight({ right }, input, { requester });
   }
 
   /**
@@ -185,7 +208,7 @@ export class Gateway implements Service {
    */
   contextOf(
     { credentials, origin, principal }: GatewayCaller,
-    { elapsedMs = 0, idempotencyKey, ...options }: GatewayCallOptions = {},
+    { elapsedMs = 0, idempotencyKey, timeoutMs = BUDGET_MS, ...options }: GatewayCallOptions = {},
   ): CallContext {
     if (principal === undefined) throw notLoggedIn();
     if (elapsedMs >= BUDGET_MS) {
@@ -198,7 +221,7 @@ export class Gateway implements Service {
       requester: new LocalRequester(acting, credentials, authorize),
       correlationId: origin.correlationId,
       idempotencyKey,
-      timeoutMs: BUDGET_MS - elapsedMs,
+      timeoutMs: Math.min(BUDGET_MS - elapsedMs, timeoutMs),
       evidence: (node) => evidence.of(acting, credentials, node),
       signIntent: (digest, validForMs) => intents.sign(acting, credentials, digest, validForMs),
     };
@@ -246,7 +269,7 @@ export class Gateway implements Service {
       call: (definition, input, context) =>
         this.run(
           knownCallerOf(edge, context),
-          { definition, input, target: targetOf(definition, input) },
+          { definition, input, target: auditTargetOf(definition, input) },
           () => this.#components.procedures.call(definition, input, context),
         ),
     };
@@ -261,7 +284,7 @@ function knownCallerOf(edge: string, { correlationId, requester }: CallContext):
 }
 
 /** The ids that identify a call's object, or else the name of a new one. Empty unless they are valid. */
-function targetOf({ http, input: schema }: ProcedureDefinition, input: unknown): string {
+export function auditTargetOf({ http, input: schema }: ProcedureDefinition, input: unknown): string {
   const ids = pathFields(http?.path ?? "");
   const fields = new Map(typeof input === "object" && input !== null ? Object.entries(input) : []);
   const values = (ids.length > 0 ? ids : ["name"]).map((field) => {

@@ -71,7 +71,7 @@ async function failure(run: Promise<unknown>): Promise<MeshError> {
 }
 
 describe("OidcLogins, with a real provider", () => {
-  it("logs in a linked user, with their rights, good for this node alone", async () => {
+  it("logs in a linked user, with their rights, for this node alone if the mesh does not trust the provider", async () => {
     const { secret, principal } = await login(make(), "ada-monitor");
     expect(principal).toMatchObject({
       userName: "ada",
@@ -225,7 +225,13 @@ describe("OidcLogins, without one", () => {
 describe("PendingLogins", () => {
   it("keeps a bounded number of them", () => {
     const pending = new PendingLogins({ clock: mesh.clock });
-    const entry = { nonce: "n", codeVerifier: "v", callbackUrl: CALLBACK_URL };
+    const entry = {
+      nonce: "n",
+      codeVerifier: "v",
+      callbackUrl: CALLBACK_URL,
+      loginSeed: "s",
+      providerId: undefined,
+    };
     for (let count = 0; count < 5_000; count++) pending.add(`state-${count}`, entry);
     expect(pending.size).toBe(512);
     expect(pending.take("state-4999")).toMatchObject(entry);

@@ -1,16 +1,19 @@
 import { type Clock, RateLimiter, RecentMap, senderOf } from "@pi-controller/runtime";
 import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
-import type { RequestOrigin, StatementOf, Trust } from "@pi-controller/trust";
-import * as z from "zod";
+import { newSeed, type RequestOrigin, type StatementOf, type Trust, toBase64Url } from "@pi-controller/trust";
 import type { SessionStore } from "../sessions/session-store.ts";
 import { type BegunSession, beginSession } from "../sessions/sessions.ts";
+import { loginKeyOf } from "../tokens/login-key.ts";
+import { loginNonce, rolesInClaim } from "./id-token.ts";
 import {
   type IdentityClaims,
+  noProvider,
   type OidcOptions,
   OidcProvider,
   type PendingLogin,
   type ProviderComponents,
 } from "./provider.ts";
+import { statementOfProvider } from "./trusted-providers.ts";
 
 export interface OidcLoginsComponents extends ProviderComponents {
   readonly trust: Pick<Trust, "view" | "now">;
@@ -27,13 +30,19 @@ export interface OidcLoginsOptions {
 /** Far above what a person does by hand. */
 const BEGIN_LIMIT = { perSecond: 0.2, burst: 10, maxSenders: 1_024 };
 
-const rolesSchema = z.union([z.array(z.string()), z.string().transform((role) => [role])]);
+/** A login that has not come back from the provider yet. */
+interface BegunLogin extends PendingLogin {
+  /** The seed of the login key to which the nonce commits, in base64url. */
+  readonly loginSeed: string;
+  /** Undefined if the mesh does not trust the provider. */
+  readonly providerId: string | undefined;
+}
 
 export type OidcLogins = ReturnType<typeof createOidcLogins>;
 
 /**
- * Logins through the node's OpenID provider, for users whom an admin has linked to an account there. They are valid only on
- * this node, and cannot unseal anything, because no password is involved.
+ * Logins through the node's OpenID provider, for users whom an admin has linked to an account there. They reach other
+ * nodes if the mesh trusts the provider. They cannot unseal anything, because no password is involved.
  */
 export function createOidcLogins(components: OidcLoginsComponents, options: OidcLoginsOptions) {
   const { clock, trust } = components;
@@ -44,7 +53,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
   const begun = new RateLimiter(BEGIN_LIMIT);
 
   return {
-    /** @returns where to send the browser. @throws MeshError UNIMPLEMENTED when there is no provider, UNAVAILABLE */
+    /** @returns where to send the browser. @throws MeshError UNIMPLEMENTED without a provider, PERMISSION_DENIED if it was revoked, UNAVAILABLE */
     async begin(
       origin: RequestOrigin,
       callbackUrl: string,
@@ -52,8 +61,11 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
       const provider = requireProvider();
       const waitMs = begun.take(senderOf(origin.address), clock.monotonic());
       requireNoWait(waitMs, "Too many logins from this address");
-      const { location, state, login } = await provider.begin(callbackUrl);
-      pending.add(state, login);
+      const providerId = ownStatement()?.id;
+      const seed = newSeed();
+      const nonce = loginNonce(providerId ?? "", node, loginKeyOf(seed));
+      const { location, state, login } = await provider.begin(callbackUrl, nonce);
+      pending.add(state, { ...login, loginSeed: toBase64Url(seed), providerId });
       return { location, state };
     },
 
@@ -73,12 +85,14 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
       if (!URL.canParse(url, login.callbackUrl))
         throw new MeshError("INVALID_ARGUMENT", "This is no address");
       const { search } = new URL(url, login.callbackUrl);
-      const claims = await provider.complete(search, state, login);
+      const { claims, idToken } = await provider.complete(search, state, login);
       const user = userOf(claims.sub);
       const credentialVersion = trust.view.credentials.get(user.id)?.version ?? 0;
       const who = { node, userId: user.id, userVersion: user.version, credentialVersion };
       const roles = rolesOf(user, claims);
-      return beginSession(components, { ...who, roles, via: "oidc", delegation: null }, origin);
+      const { loginSeed, providerId } = login;
+      const grant = providerId !== undefined && { providerId, oidcGrant: { idToken, loginSeed } };
+      return beginSession(components, { ...who, ...grant, roles, via: "oidc", delegation: null }, origin);
     },
   };
 
@@ -100,15 +114,20 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
   /** The user's roles that the provider's claim confirms; null for all of them. */
   function rolesOf(user: StatementOf<"user">, claims: IdentityClaims): string[] | null {
     if (roleClaim === undefined) return null;
-    const named = rolesSchema.safeParse(claims[roleClaim]);
-    const roles = user.roles.filter((role) => named.success && named.data.includes(role));
+    const named = rolesInClaim(claims[roleClaim]);
+    const roles = user.roles.filter((role) => named.includes(role));
     if (roles.length > 0) return roles;
     throw new MeshError("PERMISSION_DENIED", `${label} allows none of your roles in this mesh`);
   }
 
+  function ownStatement(): StatementOf<"oidc-provider"> | undefined {
+    return options.provider && statementOfProvider(options.provider, trust.view);
+  }
+
   function requireProvider(): OidcProvider {
-    if (configured !== undefined) return configured;
-    throw new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
+    if (configured === undefined) throw noProvider();
+    if (ownStatement()?.revoked !== true) return configured;
+    throw new MeshError("PERMISSION_DENIED", `An admin has revoked ${label}: log in with your password`);
   }
 }
 
@@ -118,17 +137,17 @@ const MAX_PENDING = 512;
 /** Logins in progress, by state. Their number is limited, and each can be used once, within ten minutes. */
 export class PendingLogins {
   readonly #clock: Pick<Clock, "monotonic">;
-  readonly #pending = new RecentMap<string, PendingLogin & { readonly untilMs: number }>(MAX_PENDING);
+  readonly #pending = new RecentMap<string, BegunLogin & { readonly untilMs: number }>(MAX_PENDING);
 
   constructor(components: { readonly clock: Pick<Clock, "monotonic"> }) {
     this.#clock = components.clock;
   }
 
-  add(state: string, login: PendingLogin): void {
+  add(state: string, login: BegunLogin): void {
     this.#pending.set(state, { ...login, untilMs: this.#clock.monotonic() + LIFETIME_MS });
   }
 
-  take(state: string): PendingLogin | undefined {
+  take(state: string): BegunLogin | undefined {
     const login = this.#pending.get(state);
     this.#pending.delete(state);
     return login === undefined || this.#clock.monotonic() >= login.untilMs ? undefined : login;

@@ -1,6 +1,8 @@
 import { isIPv4 } from "node:net";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import { describeNetworkError, MeshError, parseInput } from "@pi-controller/schema";
+import { providerKeySchema } from "@pi-controller/trust";
+import { createRemoteJWKSet } from "jose";
 import type * as OpenIdClient from "openid-client";
 import type { ClientAuth, Configuration, ServerMetadata } from "openid-client";
 import * as z from "zod";
@@ -52,6 +54,7 @@ export interface ProviderComponents {
 }
 
 type Client = typeof OpenIdClient;
+type ProviderKey = z.infer<typeof providerKeySchema>;
 
 /** The claims of a verified ID token. */
 export interface IdentityClaims {
@@ -89,16 +92,17 @@ export class OidcProvider {
   /**
    * Begins a login.
    *
+   * @param nonce unpredictable, and used once
    * @returns where to redirect the browser, and the state to keep until it returns
    * @throws MeshError UNAVAILABLE if the provider cannot be reached
    */
   async begin(
     callbackUrl: string,
+    nonce: string,
   ): Promise<{ readonly location: string; readonly state: string; readonly login: PendingLogin }> {
     const client = await import("openid-client");
     const configuration = await this.#configure(client);
     const state = client.randomState();
-    const nonce = client.randomNonce();
     const codeVerifier = client.randomPKCECodeVerifier();
     const location = client.buildAuthorizationUrl(configuration, {
       redirect_uri: callbackUrl,
@@ -117,7 +121,11 @@ export class OidcProvider {
    * @param query the query of the callback URL
    * @throws MeshError UNAUTHENTICATED if the provider refuses or its response is invalid; UNAVAILABLE
    */
-  async complete(query: string, state: string, login: PendingLogin): Promise<IdentityClaims> {
+  async complete(
+    query: string,
+    state: string,
+    login: PendingLogin,
+  ): Promise<{ readonly claims: IdentityClaims; readonly idToken: string }> {
     const client = await import("openid-client");
     const configuration = await this.#configure(client);
     // Uses the URL from the start of the login, not the current Host header.
@@ -131,11 +139,44 @@ export class OidcProvider {
         idTokenExpected: true,
       });
       const claims = tokens.claims();
-      if (claims !== undefined) return claims;
+      if (claims !== undefined && tokens.id_token !== undefined) return { claims, idToken: tokens.id_token };
       throw new MeshError("UNAUTHENTICATED", `${this.#options.label} did not identify you`);
     } catch (error) {
       throw this.#toMeshError(error, client);
     }
+  }
+
+  /**
+   * Fetches the keys with which the provider signs ID tokens.
+   *
+   * @throws MeshError UNAVAILABLE; FAILED_PRECONDITION if it publishes none that can be used
+   */
+  async signingKeys(): Promise<{
+    readonly issuer: string;
+    readonly jwksUri: string;
+    readonly keys: readonly ProviderKey[];
+  }> {
+    const { issuer, jwks_uri: jwksUri = "" } = await this.#serverMetadata(await import("openid-client"));
+    const none = new MeshError(
+      "FAILED_PRECONDITION",
+      `${this.#options.label} publishes no signing keys over https`,
+    );
+    if (!isSafe(jwksUri)) throw none;
+    const published = createRemoteJWKSet(new URL(jwksUri), { timeoutDuration: TIMEOUT_SECONDS * 1_000 });
+    try {
+      await published.reload();
+    } catch (error) {
+      this.#components.logger.warn(
+        { reason: reasonOf(error), jwksUri },
+        "Cannot fetch the OpenID provider's keys.",
+      );
+      throw new MeshError("UNAVAILABLE", `Cannot fetch the signing keys of ${this.#options.label}`);
+    }
+    const keys = (published.jwks()?.keys ?? [])
+      .filter(({ use = "sig" }) => use === "sig")
+      .flatMap((key) => providerKeySchema.safeParse(key).data ?? []);
+    if (keys.length === 0) throw none;
+    return { issuer, jwksUri, keys };
   }
 
   /** Not cached, because the clock may have been set since the last call. */
@@ -231,4 +272,8 @@ function withSecret(client: Client, secret: string): ClientAuth {
 /** `application/x-www-form-urlencoded` as in the URL Standard. The library's encoder also escapes `-`, `.` and `_`. */
 function formEncoded(text: string): string {
   return new URLSearchParams([["", text]]).toString().slice(1);
+}
+
+export function noProvider(): MeshError {
+  return new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
 }

@@ -30,7 +30,7 @@ const tables: Tables = {
 
 const rowSchema = z.object({ id: z.string(), used_at_ms: z.int(), age_ms: z.int(), body: z.string() });
 
-export type StoredSession = Omit<Session, "times" | "delegation"> & StoredTimes;
+export type StoredSession = Omit<Session, "times" | "delegation" | "oidcGrant"> & StoredTimes;
 
 /** The table of sessions. Methods throw SQLite's own errors. */
 export class SessionDatabase {

@@ -81,6 +81,18 @@ describe("SessionStore", () => {
     expect(again.store.get(other.session.id)?.delegation).toBeNull();
   });
 
+  it("seals an OpenID login's ID token and key in the same way", async () => {
+    const { clock, store } = await make();
+    const oidcGrant = { idToken: "header.payload.signature", loginSeed: "c2VlZCBvZiB0aGUga2V5" };
+    const { secret, session } = store.create(login({ via: "oidc", oidcGrant }));
+    await store.stop();
+    const bytes = readFileSync(join(folder, "sessions.db"));
+    for (const text of Object.values(oidcGrant)) expect(bytes.includes(text), text).toBe(false);
+    const again = await make(clock);
+    expect(again.store.get(session.id)?.oidcGrant).toBeUndefined();
+    expect(again.store.find(secret)?.oidcGrant).toEqual(oidcGrant);
+  });
+
   it("lets nobody else read its files", async () => {
     const { store } = await make();
     store.create(login());

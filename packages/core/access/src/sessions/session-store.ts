@@ -1,8 +1,17 @@
 import { hash, randomBytes } from "node:crypto";
 import { type Clock, type Logger, limitedLogger, type Service, SingleTimer } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, parseJson } from "@pi-controller/schema";
 import { deriveKey, seal, unseal, utf8 } from "@pi-controller/trust";
-import { fromStored, hasEnded, nowOf, type Session, type SessionLimits, toStored } from "./session.ts";
+import {
+  fromStored,
+  hasEnded,
+  nowOf,
+  type OidcGrant,
+  oidcGrantSchema,
+  type Session,
+  type SessionLimits,
+  toStored,
+} from "./session.ts";
 import { SessionDatabase, type StoredSession } from "./session-database.ts";
 
 export interface SessionStoreComponents {
@@ -36,8 +45,12 @@ const MAX_USER_AGENT = 200;
 const MAX_ADDRESS = 64;
 /** The context of a sealed delegation, followed by its session's id. */
 const SUBJECT = "session delegation ";
+const GRANT_SUBJECT = "session oidc grant ";
 
-export type NewSession = Omit<Session, "id" | "secretHash" | "sealedDelegation" | "times">;
+export type NewSession = Omit<
+  Session,
+  "id" | "secretHash" | "sealedDelegation" | "sealedOidcGrant" | "times"
+>;
 
 /**
  * This node's sessions, kept in memory and on disk. Logging in and out still works while the disk fails, and the changes are
@@ -105,6 +118,7 @@ export class SessionStore implements Service {
       ...fields,
       id,
       sealedDelegation: sealDelegation(key, id, fields.delegation),
+      ...(fields.oidcGrant && { sealedOidcGrant: sealGrant(key, id, fields.oidcGrant) }),
       secretHash: hashOf(secret),
       address: fields.address.slice(0, MAX_ADDRESS),
       userAgent: fields.userAgent.slice(0, MAX_USER_AGENT),
@@ -180,12 +194,17 @@ export class SessionStore implements Service {
     return this.#options;
   }
 
-  /** Unseals a session's delegation with its secret. */
+  /** Unseals a session's delegation or OpenID grant with its secret. */
   #opened(session: Session, secret: string): Session {
     const key = delegationKey(secret);
     this.#delegationKeys.set(session.id, key);
     try {
-      const opened = { ...session, delegation: openDelegation(key, session.id, session.sealedDelegation) };
+      const { id, sealedDelegation, sealedOidcGrant } = session;
+      const opened = {
+        ...session,
+        delegation: openDelegation(key, id, sealedDelegation),
+        ...(sealedOidcGrant !== undefined && { oidcGrant: openGrant(key, id, sealedOidcGrant) }),
+      };
       this.#remember(opened);
       return opened;
     } catch (error) {
@@ -232,7 +251,7 @@ export class SessionStore implements Service {
     const put = ids.flatMap((id): StoredSession[] => {
       const session = this.#byId.get(id);
       if (session === undefined) return [];
-      const { times, delegation: _delegation, ...stored } = session;
+      const { times, delegation: _delegation, oidcGrant: _grant, ...stored } = session;
       return [{ ...stored, ...toStored(times, now) }];
     });
     const remove = this.#rewriteAll ? "all" : ids.filter((id) => !this.#byId.has(id));
@@ -271,4 +290,14 @@ function sealDelegation(key: Uint8Array, session: string, delegation: string | n
 /** @throws MeshError DATA_LOSS when it was not sealed for this session with this key */
 function openDelegation(key: Uint8Array, session: string, sealed: string | null): string | null {
   return sealed === null ? null : new TextDecoder().decode(unseal(key, sealed, SUBJECT + session));
+}
+
+function sealGrant(key: Uint8Array, session: string, grant: OidcGrant): string {
+  return seal(key, utf8(JSON.stringify(grant)), GRANT_SUBJECT + session);
+}
+
+/** @throws MeshError as `openDelegation` */
+function openGrant(key: Uint8Array, session: string, sealed: string): OidcGrant | undefined {
+  const text = new TextDecoder().decode(unseal(key, sealed, GRANT_SUBJECT + session));
+  return oidcGrantSchema.safeParse(parseJson(text)).data;
 }

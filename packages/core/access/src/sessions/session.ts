@@ -1,9 +1,17 @@
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema, roleNameSchema } from "@pi-controller/schema";
-import { type Trust, type TrustView, userIdSchema } from "@pi-controller/trust";
+import { type Trust, type TrustView, tokenIdSchema, userIdSchema } from "@pi-controller/trust";
 import * as z from "zod";
 import { principalOf } from "../authentication/principal.ts";
 import type { Principal } from "../caller.ts";
+
+/** What lets this node act for an OpenID login on other nodes. */
+export const oidcGrantSchema = z.object({
+  idToken: z.string(),
+  /** The seed of the login key to which the ID token is bound, in base64url. */
+  loginSeed: z.base64url(),
+});
+export type OidcGrant = z.infer<typeof oidcGrantSchema>;
 
 /** A stored login. Only the browser has its secret. */
 export const sessionSchema = z.object({
@@ -23,6 +31,10 @@ export const sessionSchema = z.object({
   userAgent: z.string(),
   /** `Session.delegation`, sealed with the session's secret. */
   sealedDelegation: z.string().nullable(),
+  /** The id of the OpenID provider's statement, if the mesh trusted the provider at the login. */
+  providerId: tokenIdSchema.optional(),
+  /** `Session.oidcGrant`, sealed like the delegation. */
+  sealedOidcGrant: z.string().optional(),
 });
 export type Session = z.infer<typeof sessionSchema> & {
   readonly times: SessionTimes;
@@ -31,15 +43,18 @@ export type Session = z.infer<typeof sessionSchema> & {
    * until the session is used.
    */
   readonly delegation: string | null;
+  /** Takes the place of the delegation in an OpenID login. */
+  readonly oidcGrant?: OidcGrant | undefined;
 };
 
 /**
  * Whether a login is still valid: its user exists and is enabled, and has not been disabled, reset or given a new password
- * since. A login with newer versions than this view is valid, because those statements have not arrived yet.
+ * since, nor has its OpenID provider been revoked. A login with newer versions than this view is valid, because those
+ * statements have not arrived yet.
  */
 export function loginHolds(
-  login: Pick<Session, "userId" | "userVersion" | "credentialVersion">,
-  view: Pick<TrustView, "users" | "credentials">,
+  login: Pick<Session, "userId" | "userVersion" | "credentialVersion" | "providerId">,
+  view: Pick<TrustView, "users" | "credentials" | "oidcProviders">,
 ): boolean {
   const user = view.users.get(login.userId);
   const credential = view.credentials.get(login.userId);
@@ -48,7 +63,8 @@ export function loginHolds(
     !user.disabled &&
     login.userVersion >= (user.sessionsSince ?? 1) &&
     credential !== undefined &&
-    login.credentialVersion >= credential.version
+    login.credentialVersion >= credential.version &&
+    (login.providerId === undefined || view.oidcProviders.get(login.providerId)?.revoked === false)
   );
 }
 

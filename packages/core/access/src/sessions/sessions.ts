@@ -152,10 +152,10 @@ export class Sessions implements Service {
     return makeJwt(source, facts);
   }
 
-  /** Signs a token that allows only emergency stops, on any node. @throws MeshError PERMISSION_DENIED without a session */
+  /** Signs a token that allows only emergency stops, on any node. @throws MeshError PERMISSION_DENIED as `jwt`, and for an API token */
   async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
     const { source, facts } = jwtSource(acting, credentials, this.#components);
-    if (source.via !== "session") {
+    if (source.via === "api-token") {
       throw new MeshError(
         "PERMISSION_DENIED",
         "An API token already works on all nodes: it does not need a stop pass",

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { exportJWK, generateKeyPair } from "jose";
 import { Provider } from "oidc-provider";
 
-export const CALLBACK_URL = "http://127.0.0.1:1/api/v1/session/oidc/callback";
+export const CALLBACK_URL = "http://127.0.0.1:1/api/v1/oidc/callback";
 export const TEST_CLIENT = "pi-controller";
 export const TEST_SECRET = "a secret of the client, long enough";
 

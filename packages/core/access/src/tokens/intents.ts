@@ -4,7 +4,7 @@ import { decodeJwt, type JWTPayload } from "jose";
 import { principalOfJwt } from "../authentication/bearer.ts";
 import { principalOf } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
-import { type JwtSourceComponents, jwtSource, type UnableToSign } from "../sessions/jwt-source.ts";
+import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
 import {
   type JwtFacts,
@@ -16,7 +16,7 @@ import {
 } from "./user-jwt.ts";
 
 const INTENT_LIFETIME_MS = 7 * 86_400_000;
-const intent: UserJwtKind = { type: INTENT_TYPE, lifetimeMs: INTENT_LIFETIME_MS };
+const intent: UserJwtKind = { type: INTENT_TYPE, lifetimeMs: INTENT_LIFETIME_MS, offline: true };
 
 /**
  * Signs a user's consent to one action that will run later, in their absence. It is a JWT that is bound to the action's digest,
@@ -44,16 +44,13 @@ export async function verifyIntent(
   throw new MeshError("UNAUTHENTICATED", "The signature is not valid: it is of something else");
 }
 
-const LOG_IN = "log in with your password, on the page of any node, or use an API token";
-const UNABLE: UnableToSign = {
-  openId: `This has to be signed, which a login through the OpenID provider cannot do: ${LOG_IN}`,
-  other: `This has to be signed, which JWTs and client certificates cannot do: ${LOG_IN}`,
-};
+const JWT_CANNOT_SIGN =
+  "This has to be signed, which a JWT cannot do: log in with your password, or use an API token";
 
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
- * node knows. It does not outlive its user, their rights, their password, the API token that signed it, or the membership of
- * the node that signed it.
+ * node knows. It does not outlive its user, their rights, their password, the API token, certificate or OpenID provider
+ * behind it, or the membership of the node that signed it.
  */
 export class Intents {
   readonly #components: JwtSourceComponents;
@@ -80,12 +77,24 @@ export class Intents {
     if (!(validForMs > 0 && validForMs <= INTENT_LIFETIME_MS)) {
       throw new MeshError("INVALID_ARGUMENT", "The value must be applied within 7 days");
     }
-    const { source, facts } = jwtSource(acting, credentials, this.#components, UNABLE);
+    const { source, facts } = jwtSource(acting, credentials, this.#components, JWT_CANNOT_SIGN);
     if (facts.nowMs + validForMs > facts.endsAtMs) {
       const end = new Date(facts.endsAtMs).toISOString();
       throw new MeshError("FAILED_PRECONDITION", `Your login or token expires earlier, at ${end}`);
     }
-    return makeIntent(digest, validForMs, source, facts).token;
+    const { token } = makeIntent(digest, validForMs, source, facts);
+    if (source.via === "oidc") await this.#requireVerifiable(token, digest);
+    return token;
+  }
+
+  /** After a provider has changed its keys, other nodes would ignore the signature, and nobody would tell the user. */
+  async #requireVerifiable(token: string, digest: string): Promise<void> {
+    try {
+      await this.verify(token, digest);
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      throw new MeshError("PERMISSION_DENIED", `This OpenID login cannot sign. ${error.message}`);
+    }
   }
 
   /**
@@ -107,13 +116,17 @@ export class Intents {
   }
 
   /**
-   * Like `verifyLasting`, but also accepts a revoked API token. A thief could have backdated the signature, so this alone
-   * proves nothing.
+   * Like `verifyLasting`, but also accepts a revoked API token, certificate or OpenID provider. A thief could have backdated
+   * the signature, so this alone proves nothing.
    */
   async verifyFormer(text: string, digest: string): Promise<Principal> {
     const { view } = this.#components.trust;
-    const apiTokens = new Map([...view.apiTokens].map(([id, token]) => [id, { ...token, revoked: false }]));
-    return signerOf(text, digest, { ...view, apiTokens }, madeAtMs(text));
+    const former = {
+      apiTokens: unrevoked(view.apiTokens),
+      clientCertificates: unrevoked(view.clientCertificates),
+      oidcProviders: unrevoked(view.oidcProviders),
+    };
+    return signerOf(text, digest, { ...view, ...former }, madeAtMs(text));
   }
 
   /**
@@ -139,6 +152,12 @@ async function signerOf(text: string, digest: string, view: TrustView, nowMs: nu
   const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs), view, nowMs);
   if (principal !== undefined) return principal;
   throw new MeshError("UNAUTHENTICATED", "The signature is not valid: nobody stands behind it any more");
+}
+
+function unrevoked<Value extends { readonly revoked: boolean }>(
+  all: ReadonlyMap<string, Value>,
+): Map<string, Value> {
+  return new Map([...all].map(([id, value]) => [id, { ...value, revoked: false }]));
 }
 
 function madeAtMs(text: string): number {

@@ -1,4 +1,4 @@
-import { nodeIdSchema } from "@pi-controller/schema";
+import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import {
   fromBase64Url,
   publicKeyFromRaw,
@@ -36,6 +36,11 @@ export function signCompact(
     .map((part) => toBase64Url(utf8(JSON.stringify(part))))
     .join(".");
   return `${text}.${toBase64Url(key.sign(utf8(text)))}`;
+}
+
+/** The error for a token that was refused. It has no cause, because that would contain the token. */
+export function invalidToken(reason: string): MeshError {
+  return new MeshError("UNAUTHENTICATED", `The token is not valid: ${reason}`);
 }
 
 const delegationSchema = z.object({

@@ -1,19 +1,17 @@
 import { randomBytes } from "node:crypto";
-import { type Jwt, MeshError, nodeIdSchema } from "@pi-controller/schema";
+import { type Jwt, MeshError } from "@pi-controller/schema";
 import {
   fromBase64Url,
   publicKeyFromRaw,
   publicKeyOfNode,
   type SigningKey,
   type TrustView,
-  tokenIdSchema,
-  userIdSchema,
 } from "@pi-controller/trust";
 import { errors, type JWTHeaderParameters, type JWTPayload, jwtVerify } from "jose";
-import * as z from "zod";
 import { type ApiToken, credentialState } from "../authentication/principal.ts";
-import { loginHolds } from "../sessions/session.ts";
-import { JWS_ALGORITHM, signCompact, verifyDelegation } from "./jws.ts";
+import { invalidToken, JWS_ALGORITHM, signCompact } from "./jws.ts";
+import { claimsSchema, type VerifiedLogin, verifyLogin } from "./jwt-logins.ts";
+import { withProof } from "./login-key.ts";
 
 /** A kind of token. One kind is never accepted as another. */
 export interface UserJwtKind {
@@ -21,66 +19,51 @@ export interface UserJwtKind {
   readonly type: string;
   /** The maximum lifetime. */
   readonly lifetimeMs: number;
+  /** It is verified from statements alone, so that all nodes agree on it, at any time. */
+  readonly offline?: true;
 }
 
 /** How far the issuing node's clock may be behind this one's. */
 const TOLERANCE_SECONDS = 60;
-/** Above our longest token, which contains a delegation that is base64url-encoded twice. */
+/** Above our longest token, which contains an ID token that is base64url-encoded twice. */
 const MAX_LENGTH = 4_096;
 
-const common = {
-  sub: userIdSchema,
-  iss: z.string(),
-  iat: z.int(),
-  exp: z.int(),
-  jti: z.string().min(1).max(64),
-};
-const claimsSchema = z.discriminatedUnion("via", [
-  /** Issued from a session, and signed by that session's node. */
-  z.object({
-    ...common,
-    via: z.literal("session"),
-    node: nodeIdSchema,
-    cred: z.string().max(64),
-    del: z.string(),
-  }),
-  /** Issued from an API token, and signed by its key. */
-  z.object({ ...common, via: z.literal("api-token"), node: nodeIdSchema, cred: tokenIdSchema }),
-]);
-type Claims = z.infer<typeof claimsSchema>;
-
 /** The contents of a verified token. */
-export interface VerifiedJwt {
+export interface VerifiedJwt extends VerifiedLogin {
   /** All claims. Those specific to the token's kind are not validated yet. */
   readonly payload: JWTPayload;
-  readonly userId: string;
-  /** `<node>/<session id>`, or the id of the API token. */
-  readonly credentialId: string;
-  /** Set if an API token issued it. That token's scope then applies too. */
-  readonly apiToken: ApiToken | undefined;
-  /** By this peer's clock, including the tolerance. */
+  /** The end of the token or its login, by this peer's clock and including the tolerance. */
   readonly expiresAtMs: number;
-  /** Whether the token is still valid in a later view. Signatures and expiry are not checked again. */
-  holds(view: TrustView, nowMs: number): boolean;
 }
 
-/** The issuer of a token: a session on this node, or an API token. */
+type Key = Pick<SigningKey, "sign">;
+
+/** The login from which a token is issued. */
 export type JwtSource =
   | {
       readonly via: "session";
       readonly userId: string;
       readonly sessionId: string;
       readonly delegation: string;
-      readonly nodeKey: Pick<SigningKey, "sign">;
+      readonly nodeKey: Key;
     }
-  | { readonly via: "api-token"; readonly token: ApiToken; readonly key: Pick<SigningKey, "sign"> };
+  | { readonly via: "api-token"; readonly token: ApiToken; readonly key: Key }
+  | {
+      readonly via: "client-certificate" | "oidc";
+      /** The claims that identify the login. */
+      readonly claims: { readonly sub: string; readonly cred: string } & Readonly<
+        Record<string, string | number>
+      >;
+      readonly loginSeed: Uint8Array;
+      readonly nodeKey: Key;
+    };
 
 export interface JwtFacts {
   readonly meshId: string;
   /** The issuing node. */
   readonly node: string;
   readonly nowMs: number;
-  /** When the session or API token expires. */
+  /** When the login expires. */
   readonly endsAtMs: number;
 }
 
@@ -101,33 +84,42 @@ export function makeUserJwt(
     node,
     via: source.via,
   };
-  const token =
-    source.via === "session"
-      ? signCompact(
-          { typ, kid: node },
-          { ...payload, sub: source.userId, cred: source.sessionId, del: source.delegation },
-          source.nodeKey,
-        )
-      : signCompact(
-          { typ, kid: source.token.id },
-          { ...payload, sub: source.token.user, cred: source.token.id },
-          source.key,
-        );
-  return { token, expiresAt: new Date(exp * 1_000).toISOString() };
+  return { token: signAs(source, typ, payload), expiresAt: new Date(exp * 1_000).toISOString() };
+}
+
+function signAs(source: JwtSource, typ: string, payload: { readonly node: string }): string {
+  const header = { typ, kid: payload.node };
+  switch (source.via) {
+    case "session": {
+      const login = { sub: source.userId, cred: source.sessionId, del: source.delegation };
+      return signCompact(header, { ...payload, ...login }, source.nodeKey);
+    }
+    case "api-token": {
+      const { id, user } = source.token;
+      return signCompact({ typ, kid: id }, { ...payload, sub: user, cred: id }, source.key);
+    }
+    case "client-certificate":
+    case "oidc":
+      return signCompact(
+        header,
+        withProof(typ, { ...payload, ...source.claims }, source.loginSeed),
+        source.nodeKey,
+      );
+  }
 }
 
 /**
- * Verifies a user's token offline. A token issued in the future is accepted, because this peer's clock may be years behind.
+ * Verifies a user's token. A token issued in the future is accepted, because this peer's clock may be years behind.
  *
  * @throws MeshError UNAUTHENTICATED with a general reason
  */
 export async function verifyUserJwt(
-  { type, lifetimeMs }: UserJwtKind,
+  { type, lifetimeMs, offline }: UserJwtKind,
   text: string,
   view: TrustView,
   nowMs: number,
 ): Promise<VerifiedJwt> {
-  if (text.length > MAX_LENGTH) throw refused("it is too long");
+  if (text.length > MAX_LENGTH) throw invalidToken("it is too long");
   try {
     const { payload, protectedHeader } = await jwtVerify(text, (header) => keyOf(header, view, nowMs), {
       algorithms: [JWS_ALGORITHM],
@@ -138,14 +130,13 @@ export async function verifyUserJwt(
       clockTolerance: TOLERANCE_SECONDS,
     });
     const claims = claimsSchema.parse(payload);
-    if (claims.exp - claims.iat > lifetimeMs / 1_000) throw refused("it is meant to live too long");
-    const found =
-      claims.via === "session"
-        ? await ofSession(claims, protectedHeader.kid, view, nowMs)
-        : ofApiToken(claims, protectedHeader.kid, view);
-    return { ...found, payload };
+    if (claims.exp - claims.iat > lifetimeMs / 1_000) throw invalidToken("it is meant to live too long");
+    const token = { type, kid: protectedHeader.kid, payload, offline: offline === true };
+    const login = await verifyLogin(claims, token, view, nowMs);
+    const expiresAtMs = Math.min((claims.exp + TOLERANCE_SECONDS) * 1_000, login.endsAtMs);
+    return { ...login, payload, expiresAtMs };
   } catch (error) {
-    throw error instanceof MeshError ? error : refused(reasonOf(error));
+    throw error instanceof MeshError ? error : invalidToken(reasonOf(error));
   }
 }
 
@@ -158,55 +149,8 @@ function keyOf(header: JWTHeaderParameters, view: TrustView, nowMs: number) {
     return publicKeyFromRaw(raw);
   }
   const key = view.members.has(kid) ? publicKeyOfNode(kid) : undefined;
-  if (key === undefined) throw refused("no member and no valid API token has made it");
+  if (key === undefined) throw invalidToken("no member and no valid API token has made it");
   return key;
-}
-
-async function ofSession(
-  claims: Extract<Claims, { via: "session" }>,
-  kid: string | undefined,
-  view: TrustView,
-  nowMs: number,
-): Promise<Omit<VerifiedJwt, "payload">> {
-  if (kid !== claims.node) throw refused("another node has signed it than it names");
-  const user = view.users.get(claims.sub);
-  if (user === undefined || user.disabled) throw refused("its user is not known, or disabled");
-  const delegation = await verifyDelegation(claims.del, user, view, nowMs);
-  if (delegation.node !== claims.node) throw refused("its user has not logged in on the node that made it");
-  const { userVersion, credentialVersion } = delegation;
-  const login = { userId: user.id, userVersion, credentialVersion };
-  if (!loginHolds(login, view)) throw refused("its user has changed since, and has to log in again");
-  return {
-    userId: user.id,
-    credentialId: `${claims.node}/${claims.cred}`,
-    apiToken: undefined,
-    expiresAtMs: Math.min(claims.exp + TOLERANCE_SECONDS, delegation.exp) * 1_000,
-    holds: (later) =>
-      later.members.has(claims.node) &&
-      later.users.get(user.id)?.signingKey === user.signingKey &&
-      loginHolds(login, later),
-  };
-}
-
-function ofApiToken(
-  claims: Extract<Claims, { via: "api-token" }>,
-  kid: string | undefined,
-  view: TrustView,
-): Omit<VerifiedJwt, "payload"> {
-  const apiToken = view.apiTokens.get(claims.cred);
-  if (apiToken === undefined || kid !== apiToken.id || claims.sub !== apiToken.user) {
-    throw refused("it names another API token than the one that signed it");
-  }
-  return {
-    userId: apiToken.user,
-    credentialId: apiToken.id,
-    apiToken,
-    expiresAtMs: Math.min((claims.exp + TOLERANCE_SECONDS) * 1_000, Date.parse(apiToken.expiresAt)),
-    holds: (later, laterMs) => {
-      const token = later.apiTokens.get(apiToken.id);
-      return token?.publicKey === apiToken.publicKey && credentialState(token, later, laterMs) === "valid";
-    },
-  };
 }
 
 function reasonOf(error: unknown): string {
@@ -214,10 +158,6 @@ function reasonOf(error: unknown): string {
   if (error instanceof errors.JWTClaimValidationFailed) return `its "${error.claim}" is not right`;
   if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is wrong";
   if (error instanceof errors.JOSEAlgNotAllowed) return "its algorithm is not allowed";
+  // `forwardedError` recognises this text, which is also how a peer refuses a kind of login that it does not know.
   return "it cannot be read";
-}
-
-/** Has no cause, because that would contain the token. */
-function refused(reason: string): MeshError {
-  return new MeshError("UNAUTHENTICATED", `The token is not valid: ${reason}`);
 }

@@ -1,0 +1,183 @@
+import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
+import { type StatementOf, type TrustView, tokenIdSchema, userIdSchema } from "@pi-controller/trust";
+import type { JWTPayload } from "jose";
+import * as z from "zod";
+import { type ApiToken, credentialState } from "../authentication/principal.ts";
+import { loginNonce, rolesInClaim, verifyIdToken } from "../oidc/id-token.ts";
+import { loginHolds } from "../sessions/session.ts";
+import { invalidToken, verifyDelegation } from "./jws.ts";
+import { hasProof } from "./login-key.ts";
+
+const common = {
+  sub: userIdSchema,
+  iss: z.string(),
+  iat: z.int(),
+  exp: z.int(),
+  jti: z.string().min(1).max(64),
+  node: nodeIdSchema,
+};
+const sessionId = z.string().max(64);
+
+/** The claims of a token that acts for a user, by the kind of login. An API token's key signs its own; `node` signs the others. */
+export const claimsSchema = z.discriminatedUnion("via", [
+  z.object({ ...common, via: z.literal("session"), cred: sessionId, del: z.string() }),
+  z.object({ ...common, via: z.literal("api-token"), cred: tokenIdSchema }),
+  z.object({ ...common, via: z.literal("client-certificate"), cred: sha256Schema }),
+  z.object({
+    ...common,
+    via: z.literal("oidc"),
+    cred: sessionId,
+    provider: tokenIdSchema,
+    idToken: z.string(),
+    loginKey: z.string(),
+    userVersion: z.int(),
+    credentialVersion: z.int(),
+  }),
+]);
+type Claims = z.infer<typeof claimsSchema>;
+type ClaimsOf<Via extends Claims["via"]> = Extract<Claims, { via: Via }>;
+
+/** A token whose outer signature has been verified. */
+interface SignedToken {
+  readonly type: string;
+  /** The id of the key that signed it. */
+  readonly kid: string | undefined;
+  readonly payload: JWTPayload;
+  /** See `UserJwtKind`. */
+  readonly offline: boolean;
+}
+
+/** The login behind a token. */
+export interface VerifiedLogin {
+  readonly userId: string;
+  /** `<node>/<session id>`, the id of an API token, or a certificate's fingerprint. */
+  readonly credentialId: string;
+  /** Set for an API token, whose scope then applies too. */
+  readonly apiToken?: ApiToken;
+  /** Set for an OpenID login. `roles` are those that the provider confirmed, or null for all. */
+  readonly oidc?: { readonly roles: readonly string[] | null };
+  readonly endsAtMs: number;
+  /** Whether the login is still valid in a later view. Signatures and expiry are not checked again. */
+  holds(view: TrustView, nowMs: number): boolean;
+}
+
+/**
+ * Verifies that a token's signer may act for its user. A node's signature alone never suffices.
+ *
+ * @throws MeshError UNAUTHENTICATED; errors of jose and zod for an invalid delegation
+ */
+export async function verifyLogin(
+  claims: Claims,
+  token: SignedToken,
+  view: TrustView,
+  nowMs: number,
+): Promise<VerifiedLogin> {
+  if (claims.via === "api-token") return ofApiToken(claims, token, view);
+  if (token.kid !== claims.node) throw invalidToken("another node has signed it than it names");
+  const user = view.users.get(claims.sub);
+  if (user === undefined || user.disabled) throw invalidToken("its user is not known, or disabled");
+  switch (claims.via) {
+    case "session":
+      return ofSession(claims, user, view, nowMs);
+    case "client-certificate":
+      return ofCertificate(claims, token, view, nowMs);
+    case "oidc":
+      return ofOidc(claims, token, view, nowMs);
+  }
+}
+
+const NOT_LOGGED_IN = "its user has not logged in on the node that made it";
+const USER_CHANGED = "its user has changed since, and has to log in again";
+
+async function ofSession(
+  claims: ClaimsOf<"session">,
+  user: StatementOf<"user">,
+  view: TrustView,
+  nowMs: number,
+): Promise<VerifiedLogin> {
+  const delegation = await verifyDelegation(claims.del, user, view, nowMs);
+  if (delegation.node !== claims.node) throw invalidToken(NOT_LOGGED_IN);
+  const { userVersion, credentialVersion } = delegation;
+  const login = { userId: user.id, userVersion, credentialVersion };
+  if (!loginHolds(login, view)) throw invalidToken(USER_CHANGED);
+  return {
+    userId: user.id,
+    credentialId: `${claims.node}/${claims.cred}`,
+    endsAtMs: delegation.exp * 1_000,
+    holds: (later) =>
+      later.members.has(claims.node) &&
+      later.users.get(user.id)?.signingKey === user.signingKey &&
+      loginHolds(login, later),
+  };
+}
+
+function ofApiToken(claims: ClaimsOf<"api-token">, { kid }: SignedToken, view: TrustView): VerifiedLogin {
+  const apiToken = view.apiTokens.get(claims.cred);
+  if (apiToken === undefined || kid !== apiToken.id || claims.sub !== apiToken.user) {
+    throw invalidToken("it names another API token than the one that signed it");
+  }
+  return {
+    userId: apiToken.user,
+    credentialId: apiToken.id,
+    apiToken,
+    endsAtMs: Date.parse(apiToken.expiresAt),
+    holds: (later, laterMs) => {
+      const token = later.apiTokens.get(apiToken.id);
+      return token?.publicKey === apiToken.publicKey && credentialState(token, later, laterMs) === "valid";
+    },
+  };
+}
+
+function ofCertificate(
+  { cred, node, sub }: ClaimsOf<"client-certificate">,
+  { payload, type }: SignedToken,
+  view: TrustView,
+  nowMs: number,
+): VerifiedLogin {
+  const certificate = view.clientCertificates.get(cred);
+  if (certificate?.user !== sub || credentialState(certificate, view, nowMs) !== "valid") {
+    throw invalidToken("its client certificate is unknown, expired or revoked");
+  }
+  const { expiresAt, loginKey } = certificate;
+  if (loginKey === undefined || !hasProof(type, payload, loginKey)) throw invalidToken(NOT_LOGGED_IN);
+  return {
+    userId: sub,
+    credentialId: cred,
+    endsAtMs: Date.parse(expiresAt),
+    holds: (later, laterMs) => {
+      const current = later.clientCertificates.get(cred);
+      return (
+        later.members.has(node) &&
+        current !== undefined &&
+        credentialState(current, later, laterMs) === "valid"
+      );
+    },
+  };
+}
+
+async function ofOidc(
+  claims: ClaimsOf<"oidc">,
+  { offline, payload, type }: SignedToken,
+  view: TrustView,
+  nowMs: number,
+): Promise<VerifiedLogin> {
+  const { credentialVersion, loginKey, node, sub: userId, userVersion } = claims;
+  const provider = view.oidcProviders.get(claims.provider);
+  if (provider?.revoked !== false) throw invalidToken("its OpenID provider is unknown or revoked");
+  if (!hasProof(type, payload, loginKey)) throw invalidToken(NOT_LOGGED_IN);
+  const nonce = loginNonce(provider.id, node, loginKey);
+  const idToken = await verifyIdToken(claims.idToken, { provider, nonce, offline });
+  const isLinked = ({ users }: TrustView) => users.get(userId)?.oidcSubject === idToken.sub;
+  if (!isLinked(view)) throw invalidToken("its user is not linked to that account at the OpenID provider");
+  const endsAtMs = (idToken.iat + provider.loginSeconds) * 1_000;
+  if (nowMs >= endsAtMs) throw invalidToken("its OpenID login has expired");
+  const login = { userId, userVersion, credentialVersion, providerId: provider.id };
+  if (!loginHolds(login, view)) throw invalidToken(USER_CHANGED);
+  return {
+    userId,
+    credentialId: `${node}/${claims.cred}`,
+    oidc: { roles: provider.roleClaim === null ? null : rolesInClaim(idToken[provider.roleClaim]) },
+    endsAtMs,
+    holds: (later) => later.members.has(node) && isLinked(later) && loginHolds(login, later),
+  };
+}

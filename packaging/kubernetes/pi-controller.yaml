@@ -1387,6 +1387,7 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       serviceAccountName: pi-controller
+      priorityClassName: system-node-critical
       containers:
         - name: pi-controller
           image: pi-controller:latest

@@ -7,6 +7,9 @@ nodeSelector: {}
 # Taints that do not keep it away.
 tolerations: []
 
+# Outranks all apps, so that a full node never evicts it. Empty for the default priority.
+priorityClassName: system-node-critical
+
 # What another device plugin offers, such as `squat.ai/gpio: 1`, in place of the one that is installed with this.
 devices: {}
 

@@ -1,6 +1,11 @@
 export type { ClusterAccess, KubeApi } from "./cluster-access.ts";
 export { createInNamespace } from "./create-in-namespace.ts";
+export { type Column, customResourceDefinition, type ResourceKind } from "./custom-resources.ts";
+export { DefinitionKeeper } from "./definition-keeper.ts";
+export { ElectedService } from "./elected-service.ts";
+export type { DefinedObject, Definitions } from "./install-definitions.ts";
 export {
+  FIELD_MANAGER,
   KubeClient,
   KubeError,
   type KubeEvent,
@@ -9,6 +14,7 @@ export {
   withKube,
 } from "./kube-client.ts";
 export { KubeConnection } from "./kube-connection.ts";
+export { type EventDetails, recordEvent } from "./kube-event.ts";
 export { isNewer, type KubeObject, KubeWatch, type KubeWatchComponents } from "./kube-watch.ts";
 export {
   formatKubeconfig,
@@ -18,4 +24,6 @@ export {
   parseKubeconfig,
 } from "./kubeconfig.ts";
 export { LeaderElection } from "./leader-election.ts";
+export { ensurePriorityClasses, PRIORITIES, type Priority, priorityClassName } from "./priority-classes.ts";
+export { parseQuantity } from "./quantity.ts";
 export { WorkQueue } from "./work-queue.ts";

@@ -8,14 +8,37 @@ import { type KubeAccess, parseKubeAccess } from "./kubeconfig.ts";
 const MAX_ANSWER_BYTES = 32 * 1024 ** 2;
 const TIMEOUT_MS = 10_000;
 
+export interface StatusCause {
+  /** Such as `FieldManagerConflict`. */
+  readonly reason?: string;
+  readonly message?: string;
+  readonly field?: string;
+}
+
+/** The name under which Kubernetes records the fields that this product has applied. */
+export const FIELD_MANAGER = "pi-controller";
+
+export interface ApplyOptions {
+  /** Whether to take over fields that another manager has set to other values; true by default. */
+  readonly force?: boolean;
+  readonly fieldManager?: string;
+}
+
 /** The Kubernetes API refused a request, or could not be reached. */
 export class KubeError extends Error {
   override readonly name = "KubeError";
   /** The HTTP status; 0 if there was no response. */
   readonly status: number;
+  /** What is wrong with which field, if the API says so. */
+  readonly causes: readonly StatusCause[];
 
-  constructor(status: number, message: string, options?: ErrorOptions) {
+  constructor(
+    status: number,
+    message: string,
+    options?: ErrorOptions & { readonly causes?: readonly StatusCause[] },
+  ) {
     super(message, options);
+    this.causes = options?.causes ?? [];
     this.status = status;
   }
 }
@@ -89,10 +112,18 @@ export class KubeClient {
     return this.#ask("PATCH", path, { body: change, type: "application/merge-patch+json" }) as Promise<T>;
   }
 
-  /** Creates an object, or updates the fields that this product manages (server-side apply). @throws KubeError */
-  apply<T>(path: string, object: object): Promise<T> {
+  /**
+   * Creates an object, or updates the fields that this product manages (server-side apply).
+   *
+   * @throws KubeError, with status 409 and one cause for each conflicting field unless `force` is set
+   */
+  apply<T>(
+    path: string,
+    object: object,
+    { force = true, fieldManager = FIELD_MANAGER }: ApplyOptions = {},
+  ): Promise<T> {
     const sent = { body: object, type: "application/apply-patch+yaml" };
-    return this.#ask("PATCH", `${path}?fieldManager=pi-controller&force=true`, sent) as Promise<T>;
+    return this.#ask("PATCH", `${path}?fieldManager=${fieldManager}&force=${force}`, sent) as Promise<T>;
   }
 
   /**
@@ -182,10 +213,14 @@ function unreachable(error: Error): KubeError {
 interface Status {
   readonly code?: number;
   readonly message?: string;
+  readonly details?: { readonly causes?: readonly StatusCause[] };
 }
 
 function refusalOf({ statusCode = 0 }: IncomingMessage, text: string): KubeError {
-  return new KubeError(statusCode, messageIn(text) ?? `The Kubernetes API answered ${statusCode}`);
+  const { details, message } = parseStatus(text);
+  const summary =
+    typeof message === "string" ? message.slice(0, 500) : `The Kubernetes API answered ${statusCode}`;
+  return new KubeError(statusCode, summary, { causes: details?.causes ?? [] });
 }
 
 async function readText(answer: IncomingMessage): Promise<string> {
@@ -199,12 +234,11 @@ async function readText(answer: IncomingMessage): Promise<string> {
   return Buffer.concat(parts).toString("utf8");
 }
 
-function messageIn(text: string): string | undefined {
+function parseStatus(text: string): Status {
   try {
-    const { message } = JSON.parse(text) as { readonly message?: unknown };
-    return typeof message === "string" ? message.slice(0, 500) : undefined;
+    return (JSON.parse(text) as Status | null) ?? {};
   } catch {
-    return undefined;
+    return {};
   }
 }
 

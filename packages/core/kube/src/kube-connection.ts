@@ -1,4 +1,10 @@
-import { type DeleteOptions, KubeClient, KubeError, type KubeEvent } from "./kube-client.ts";
+import {
+  type ApplyOptions,
+  type DeleteOptions,
+  KubeClient,
+  KubeError,
+  type KubeEvent,
+} from "./kube-client.ts";
 import { parseKubeAccess } from "./kubeconfig.ts";
 
 const UNAUTHORIZED = 401;
@@ -23,6 +29,10 @@ export class KubeConnection {
 
   create<T>(path: string, object: object): Promise<T> {
     return this.#use((kube) => kube.create<T>(path, object));
+  }
+
+  apply<T>(path: string, object: object, options?: ApplyOptions): Promise<T> {
+    return this.#use((kube) => kube.apply<T>(path, object, options));
   }
 
   merge<T>(path: string, change: object): Promise<T> {

@@ -68,6 +68,18 @@ export class KubeWatch<T extends KubeObject> implements Service {
     return [...this.#objects.values()];
   }
 
+  /** Takes in the response to a write, so that the writer need not wait for the watch to see its own change. */
+  remember(object: T): void {
+    // Once the watch has passed that version, it knows better: the object may have been deleted since.
+    const isAhead = BigInt(object.metadata.resourceVersion) > BigInt(this.#version ?? 0);
+    if (isAhead) this.#keepIfNewer(object);
+  }
+
+  /** Drops an object that the caller has just deleted. */
+  forget(object: T): void {
+    this.#drop(object);
+  }
+
   async start(): Promise<void> {
     this.#running = this.#run();
   }
@@ -129,12 +141,17 @@ export class KubeWatch<T extends KubeObject> implements Service {
       `${path}${path.includes("?") ? "&" : "?"}${query}`,
       ({ type, object }) => {
         if (type === "DELETED") this.#drop(object);
-        else if (type !== "BOOKMARK") this.#keep(object);
+        else if (type !== "BOOKMARK") this.#keepIfNewer(object);
         this.#version = object.metadata.resourceVersion;
       },
       // A dead connection reports nothing, so the watch needs a timeout of its own.
       AbortSignal.any([signal, AbortSignal.timeout((WATCH_SECONDS + 30) * 1_000)]),
     );
+  }
+
+  #keepIfNewer(object: T): void {
+    const known = this.#objects.get(object.metadata.uid);
+    if (known === undefined || isNewer(object, known)) this.#keep(object);
   }
 
   #keep(object: T): void {

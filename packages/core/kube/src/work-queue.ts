@@ -47,6 +47,11 @@ export class WorkQueue {
     this.#timers.set(key, timer);
   }
 
+  /** Resolves when the work that is running for a key, if any, has ended. */
+  async finished(key: string): Promise<void> {
+    await this.#running.get(key);
+  }
+
   /** Drops the waiting keys, and resolves when the running ones have finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;

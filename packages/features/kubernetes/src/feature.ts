@@ -1,6 +1,6 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { NodeId } from "@pi-controller/schema";
-import { ElectedController } from "./controller/elected-controller.ts";
+import { electedController } from "./controller/elected-controller.ts";
 import { LeftCluster } from "./controller/left-cluster.ts";
 import { PinDriver, type PinDriverComponents } from "./driver/pin-driver.ts";
 import type { NodeHostPort } from "./driver/ports.ts";
@@ -71,7 +71,7 @@ export function kubernetesFeature(
     services: [
       guest,
       new LeftCluster(components, options),
-      new ElectedController({ ...components, onProblem }, options),
+      electedController({ ...components, onProblem }, options),
       new PinDriver({ ...components, host: nodeHost, openSocket, pins: ownPins }),
     ],
     verify: (text) => evidence.verify(text),

@@ -10,7 +10,7 @@ import {
   type sendUnaryData,
 } from "@grpc/grpc-js";
 import type { Logger, Service } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "../driver/retried-task.ts";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import { type AllocateRequest, devicePlugin, registration, VERSION } from "./device-plugin-protocol.ts";
 
 /** The resource that a container requests to get the devices of its node's board. */

@@ -1,5 +1,7 @@
 import type * as z from "zod";
 
+export type { Column, ResourceKind } from "@pi-controller/kube";
+
 /** A CEL rule for what a schema cannot express (`x-kubernetes-validations`). */
 export interface Rule {
   readonly rule: string;
@@ -7,29 +9,6 @@ export interface Rule {
   readonly message: string;
   /** The field that the message is about, such as `.spec.state`. */
   readonly fieldPath?: string;
-}
-
-/** A column of `kubectl get`. */
-export interface Column {
-  readonly name: string;
-  readonly type: "string" | "integer" | "number" | "boolean" | "date";
-  readonly jsonPath: string;
-  readonly description?: string;
-  /** 1: only with `-o wide`. */
-  readonly priority?: 0 | 1;
-}
-
-export interface ResourceKind<
-  Spec extends z.ZodObject = z.ZodObject,
-  Status extends z.ZodObject = z.ZodObject,
-> {
-  readonly kind: string;
-  readonly plural: string;
-  readonly shortNames: readonly string[];
-  readonly description: string;
-  readonly spec: Spec;
-  readonly status: Status;
-  readonly columns: readonly Column[];
 }
 
 export const GROUP = "hardware.pi-controller.io";

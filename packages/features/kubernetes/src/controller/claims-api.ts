@@ -1,7 +1,6 @@
-import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
+import { type EventDetails, type KubeClient, recordEvent, unlessNotFound } from "@pi-controller/kube";
 import type { Clock } from "@pi-controller/runtime";
 import { claimKinds, collectionPath, GROUP, VERSION } from "../contract/index.ts";
-import { type EventDetails, recordEvent } from "../kube-event.ts";
 import type { Claim, ClaimObject, ClaimStatus } from "./wanted.ts";
 
 /** Delays an object's deletion until its pin is free. */

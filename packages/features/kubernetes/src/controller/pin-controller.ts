@@ -1,6 +1,6 @@
-import { KubeClient, parseKubeAccess } from "@pi-controller/kube";
+import { DefinitionKeeper, KubeClient, parseKubeAccess } from "@pi-controller/kube";
 import { repeat, type Service, type Timer } from "@pi-controller/runtime";
-import { DefinitionKeeper } from "../definitions/definition-keeper.ts";
+import { pinDefinitions } from "../definitions/index.ts";
 import { ownAccount } from "../definitions/roles.ts";
 import { StalledRollouts } from "../driver/stalled-rollouts.ts";
 import { clusterContext } from "../evidence/cluster-context.ts";
@@ -75,7 +75,7 @@ export class PinController implements Service {
     if (account !== undefined) return signIn();
     const onProblem = (problem: string | undefined) => this.#health.set("definitions", problem);
     const parts = { ...this.#components, kube: admin, onInstalled: signIn, onProblem };
-    this.#keeper = new DefinitionKeeper(parts, this.#options);
+    this.#keeper = new DefinitionKeeper(parts, { ...this.#options, definitions: pinDefinitions });
     await this.#keeper.start(signal);
   }
 

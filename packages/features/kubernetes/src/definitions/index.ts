@@ -1,21 +1,19 @@
-import { resourceKinds } from "../contract/index.ts";
-import { customResourceDefinition } from "./custom-resources.ts";
+import { customResourceDefinition, type DefinedObject, type Definitions } from "@pi-controller/kube";
+import { GROUP, resourceKinds, VERSION } from "../contract/index.ts";
 import { deviceClasses } from "./device-classes.ts";
 import { controllerAccount, nodeRole, userRoles } from "./roles.ts";
 
 /** The objects that are installed into a cluster, keyed by the file in `crds` that shows them. */
 export const definitionFiles: Readonly<Record<string, readonly DefinedObject[]>> = {
   ...Object.fromEntries(
-    resourceKinds.map((resource) => [`${resource.plural}.yaml`, [customResourceDefinition(resource)]]),
+    resourceKinds.map((resource) => [
+      `${resource.plural}.yaml`,
+      [customResourceDefinition(resource, { group: GROUP, version: VERSION })],
+    ]),
   ),
   "roles.yaml": userRoles,
   "controller.yaml": [...controllerAccount, ...nodeRole],
   "deviceclasses.yaml": deviceClasses,
 };
 
-/** An object that the product installs into a cluster. */
-export interface DefinedObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace?: string };
-}
+export const pinDefinitions: Definitions = { group: GROUP, objects: Object.values(definitionFiles).flat() };

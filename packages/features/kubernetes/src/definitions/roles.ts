@@ -58,8 +58,11 @@ export const controllerAccount = [
   }),
 ] as const;
 
-/** Lets each node read, with its kubelet's credentials, whether a quota has admitted a pod's claim. */
+/** Lets each node read, with its kubelet's credentials, whether a quota has admitted a pod's claim, and which pods are ready. */
 export const nodeRole = [
-  clusterRole("node", [{ apiGroups: [GROUP], resources: ["gpioquotas"], verbs: ["list"] }]),
+  clusterRole("node", [
+    { apiGroups: [GROUP], resources: ["gpioquotas"], verbs: ["list"] },
+    { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: ["list", "watch"] },
+  ]),
   clusterRoleBinding("node", { apiGroup: rbac, kind: "Group", name: "system:nodes" }),
 ] as const;

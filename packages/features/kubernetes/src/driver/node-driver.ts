@@ -1,6 +1,7 @@
 import { KubeConnection } from "@pi-controller/kube";
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { HeldPin, OwnKubeNode } from "../ports.ts";
 import { awaitAdmission } from "../quota/claim-admission.ts";
@@ -13,7 +14,6 @@ import type { NodeHostPort, NodePinsPort } from "./ports.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
 import { type ResourceClaim, type WantedDevice, wantedDevices } from "./resource-claim.ts";
 import { ResourceSlices } from "./resource-slices.ts";
-import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 import { TakenPins } from "./taken-pins.ts";
 
 export interface NodeDriverComponents extends RetriedTaskComponents {

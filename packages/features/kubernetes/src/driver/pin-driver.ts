@@ -1,5 +1,6 @@
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { Service, Timer, Unsubscribe } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import type { OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
 import { DeviceSockets } from "./device-sockets.ts";
@@ -7,7 +8,6 @@ import { visibleName } from "./devices.ts";
 import { heldDevice } from "./held-device.ts";
 import type { NodeHostPort, NodePinsPort, OpenDeviceSocket } from "./ports.ts";
 import { PreparedClaims } from "./prepared-claims.ts";
-import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 const GRACE_MS = 10_000;
 

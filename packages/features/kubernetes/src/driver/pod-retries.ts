@@ -1,8 +1,7 @@
 import { type KubeConnection, KubeError } from "@pi-controller/kube";
-import { repeat, type Timer } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents, repeat, type Timer } from "@pi-controller/runtime";
 import type { KubeletClaim } from "./kubelet-protocol.ts";
 import { allocatedDevices, type PodReference, podsUsing, type ResourceClaim } from "./resource-claim.ts";
-import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 const RETRY_ANNOTATION = "pi-controller.io/retried-at";
 /** Lets the kubelet record our last answer before it is made to ask again. */

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { type KubeConnection, KubeError, type KubeObject, KubeWatch } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import type { SliceDevice } from "./devices.ts";
 import { DRIVER } from "./names.ts";
-import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 const SLICES = "/apis/resource.k8s.io/v1/resourceslices";
 const GATHER_MS = 1_000;

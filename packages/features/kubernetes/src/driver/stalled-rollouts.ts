@@ -1,9 +1,8 @@
-import { type KubeClient, type KubeObject, KubeWatch } from "@pi-controller/kube";
+import { type KubeClient, type KubeObject, KubeWatch, recordEvent } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { recordEvent } from "../kube-event.ts";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import { deviceLabel } from "./devices.ts";
 import { allocatedDevices, podsUsing, type ResourceClaim } from "./resource-claim.ts";
-import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 /** The scheduler's words for a pod whose claims no node can satisfy. */
 const NO_DEVICE_FREE = "cannot allocate all claims";

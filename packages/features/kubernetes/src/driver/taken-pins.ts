@@ -1,13 +1,13 @@
 import type { KubeConnection } from "@pi-controller/kube";
+import { type EventDetails, recordEvent } from "@pi-controller/kube";
 import type { Service, Timer } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { type EventDetails, recordEvent } from "../kube-event.ts";
 import { deviceLabel } from "./devices.ts";
 import type { ClaimedDevice } from "./names.ts";
 import { deviceTerms } from "./pin-config.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
 import { podsUsing, type ResourceClaim, wantedDevices } from "./resource-claim.ts";
-import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 /** The same delay as for objects such as GPIOPin: whoever took the pin wanted it. */
 const AFTER_LOSS_MS = 30_000;

@@ -1,10 +1,10 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import { type KubeObject, withKube } from "@pi-controller/kube";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { GUEST_CLUSTER } from "../contract/holder.ts";
-import { RetriedTask, type RetriedTaskComponents } from "../driver/retried-task.ts";
 import type { ClusterNode, OwnKubeNode, OwnKubeNodePort, ServiceAccount } from "../ports.ts";
 
 /**

@@ -1,4 +1,5 @@
-import type { KubeClient, KubeObject } from "@pi-controller/kube";
+import type { KubeClient } from "./kube-client.ts";
+import type { KubeObject } from "./kube-watch.ts";
 
 /** An event, as shown by `kubectl describe` and `kubectl events`. */
 export interface EventDetails {

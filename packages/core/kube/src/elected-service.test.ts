@@ -5,12 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { rootCertificates } from "node:tls";
-import type { Documents } from "@pi-controller/document";
-import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished } from "vitest";
-import type { MeshPinsPort } from "../ports.ts";
-import { ElectedController } from "./elected-controller.ts";
+import { ElectedService } from "./elected-service.ts";
 
 /** One that stands for election at an API which is there, and no more than that. */
 async function controllerAt(onConnection: (socket: Socket) => void, onLook = () => undefined as void) {
@@ -23,10 +21,10 @@ async function controllerAt(onConnection: (socket: Socket) => void, onLook = () 
   writeFileSync(join(directory, "token"), "secret");
   const authority = Buffer.from(rootCertificates[0] ?? "").toString("base64");
   const clock = new VirtualClock();
-  const controller = new ElectedController(
+  const controller = new ElectedService(
     {
       ownNode: {
-        get: () => ({ cluster: { id: "home", uid: "1" }, kubeName: "pi-a", role: "server" }),
+        get: () => ({ cluster: { uid: "1" }, role: "server" as const }),
         observe: () => () => undefined,
       },
       async kubeconfig() {
@@ -37,17 +35,11 @@ async function controllerAt(onConnection: (socket: Socket) => void, onLook = () 
           `  tokenFile: ${directory}/token`,
         ].join("\n");
       },
-      pins: {} as MeshPinsPort,
-      documents: {} as Documents,
-      nodesOf: () => [],
-      members: () => [],
-      isAlive: () => true,
-      onProblem: () => undefined,
+      createService: () => Promise.reject(new Error("It never leads")),
       clock,
-      random: seededRandom(1),
       logger: silentLogger,
     },
-    { self: "a", buildDateMs: 0 },
+    { subject: "pins", leaseName: "pins", identity: "a" },
   );
   return { clock, controller };
 }

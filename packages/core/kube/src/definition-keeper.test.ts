@@ -1,9 +1,10 @@
 import { once } from "node:events";
-import { KubeError } from "@pi-controller/kube";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
 import { DefinitionKeeper, type DefinitionKeeperComponents } from "./definition-keeper.ts";
+import { definitions } from "./definitions.fixture.ts";
+import { KubeError } from "./kube-client.ts";
 
 it("lets the controller start while a kind is being deleted, which waits for its finalizers", async () => {
   const clock = new VirtualClock();
@@ -26,7 +27,7 @@ it("lets the controller start while a kind is being deleted, which waits for its
   };
   const onProblem = vi.fn<DefinitionKeeperComponents["onProblem"]>();
   const components = { clock, kube, logger: silentLogger, random: seededRandom(1), onInstalled, onProblem };
-  const keeper = new DefinitionKeeper(components, { buildDateMs: 0 });
+  const keeper = new DefinitionKeeper(components, { buildDateMs: 0, definitions });
 
   await keeper.start(new AbortController().signal);
   await clock.advance(10_000);

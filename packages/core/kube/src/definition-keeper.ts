@@ -1,7 +1,7 @@
-import { type KubeClient, KubeError, KubeWatch } from "@pi-controller/kube";
-import type { Service } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "../driver/retried-task.ts";
-import { installDefinitions, installedLists } from "./install.ts";
+import { RetriedTask, type RetriedTaskComponents, type Service } from "@pi-controller/runtime";
+import { type InstallOptions, installDefinitions, installedLists } from "./install-definitions.ts";
+import { type KubeClient, KubeError } from "./kube-client.ts";
+import { KubeWatch } from "./kube-watch.ts";
 
 /** Deleting a namespace or a manifest changes many objects at once. */
 const GATHER_MS = 200;
@@ -22,11 +22,11 @@ export interface DefinitionKeeperComponents extends RetriedTaskComponents {
 export class DefinitionKeeper implements Service {
   readonly name = "Kubernetes definitions";
   readonly #components: DefinitionKeeperComponents;
-  readonly #options: { readonly buildDateMs: number };
+  readonly #options: InstallOptions;
   readonly #upkeep: RetriedTask;
   readonly #watches: readonly Service[];
 
-  constructor(components: DefinitionKeeperComponents, options: { readonly buildDateMs: number }) {
+  constructor(components: DefinitionKeeperComponents, options: InstallOptions) {
     this.#components = components;
     this.#options = options;
     this.#upkeep = new RetriedTask(components, {
@@ -35,7 +35,7 @@ export class DefinitionKeeper implements Service {
       work: () => this.#install(),
     });
     const check = () => this.#upkeep.ask();
-    this.#watches = installedLists.map(
+    this.#watches = installedLists(options.definitions).map(
       (path) => new KubeWatch(components, { path, onChange: check, onListed: check }),
     );
   }

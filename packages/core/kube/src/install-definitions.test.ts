@@ -1,6 +1,7 @@
-import { KubeError } from "@pi-controller/kube";
 import { expect, it } from "vitest";
-import { installDefinitions } from "./install.ts";
+import { definitions } from "./definitions.fixture.ts";
+import { installDefinitions } from "./install-definitions.ts";
+import { KubeError } from "./kube-client.ts";
 
 it("teaches a cluster what it can have, and the rest once Kubernetes was upgraded", async () => {
   const objects = new Map<string, unknown>();
@@ -21,7 +22,7 @@ it("teaches a cluster what it can have, and the rest once Kubernetes was upgrade
     },
   };
   const install = async (buildDateMs: number) => {
-    await installDefinitions(kube, { buildDateMs });
+    await installDefinitions(kube, { buildDateMs, definitions });
     return [...objects.keys()].map((path) => path.split("/").at(-1));
   };
   const before = await install(2_000);

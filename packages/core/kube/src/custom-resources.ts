@@ -1,17 +1,42 @@
 import * as z from "zod";
-import { GROUP, type ResourceKind, VERSION } from "../contract/kind.ts";
+
+/** A column of `kubectl get`. */
+export interface Column {
+  readonly name: string;
+  readonly type: "string" | "integer" | "number" | "boolean" | "date";
+  readonly jsonPath: string;
+  readonly description?: string;
+  /** 1: only with `-o wide`. */
+  readonly priority?: 0 | 1;
+}
+
+export interface ResourceKind<
+  Spec extends z.ZodObject = z.ZodObject,
+  Status extends z.ZodObject = z.ZodObject,
+> {
+  readonly kind: string;
+  readonly plural: string;
+  readonly shortNames: readonly string[];
+  readonly description: string;
+  readonly spec: Spec;
+  readonly status: Status;
+  readonly columns: readonly Column[];
+}
 
 type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** The `CustomResourceDefinition` for one kind. */
-export function customResourceDefinition(resource: ResourceKind) {
+export function customResourceDefinition(
+  resource: ResourceKind,
+  { group, version }: { readonly group: string; readonly version: string },
+) {
   const { columns, description, kind, plural, shortNames, spec, status } = resource;
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
-    metadata: { name: `${plural}.${GROUP}` },
+    metadata: { name: `${plural}.${group}` },
     spec: {
-      group: GROUP,
+      group,
       scope: "Namespaced",
       names: {
         kind,
@@ -23,7 +48,7 @@ export function customResourceDefinition(resource: ResourceKind) {
       },
       versions: [
         {
-          name: VERSION,
+          name: version,
           served: true,
           storage: true,
           subresources: { status: {} },
@@ -66,6 +91,7 @@ function structural(schema: z.ZodType): JsonSchema {
       const json = jsonSchema as Record<string, unknown>;
       delete json["propertyNames"];
       if (json["x-kubernetes-int-or-string"] === true) delete json["anyOf"];
+      if (json["x-kubernetes-preserve-unknown-fields"] === true) delete json["additionalProperties"];
       if (json["additionalProperties"] === false) delete json["additionalProperties"];
       // Kubernetes validates this format by itself.
       if (json["format"] === "date-time") delete json["pattern"];

@@ -1,15 +1,19 @@
+import { callsClient } from "@pi-controller/deployments/calls-client";
 import * as contract from "@pi-controller/nodes/contract";
-import { watchPins } from "@pi-controller/pins/contract";
-import { type EventQuery, healthSchema } from "@pi-controller/schema";
+import { openPinChannel, watchPins } from "@pi-controller/pins/contract";
+import type { SendRelayRequest } from "@pi-controller/procedures/relay";
+import { type EventQuery, healthSchema, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { enrolmentClient, peopleClient, sessionClient } from "./access-client.ts";
 import type { CallOptions } from "./call-options.ts";
+import { Channel } from "./channel.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import { type EventStream, type EventStreamOptions, eventStream } from "./event-stream.ts";
 import type { ClientFetch } from "./fetch-types.ts";
 import { gpioClient } from "./gpio-client.ts";
 import { HttpConnection } from "./http.ts";
 import { nodesClient } from "./nodes-client.ts";
+import { type PinChannel, type PinChannelOptions, pinChannel } from "./pin-channel.ts";
 import { operationsClient, procedureCalls } from "./procedure-client.ts";
 import {
   type ProcedureStream,
@@ -83,6 +87,7 @@ export function createClient(options: ClientOptions) {
   );
   const procedures = procedureCalls(http);
   const { call, callWithRevision, download, upload } = procedures;
+  const relay: SendRelayRequest = (request, callOptions) => http.relay(request, callOptions);
   const sockets = (): SocketComponents => ({
     WebSocket: options.WebSocket ?? WebSocket,
     clock,
@@ -107,6 +112,11 @@ export function createClient(options: ClientOptions) {
     return openSoon(procedureStream(sockets(), { definition, query }, { ...handlers, ...link }));
   }
 
+  function connectPins(node: NodeId, channelOptions: PinChannelOptions = {}): PinChannel {
+    const link = linkTo(openPinChannel.channel?.path ?? "");
+    return pinChannel(openSoon(new Channel(sockets(), { timeoutMs, ...channelOptions, ...link, node })));
+  }
+
   return {
     ...sessionClient(http, procedures),
     ...peopleClient(procedures),
@@ -119,8 +129,11 @@ export function createClient(options: ClientOptions) {
     /** Follows a procedure that yields, such as `watchFlags`. Connects immediately, and reconnects until it is closed. */
     follow,
     ...operationsClient(procedures),
-    ...gpioClient(procedures, (query, handlers) => follow(watchPins, query, handlers)),
+    ...gpioClient(procedures, (query, handlers) => follow(watchPins, query, handlers), connectPins),
     ...nodesClient(procedures),
+    ...callsClient(relay),
+    /** Sends a raw request to the routes behind `calls` and `objects`. */
+    relay,
     events: {
       /** Newest first. */
       list: (query: EventListQuery = {}, options?: CallOptions) => call(contract.listEvents, query, options),

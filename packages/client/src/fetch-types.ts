@@ -5,7 +5,7 @@ export interface ClientRequest {
   readonly signal: AbortSignal;
   readonly cache: "no-store";
   readonly credentials: "same-origin";
-  readonly redirect: "error";
+  readonly redirect: "error" | "manual";
 }
 
 /** The subset of `fetch` that a client needs. */
@@ -17,6 +17,6 @@ export interface ClientResponse {
   /** @param name in lower case */
   readonly headers: { get(name: string): string | null };
   text(): Promise<string>;
-  /** Needed only for downloads. */
+  /** Needed only for downloads, functions and objects. */
   readonly body?: ReadableStream<Uint8Array> | null;
 }

@@ -6,6 +6,7 @@ import type {
   GpioWrite,
   gpioQuerySchema,
   i2cTransactionSchema,
+  modeChangeSchema,
   Renewal,
   ReservationId,
   reservationRequestSchema,
@@ -17,6 +18,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallOptions, ChangeOptions } from "./call-options.ts";
 import type { GpioStream, GpioStreamHandlers } from "./gpio-stream.ts";
+import type { PinChannel, PinChannelOptions } from "./pin-channel.ts";
 import type { ProcedureCalls } from "./procedure-client.ts";
 
 /** The query of `GET /api/v1/gpio`; omitted fields get the server's defaults. */
@@ -34,10 +36,12 @@ export type GpioClient = ReturnType<typeof gpioClient>;
  * ABORTED if the token is outdated, and UNAVAILABLE if the node with the pin cannot be reached.
  *
  * @param openStream opens the stream of changes of one node
+ * @param openChannel opens a channel to the pins of one node
  */
 export function gpioClient(
   { callVoid, call }: ProcedureCalls,
   openStream: (query: GpioStreamQuery, handlers: GpioStreamHandlers) => GpioStream,
+  openChannel: (node: NodeId, options?: PinChannelOptions) => PinChannel,
 ) {
   return {
     gpio: {
@@ -59,6 +63,9 @@ export function gpioClient(
       batch: (batch: GpioBatch, options?: ChangeOptions) => call(contract.writePins, batch, options),
       renew: (id: ReservationId, renewal: Renewal, options?: ChangeOptions) =>
         call(contract.renewPin, { ...renewal, id }, options),
+      /** Keeps the reservation, its token and its lease. If it fails, the old mode remains. */
+      setMode: (id: ReservationId, change: z.input<typeof modeChangeSchema>, options?: ChangeOptions) =>
+        call(contract.setPinMode, { ...change, id }, options),
       transfer: (id: ReservationId, transfer: Transfer, options?: ChangeOptions) =>
         call(contract.transferPin, { ...transfer, id }, options),
       /** Pass `token` to release your own grant, nothing to leave the queue, or `force` to revoke somebody else's. */
@@ -93,6 +100,8 @@ export function gpioClient(
         call(contract.setPinPolicy, policy, options),
       /** Connects immediately, and reconnects until it is closed. */
       follow: openStream,
+      /** Opens a channel for thousands of reads and writes a second. It reconnects until it is closed. */
+      connect: openChannel,
     },
   };
 }

@@ -1,8 +1,13 @@
+import {
+  FUNCTION_STATUS_HEADER,
+  type OutgoingRelayRequest,
+  type ReceivedRelayResponse,
+} from "@pi-controller/procedures/relay";
 import { fieldProblems, issueMessage, MeshError, parseJson, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallOptions } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
-import type { ClientFetch, ClientResponse } from "./fetch-types.ts";
+import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
 import { errorOfAnswer } from "./problem.ts";
 import { RequestTimeout } from "./request-timeout.ts";
 import type { ClientClock } from "./time.ts";
@@ -23,6 +28,14 @@ export interface HttpRequest {
   readonly accept?: string | undefined;
   /** Statuses besides 2xx that do not count as errors. */
   readonly alsoAccept?: readonly number[];
+}
+
+/** A request whose method and headers the caller has chosen. */
+interface AnyRequest extends Omit<HttpRequest, "method"> {
+  readonly method: string;
+  /** Replace the usual ones. */
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly redirect?: ClientRequest["redirect"];
 }
 
 export interface HttpAnswer<Body> {
@@ -120,6 +133,21 @@ export class HttpConnection {
     });
   }
 
+  /** Sends bytes to a function or store. @throws MeshError as `send`, but not for a status that a function has chosen */
+  relay({ body, ...request }: OutgoingRelayRequest, call: CallOptions = {}): Promise<ReceivedRelayResponse> {
+    return this.#exchange(
+      { ...request, ...(body && { file: body }), redirect: "manual" },
+      call,
+      async (response) => {
+        const { headers, ok, status } = response;
+        // A browser hides a redirect behind status 0.
+        const isFunctions = status === 0 || headers.get(FUNCTION_STATUS_HEADER) !== null;
+        if (!ok && !isFunctions) throw errorOf(response, parseJson(await response.text()));
+        return { status, headers, body: await readAllBytes(response) };
+      },
+    );
+  }
+
   url({ path, query = {} }: Pick<HttpRequest, "path" | "query">): URL {
     const { baseUrl } = this.#options;
     const url = new URL(baseUrl.pathname.replace(/\/$/, "") + path, baseUrl);
@@ -133,7 +161,7 @@ export class HttpConnection {
 
   /** Sends a request and runs `consume` on its response, both within the timeout. */
   async #exchange<T>(
-    request: HttpRequest,
+    request: AnyRequest,
     { signal, timeoutMs = this.#options.timeoutMs }: CallOptions,
     consume: (response: ClientResponse, timeout: RequestTimeout) => Promise<T>,
   ): Promise<T> {
@@ -152,7 +180,7 @@ export class HttpConnection {
         signal: timeout.signal,
         cache: "no-store",
         credentials: "same-origin",
-        redirect: "error",
+        redirect: request.redirect ?? "error",
       });
       return await consume(response, timeout);
     } catch (error) {
@@ -171,7 +199,16 @@ function errorOf({ headers, status }: ClientResponse, body: unknown): MeshError 
 /** Encodes an id as one segment of a path. */
 export const segment = (id: string): string => encodeURIComponent(id);
 
-function headersOf(request: HttpRequest, authorization: string | undefined): Record<string, string> {
+async function readAllBytes({ body }: ClientResponse): Promise<Uint8Array> {
+  if (body === undefined) throw new MeshError("UNIMPLEMENTED", "This fetch does not support streams");
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  await body?.pipeTo(new WritableStream({ write: (chunk) => void chunks.push(new Uint8Array(chunk)) }));
+  return new Uint8Array(await new Blob(chunks).arrayBuffer());
+}
+
+function headersOf(request: AnyRequest, authorization: string | undefined): Record<string, string> {
+  if (request.headers !== undefined)
+    return { ...request.headers, ...(authorization !== undefined && { authorization }) };
   const headers: Record<string, string> = { accept: request.accept ?? "application/json" };
   if (request.body !== undefined) headers["content-type"] = "application/json";
   if (request.file !== undefined) headers["content-type"] = "application/octet-stream";

@@ -1,3 +1,10 @@
+export type {
+  FunctionCall,
+  FunctionResponse,
+  ObjectIdPage,
+  ObjectListQuery,
+  ObjectReference,
+} from "@pi-controller/deployments/calls-client";
 export { type ErrorCode, MeshError } from "@pi-controller/schema";
 export type {
   AuditListQuery,
@@ -17,6 +24,7 @@ export { type HoldOptions, holdReservation, keepReservation } from "./hold-reser
 export type { Download } from "./http.ts";
 export type { HeldReservation } from "./lease.ts";
 export type { NodeListQuery, WriteOptions } from "./nodes-client.ts";
+export type { PinChannel, PinChannelOptions, PinGrant } from "./pin-channel.ts";
 export { errorOfAnswer } from "./problem.ts";
 export type { OperationsClient, ProcedureClient, Revised } from "./procedure-client.ts";
 export type {

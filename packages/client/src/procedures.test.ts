@@ -35,6 +35,7 @@ describe("the methods of a mesh", () => {
   it("leave out only the streams, which are for client.follow", () => {
     expect(definitions.filter((each) => !called.includes(each)).map(({ name }) => name)).toEqual([
       "flags.watch",
+      "journal.follow",
       "pins.changes",
       "topology.watch",
     ]);

@@ -65,6 +65,11 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     if (this.#status.state === "waiting") this.#connect();
   }
 
+  /** Only call this while the status is `live`. */
+  send(text: string): void {
+    this.#socket?.send(text);
+  }
+
   markLive(status: Live): void {
     this.#failures = 0;
     this.#report(status);

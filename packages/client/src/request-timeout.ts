@@ -33,9 +33,13 @@ export class RequestTimeout {
     if (this.#cancellation?.aborted)
       return new MeshError("CANCELLED", "The request was cancelled", { cause });
     if (this.#deadline.signal.aborted) {
-      return new MeshError("DEADLINE_EXCEEDED", `No answer from the peer in ${this.#timeoutMs} ms`, {
-        cause,
-      });
+      return new MeshError(
+        "DEADLINE_EXCEEDED",
+        `No answer from the peer in ${Math.ceil(this.#timeoutMs)} ms`,
+        {
+          cause,
+        },
+      );
     }
     const reason = networkErrorCause(cause);
     return new MeshError("UNAVAILABLE", reason === undefined ? problem : `${problem}: ${reason}`, { cause });

@@ -12,6 +12,7 @@ import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
 import { reservationsIn } from "./collections.ts";
+import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
@@ -120,6 +121,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
         () => pins.owner(),
         () => pins.ownerToStop(),
       ),
+      channelProcedure(() => pins.owner(), clock),
       ...pinProcedures(useCases),
     ],
     storageServices: [

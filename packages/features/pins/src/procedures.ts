@@ -27,6 +27,9 @@ export function pinProcedures(gpio: GpioUseCases): readonly Implementation[] {
     implement(contract.getReservation, ({ id }, context) => gpio.get(id, context)),
     implement(contract.releasePin, ({ id, ...options }, context) => gpio.release(id, options, context)),
     implement(contract.renewPin, ({ id, ...renewal }, context) => gpio.renew(id, renewal, context)),
+    implement(contract.setPinMode, async ({ id, ...change }, context) =>
+      named(await gpio.setMode(id, change, context), context),
+    ),
     implement(contract.transferPin, async ({ id, ...transfer }, context) => {
       const view = await gpio.transfer(id, transfer, context);
       context.tell?.({ target: `${nameOf(view)} to ${view.holder.userName}` });

@@ -14,6 +14,7 @@ import type { watchPins } from "./contract/index.ts";
 import type {
   GpioPage,
   GpioQuery,
+  ModeChange,
   ReleaseQuery,
   Renewal,
   Renewed,
@@ -47,6 +48,7 @@ export interface GpioUseCases {
   write(id: ReservationId, write: GpioWrite, context: CallContext): Promise<GpioView>;
   batch(batch: GpioBatch, context: CallContext): Promise<GpioBatchResult>;
   renew(id: ReservationId, renewal: Renewal, context: CallContext): Promise<Renewed>;
+  setMode(id: ReservationId, change: ModeChange, context: CallContext): Promise<GpioView>;
   transfer(id: ReservationId, transfer: Transfer, context: CallContext): Promise<GpioView>;
   release(id: ReservationId, options: ReleaseQuery, context: CallContext): Promise<void>;
   i2c(id: ReservationId, transaction: I2cTransaction, context: CallContext): Promise<BusResult>;

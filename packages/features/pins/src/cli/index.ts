@@ -9,6 +9,7 @@ import {
   removePinQuota,
   reservePin,
   scanI2c,
+  setPinMode,
   setPinPolicy,
   setPinQuota,
   showPins,
@@ -71,6 +72,7 @@ export const cli: FeatureCli = {
     ...tables,
     command(showPins, { verb: "header" }),
     command(reservePin, { example: "kitchen GPIO17 output --ttl 30s", waitFor: queue }),
+    command(setPinMode, { example: "kitchen GPIO17 input,pull=up" }),
     command(transferPin, { example: "kitchen GPIO17 mona" }),
     command(writePin, { verb: "set" }),
     command(writePins, {

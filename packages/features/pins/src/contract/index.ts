@@ -1,4 +1,5 @@
 export * from "./changes.ts";
+export * from "./channel.ts";
 export * from "./reservations.ts";
 export * from "./safety.ts";
 export * from "./schemas/index.ts";

@@ -12,6 +12,7 @@ import {
 import {
   gpioPageSchema,
   gpioQuerySchema,
+  modeChangeSchema,
   releaseQuerySchema,
   renewalSchema,
   renewedSchema,
@@ -115,6 +116,30 @@ export const renewPin = procedure({
   errors: ["NOT_FOUND", "ABORTED", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "POST", path: `${gpio}/{id}/renew`, body: renewalSchema },
+});
+
+export const setPinMode = procedure({
+  name: "pins.set-mode",
+  summary: "Change the mode of a reserved pin",
+  description:
+    "The reservation, its token and its lease stay the same. The pin starts at the new mode's initial " +
+    "level or duty cycle. If the change fails, the old mode remains.",
+  input: modeChangeSchema.extend(reservationFields),
+  output: gpioViewSchema,
+  returns: "The reservation, with its new mode",
+  right: reservationRight("update"),
+  isFrequent: true,
+  idempotency: "handler",
+  errors: [
+    "NOT_FOUND",
+    "ABORTED",
+    "ALREADY_EXISTS",
+    "FAILED_PRECONDITION",
+    "DEADLINE_EXCEEDED",
+    ...hardwareErrors,
+  ],
+  meanings: pinMeanings,
+  http: { method: "PUT", path: `${gpio}/{id}/mode`, body: modeChangeSchema },
 });
 
 export const transferPin = procedure({

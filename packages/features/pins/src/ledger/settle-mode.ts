@@ -2,8 +2,8 @@ import type { GpioMode } from "@pi-controller/hardware/schemas";
 import { conflictOf, type Ledger, type PwmMethod, type ResourceRules } from "./ledger.ts";
 
 /**
- * Resolves the PWM method `auto` before `decide`. The result is recorded, visible to the holder, and fixed for the life
- * of the reservation, across restarts too. Prefers hardware, unless another pin holds or is queued for the channel.
+ * Resolves the PWM method `auto` before `decide`. The result is recorded, visible to the holder, and fixed until the
+ * mode is changed, across restarts too. Prefers hardware, unless another pin holds or is queued for the channel.
  * Other modes are returned unchanged.
  *
  * @throws MeshError as `ResourceRules.claims`

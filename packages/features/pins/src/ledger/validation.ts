@@ -22,7 +22,21 @@ export function validateRequest(request: Omit<ReservationRequest, "node">): void
   throw new MeshError("INVALID_ARGUMENT", `Invalid reservation: ${problemText(fields)}`, { fields });
 }
 
-function problemsOf({ mode, onExpire, watchdogMs, keep }: Omit<ReservationRequest, "node">): FieldProblem[] {
+/**
+ * Checks a new mode against the terms of a reservation. `keep` is no obstacle: it applies again when the pin is driven.
+ *
+ * @throws MeshError INVALID_ARGUMENT naming `mode.kind`
+ */
+export function validateModeChange(terms: Pick<Terms, "onExpire" | "watchdogMs">, mode: GpioMode): void {
+  const names = problemsOf({ ...terms, mode, keep: false }).map(({ field }) => field);
+  if (names.length === 0) return;
+  const message = `must be output or pwm, because the reservation's ${names.join(" and ")} can only apply to a driven pin`;
+  throw fieldError("Invalid mode", "mode.kind", message);
+}
+
+type Terms = Pick<ReservationRequest, "keep" | "mode" | "onExpire" | "watchdogMs">;
+
+function problemsOf({ mode, onExpire, watchdogMs, keep }: Terms): FieldProblem[] {
   if (isDriven(mode)) return [];
   const problems: FieldProblem[] = [];
   const what = mode.kind === "input" ? "an input" : mode.kind;

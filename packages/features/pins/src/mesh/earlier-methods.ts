@@ -2,6 +2,7 @@ import type { EarlierMethod } from "@pi-controller/procedures";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { watchPins } from "../contract/index.ts";
+import { pinOwner } from "./owner-procedures.ts";
 
 const PART = "pin-owner.";
 const pollSchema = z.looseObject({
@@ -14,7 +15,8 @@ const batchSchema = z.looseObject({ changes: z.array(z.looseObject({})) });
 export const earlierPinMethods: readonly EarlierMethod[] = [
   {
     name: "gpio.call",
-    standsFor: (procedure) => procedure.startsWith(PART),
+    // Those releases cannot change a mode.
+    standsFor: (procedure) => procedure.startsWith(PART) && procedure !== pinOwner.setMode.name,
     callOf: ({ operation, arguments: given, ...call }, node) => ({
       ...call,
       procedure: `${PART}${operation as string}`,

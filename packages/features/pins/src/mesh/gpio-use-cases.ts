@@ -31,6 +31,10 @@ export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
     async renew(id, renewal, context) {
       return procedures.call(pinOwner.renew, { node: nodeOf(id), id, renewal }, context);
     },
+    async setMode(id, change, context) {
+      const node = nodeOf(id);
+      return views.ofOwner(node, await procedures.call(pinOwner.setMode, { node, id, change }, context));
+    },
     async transfer(id, transfer, context) {
       const node = nodeOf(id);
       return views.ofOwner(node, await procedures.call(pinOwner.transfer, { node, id, transfer }, context));

@@ -32,6 +32,7 @@ const asked: { readonly [Of in Name]: Given<Of> } = {
   list: { ids: [id] },
   reserve: { request },
   renew: { id, renewal: { token, ttlMs: 5_000 } },
+  setMode: { id, change: { token, mode: { kind: "input" } } },
   transfer: { id, transfer: { token, to: "tom" } },
   release: { id, token, force: false },
   write: { writes: [write] },

@@ -12,7 +12,12 @@ import { type Implementation, implement, procedure } from "@pi-controller/proced
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { pinRight } from "../contract/definitions.ts";
-import { renewalSchema, renewedSchema, transferSchema } from "../contract/schemas/reservations.ts";
+import {
+  modeChangeSchema,
+  renewalSchema,
+  renewedSchema,
+  transferSchema,
+} from "../contract/schemas/reservations.ts";
 import { stopRequestSchema } from "../contract/schemas/safety.ts";
 import {
   ownedReservationSchema,
@@ -63,6 +68,7 @@ export const pinOwner = {
     ownedReservationSchema,
   ),
   renew: ofOwner("renew", { id, renewal: renewalSchema }, renewedSchema),
+  setMode: ofOwner("set-mode", { id, change: modeChangeSchema }, ownedReservationSchema),
   transfer: ofOwner("transfer", { id, transfer: transferSchema }, ownedReservationSchema),
   release: ofOwner("release", { id, token: fencingTokenSchema.nullable(), force: z.boolean() }, z.null()),
   write: ofOwner(
@@ -112,6 +118,11 @@ export function ownerProcedures(
       pinOwner.renew,
       async ({ id, renewal }, context) => (await owner()).renew(id, renewal, context),
       (renewed, { id }) => renewed.id === id,
+    ),
+    implement(
+      pinOwner.setMode,
+      async ({ id, change }, context) => (await owner()).setMode(id, change, context),
+      ({ record }, { id }) => record.id === id,
     ),
     implement(
       pinOwner.transfer,

@@ -15,6 +15,7 @@ import { leaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
 import { ownerQueue } from "./owner-queue.ts";
 import { OwnerService } from "./owner-service.ts";
 import type { OwnerParts } from "./parts.ts";
+import { ModeRecords } from "./records/mode-records.ts";
 import { Records } from "./records/records.ts";
 import { Sealed } from "./records/sealing.ts";
 import { Registry } from "./registry.ts";
@@ -83,6 +84,7 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     safety,
     endings,
     notes,
+    modes: new ModeRecords({ clock, enqueue, notes, records, stops }),
     queue,
     rules: () => (rules ??= boardRules(hardware)),
     newId: risingIds({ nextUlid, present: () => registry.entries.keys() }, options),

@@ -2,14 +2,16 @@ import type {
   BusResult,
   EmergencyStop,
   I2cTransaction,
+  Observed,
   ReservationId,
   SpiTransaction,
 } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, demand, Idempotency } from "@pi-controller/procedures";
 import { MeshError, type Verb } from "@pi-controller/schema";
-import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
+import type { ModeChange, Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
 import type { StopRequest } from "../contract/schemas/safety.ts";
 import { reserve } from "./granting/granting.ts";
+import { changeMode } from "./granting/mode-change.ts";
 import type { OwnRequest } from "./granting/own-request.ts";
 import { release, renew, transfer } from "./leases/handover.ts";
 import type { OwnerParts } from "./parts.ts";
@@ -21,11 +23,11 @@ import type {
   ReleaseOptions,
   WriteResult,
 } from "./pin-owner.ts";
-import { describeOwn, type Look, viewOf } from "./reporting/views.ts";
+import { describeOwn, type Look, observedOf, viewOf } from "./reporting/views.ts";
 import type { Reservation } from "./reservation.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
 import { busAccess } from "./writing/bus-access.ts";
-import { demandRight } from "./writing/guard.ts";
+import { demandReadable, demandRight } from "./writing/guard.ts";
 import { asHardwareError } from "./writing/hardware-calls.ts";
 import type { Writes } from "./writing/writes.ts";
 
@@ -52,7 +54,11 @@ export class OwnerRequests implements PinOwner {
     const { hardware, limits, registry, stops } = this.#parts;
     this.#demandReady();
     const { boardMilliwatts } = limits;
-    return describeOwn({ hardware, registry, stops: stops.all(), boardMilliwatts, asOf: this.#now().asOf });
+    const { lastStopMs } = stops;
+    return {
+      ...describeOwn({ hardware, registry, stops: stops.all(), boardMilliwatts, asOf: this.#now().asOf }),
+      ...(lastStopMs !== undefined && { lastStopAt: new Date(lastStopMs).toISOString() }),
+    };
   }
 
   async list(
@@ -94,6 +100,18 @@ export class OwnerRequests implements PinOwner {
     );
   }
 
+  async setMode(id: ReservationId, change: ModeChange, context: CallOrigin): Promise<OwnedReservation> {
+    const { queue } = this.#parts;
+    this.#demandReady();
+    const reservation = await this.#afterStopIsStored(
+      this.#idempotency.once(context, { operation: "set-mode", id, change }, () =>
+        queue.run(() => changeMode(this.#parts, id, change, context)),
+      ),
+    );
+    const reading = await this.#readLevels([reservation]);
+    return viewOf(this.#parts.registry, reservation, this.#now(), reading);
+  }
+
   async transfer(id: ReservationId, terms: Transfer, context: CallOrigin): Promise<OwnedReservation> {
     const { queue } = this.#parts;
     this.#demandReady();
@@ -110,6 +128,16 @@ export class OwnerRequests implements PinOwner {
     await this.#idempotency.once(context, { operation: "release", id, options }, () =>
       queue.run(() => release(this.#parts, id, options, context)),
     );
+  }
+
+  async read(ids: readonly ReservationId[], { requester }: CallOrigin): Promise<readonly Observed[]> {
+    const { pins, registry } = this.#parts;
+    this.#demandReady();
+    const reservations = ids.map((id) => demandReadable(registry, id, requester));
+    const levels = await pins.look(reservations).catch((error: unknown) => {
+      throw asHardwareError(error);
+    });
+    return reservations.map((reservation) => observedOf(reservation, { levels, problem: undefined }));
   }
 
   async write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]> {

@@ -72,7 +72,7 @@ export class OwnerService implements Service {
     this.#isStarted = true;
     const snapshot = await this.#loadLeases();
     await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
-    stops.open(snapshot?.stops ?? []);
+    stops.open(snapshot?.stops ?? [], snapshot?.lastStopMs);
     if (this.#emergency.heedsAlarms) {
       const alarms = await this.#withStartTimeout("Measuring this machine", this.#parts.alarms());
       for (const kind of alarms ?? []) this.#emergency.onAlarm(kind, true);
@@ -137,7 +137,7 @@ export class OwnerService implements Service {
     expiry.stop();
     repairs.stop();
     try {
-      const inFlight = Promise.all([this.#desired.stop(), queue.drained()]);
+      const inFlight = Promise.all([this.#desired.stop(), queue.always(() => this.#parts.modes.stop())]);
       await within(clock, STOP_TIMEOUT_MS, "What is under way at the pins", inFlight);
     } catch (error) {
       onError(error, "Stopping without waiting any longer");

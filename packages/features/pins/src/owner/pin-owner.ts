@@ -5,6 +5,7 @@ import {
   gpioViewSchema,
   type I2cTransaction,
   type NodeGpio,
+  type Observed,
   observedSchema,
   type ReservationId,
   reservationIdSchema,
@@ -14,7 +15,7 @@ import {
 import type { CallOrigin } from "@pi-controller/procedures";
 import { errorCodeSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
+import type { ModeChange, Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
 import type { StopRequest } from "../contract/schemas/safety.ts";
 import { gpioBatchSchema } from "../contract/schemas/writes.ts";
 import type { OwnRequest } from "./granting/own-request.ts";
@@ -69,9 +70,13 @@ export interface PinOwner {
    */
   reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation>;
   renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed>;
+  /** Keeps the token and the lease. If it throws, the old mode remains. @throws ALREADY_EXISTS if the PWM channel is taken */
+  setMode(id: ReservationId, change: ModeChange, context: CallOrigin): Promise<OwnedReservation>;
   transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
   /** Succeeds if the reservation has already ended. */
   release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void>;
+  /** Reads granted pins in one driver call. @returns their states, in order */
+  read(ids: readonly ReservationId[], context: CallOrigin): Promise<readonly Observed[]>;
   /** Applies the valid writes, in one driver call where possible. @returns one result per write, in order */
   write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]>;
   i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult>;

@@ -6,6 +6,7 @@ import {
   type Observed,
   type ReservationRecord,
 } from "@pi-controller/hardware/schemas";
+import type { ClaimedMode } from "../ledger/decide-mode.ts";
 import type { Claim, EndReason, Entry } from "../ledger/ledger.ts";
 import { gpioOf } from "../resources/resource-text.ts";
 
@@ -18,11 +19,9 @@ export type Phase = "waiting" | "setting-up" | "held" | "ended";
 /** A reservation in memory: its on-disk record, plus state that changes too often to persist. */
 export class Reservation implements Entry {
   record: ReservationRecord;
-  readonly claims: readonly Claim[];
+  claims: readonly Claim[];
   /** BCM number; null for a device on a bus. */
   readonly line: number | null;
-  /** Whether the pin is driven, and so needs a safe state. */
-  readonly isDriven: boolean;
   readonly pin = new PinState();
   /** False if the record is for another board, or the pin now has another holder. The hardware is then left alone. */
   ownsHardware = true;
@@ -39,6 +38,10 @@ export class Reservation implements Entry {
   kept: GpioValue | null;
   /** The number of disk writes of kept values in flight. */
   keeping = 0;
+  /** Writes are refused meanwhile, since they could be meant for either mode. */
+  isChangingMode = false;
+  /** The mode is not the granted one any more, so it is noted in the lease file. */
+  hasChangedMode = false;
   /** Set once it has ended. */
   end: { readonly reason: EndReason; readonly by: string } | null = null;
 
@@ -49,11 +52,25 @@ export class Reservation implements Entry {
     this.ttlMs = record.ttlMs;
     this.kept = record.desired;
     this.line = gpioOf(record.resource);
-    this.isDriven = isDriven(record.mode);
   }
 
   get id(): string {
     return this.record.id;
+  }
+
+  /** Whether the pin is driven, and so needs a safe state. */
+  get isDriven(): boolean {
+    return isDriven(this.record.mode);
+  }
+
+  /** Changes the mode in memory only. The caller has to set up the pin at once. */
+  setMode({ mode, claims }: ClaimedMode, kept: GpioValue | null): void {
+    this.record = { ...this.record, mode };
+    this.claims = claims;
+    this.kept = kept;
+    this.pin.asked = null;
+    // The line has to be configured again: a mere write would keep its old polarity and drive.
+    if (this.pin.use !== "pwm") this.pin.use = "none";
   }
 }
 

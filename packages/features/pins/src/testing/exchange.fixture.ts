@@ -85,6 +85,17 @@ export class RecordingOwner implements PinOwner {
   renew(id: string, renewal: unknown, context: CallOrigin) {
     return this.#answer("renew", { id, renewal }, context, { id, token: "1.1", remainingMs: 60_000 });
   }
+  setMode(id: string, change: unknown, context: CallOrigin) {
+    return this.#answer("setMode", { id, change }, context, ownedOf(OWNER));
+  }
+  read(ids: readonly string[], context: CallOrigin) {
+    return this.#answer(
+      "read",
+      { ids },
+      context,
+      ids.map(() => observed),
+    );
+  }
   transfer(id: string, transfer: unknown, context: CallOrigin) {
     return this.#answer("transfer", { id, transfer }, context, ownedOf(OWNER));
   }

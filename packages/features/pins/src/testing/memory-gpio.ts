@@ -110,6 +110,10 @@ export class MemoryGpio implements GpioUseCases {
     return { id, token, remainingMs: 60_000 };
   }
 
+  async setMode(...[id, { mode, token }, context]: Parameters<GpioUseCases["setMode"]>) {
+    return { ...(await this.#held("setMode", id, token, context)), mode };
+  }
+
   async transfer(...[id, { token, to }, context]: Parameters<GpioUseCases["transfer"]>) {
     const view = await this.#held("transfer", id, token, context);
     return { ...view, token: "3.18", holder: { userName: to, userId: null } };

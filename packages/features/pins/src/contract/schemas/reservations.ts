@@ -1,5 +1,6 @@
 import {
   fencingTokenSchema,
+  gpioModeSchema,
   gpioResourceTextSchema,
   gpioViewSchema,
   reservationIdSchema,
@@ -37,6 +38,13 @@ export const renewedSchema = z.object({
   remainingMs: z.number().nullable(),
 });
 export type Renewed = z.infer<typeof renewedSchema>;
+
+/** Body of `PUT /api/v1/gpio/{id}/mode`. */
+export const modeChangeSchema = z.strictObject({
+  token: fencingTokenSchema,
+  mode: gpioModeSchema.describe("How the pin is used from now on"),
+});
+export type ModeChange = z.infer<typeof modeChangeSchema>;
 
 /** Body of `POST /api/v1/gpio/{id}/transfer`. The pin keeps its state, and the old token becomes invalid. */
 export const transferSchema = z.strictObject({

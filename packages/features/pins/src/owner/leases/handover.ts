@@ -6,7 +6,7 @@ import type { OwnerParts } from "../parts.ts";
 import type { ReleaseOptions } from "../pin-owner.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
-import { demandRight, guarded, isHolder, notHolder, staleToken } from "../writing/guard.ts";
+import { demandHeld, demandRight, isHolder, leaseExpired, notHolder, staleToken } from "../writing/guard.ts";
 import { uptimeEndIn } from "./lease-terms.ts";
 
 // A holder's operations on a lease: renew, transfer and release.
@@ -58,9 +58,7 @@ export async function transfer(
     ...uptimeEndIn(ttlMs, machineTime),
     requestKey,
   }));
-  if (reservation.phase === "ended") {
-    throw new MeshError("ABORTED", `The lease of ${reservation.record.resource} has expired`);
-  }
+  if (reservation.phase === "ended") throw leaseExpired(reservation);
   const uptimeMs = machineTime.uptimeMs();
   reservation.endsAtMs = ttlMs === null ? null : uptimeMs + ttlMs;
   reservation.lastWriteMs = uptimeMs;
@@ -86,13 +84,6 @@ function holderNamed(parts: OwnerParts, userName: string): ReservationRecord["ho
   const user = parts.knowsUser(userName);
   if (user !== undefined) return { userName, userId: user.userId };
   throw fieldError("Invalid transfer: to", "to", "must be the name of an existing user");
-}
-
-function demandHeld(parts: OwnerParts, id: ReservationId, token: string, context: CallOrigin): Reservation {
-  const { registry, machineTime } = parts;
-  const found = guarded(registry, id, token, context.requester, machineTime.uptimeMs());
-  if (found instanceof MeshError) throw found;
-  return found;
 }
 
 /** Implements `PinOwner.release` in the change queue. */

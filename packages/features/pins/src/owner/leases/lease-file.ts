@@ -1,4 +1,4 @@
-import { emergencyStopSchema } from "@pi-controller/hardware/schemas";
+import { emergencyStopSchema, gpioModeSchema } from "@pi-controller/hardware/schemas";
 import { decodePage, encodePage, type UnsyncedPage } from "@pi-controller/runtime";
 import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -16,6 +16,9 @@ const leasesSchema = z.object({
   wallMs: z.number().nonnegative(),
   /** Keyed by the ULID part of the reservation id. */
   leases: z.record(ulidSchema, leaseSchema),
+  /** The modes that were changed since the grant, keyed like `leases`. */
+  modes: z.record(ulidSchema, gpioModeSchema).optional(),
+  lastStopMs: z.number().optional(),
   /** Active emergency stops, because a document write can take seconds. */
   stops: z.array(z.object({ scope: z.enum(["mesh", "node"]), stop: emergencyStopSchema })).default([]),
 });

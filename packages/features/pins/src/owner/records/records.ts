@@ -50,7 +50,10 @@ export class Records {
     });
   }
 
-  /** Updates records in memory and on disk, from their state when the transaction runs. Removed ones stay removed. */
+  /**
+   * Updates records in memory and on disk, from their state when the transaction runs. Removed ones stay removed. The mode is
+   * always taken from memory, where it changes first.
+   */
   async change(
     reservations: readonly Reservation[],
     change: (record: ReservationRecord, reservation: Reservation) => ReservationRecord,
@@ -59,13 +62,13 @@ export class Records {
       reservations.map((reservation) => {
         const record = this.#current(transaction, reservation);
         if (record === undefined) return undefined;
-        const next = change(record, reservation);
+        const next = change({ ...record, mode: reservation.record.mode }, reservation);
         this.#put(transaction, next);
         return next;
       }),
     );
     for (const [index, reservation] of reservations.entries()) {
-      reservation.record = changed[index] ?? reservation.record;
+      reservation.record = { ...(changed[index] ?? reservation.record), mode: reservation.record.mode };
     }
   }
 

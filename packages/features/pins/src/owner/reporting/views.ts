@@ -34,7 +34,7 @@ export function viewOf(
 }
 
 /** The pin's last observed state, updated with a fresh reading if there is one. */
-function observedOf(reservation: Reservation, { levels, problem }: Look = NOT_LOOKED): Observed {
+export function observedOf(reservation: Reservation, { levels, problem }: Look = NOT_LOOKED): Observed {
   const observed = reservation.pin.observed();
   const level = levels.get(reservation) ?? observed.level;
   return { ...observed, level, fault: observed.fault ?? problem?.message ?? null };

@@ -1,10 +1,11 @@
-import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import { canonicalJson } from "@pi-controller/document";
+import type { GpioMode, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { MeshError } from "@pi-controller/schema";
 import { type Claim, conflictOf, type EndReason, type ResourceRules } from "../../ledger/ledger.ts";
 import { compareTokens } from "../../ledger/token.ts";
 import { gpioOf } from "../../resources/resource-text.ts";
 import type { Leases } from "../leases/lease-file.ts";
-import { type StartTimes, termAtStart, waitAtStart } from "../leases/lease-terms.ts";
+import { type StartTimes, termAtStart, ulidOf, waitAtStart } from "../leases/lease-terms.ts";
 import { Reservation } from "../reservation.ts";
 import { pwmSetting } from "../writing/pins.ts";
 
@@ -37,7 +38,10 @@ export function planRestore(
       standing.push(reservation);
       continue;
     }
-    const reservation = restored(record, rules, "setting-up");
+    const mode = newerMode(record, leases, now);
+    const current = mode === undefined ? record : { ...record, mode, desired: null };
+    const reservation = restored(current, rules, "setting-up");
+    reservation.hasChangedMode = mode !== undefined;
     reservation.lastWriteMs = now.uptimeMs;
     const term = termAtStart(record, leases, now);
     if (term.kind === "over") {
@@ -53,6 +57,16 @@ export function planRestore(
     }
   }
   return { standing, over };
+}
+
+/** The mode in the lease file, if the record lags behind it. After a reboot, the file may be the older of the two. */
+function newerMode(
+  { id, mode }: ReservationRecord,
+  leases: Leases | undefined,
+  now: StartTimes,
+): GpioMode | undefined {
+  const noted = leases?.bootId === now.bootId ? leases.modes?.[ulidOf(id)] : undefined;
+  return noted === undefined || canonicalJson(noted) === canonicalJson(mode) ? undefined : noted;
 }
 
 /** If two grants conflict, which should never happen on disk, the later one wins. */

@@ -20,6 +20,7 @@ export async function restore(
   beforeDriving: () => Promise<void>,
 ): Promise<void> {
   const plan = findGranted(parts, records, leases);
+  for (const each of plan.standing) if (each.hasChangedMode) parts.modes.saveLater(each);
   const endings = [...endAll(parts, plan.over)];
   if (plan.standing.some(({ isDriven }) => isDriven)) {
     await beforeDriving();

@@ -39,6 +39,7 @@ export class StandingStops {
   readonly #cleared = new Set<string>();
   #storing: Promise<void> = Promise.resolve();
   #removing = 0;
+  #lastStopMs = 0;
   #current: EmergencyStop | undefined;
   #known: ReadonlySet<string> = new Set();
 
@@ -49,6 +50,11 @@ export class StandingStops {
   /** The oldest active stop; undefined if outputs may be driven. */
   get current(): EmergencyStop | undefined {
     return this.#current;
+  }
+
+  /** When the latest stop was set, in ms since 1970, including cleared ones that this node missed. Undefined if there was none. */
+  get lastStopMs(): number | undefined {
+    return Math.max(this.#lastStopMs, this.#components.settings.lastReportedStopMs ?? 0) || undefined;
   }
 
   of(scope: StopScope): readonly EmergencyStop[] {
@@ -79,9 +85,11 @@ export class StandingStops {
    *
    * @param noted the stops that were active when the last run ended; any that no document has stay latched until one
    *   does
+   * @param lastStopMs as it was when the last run ended
    */
-  open(noted: readonly StandingStop[]): void {
+  open(noted: readonly StandingStop[], lastStopMs = 0): void {
     const { settings, stored } = this.#components;
+    this.#lastStopMs = Math.max(this.#lastStopMs, lastStopMs);
     stored.read();
     settings.read();
     for (const { record } of stored.stops.values()) this.#own.set(record.id, record);
@@ -100,10 +108,12 @@ export class StandingStops {
       if (!isKnown && !this.#cleared.has(mac)) this.#own.set(id, record);
     }
     const stops = this.all();
-    const isNew = stops.some(({ id }) => !this.#known.has(id));
+    const fresh = stops.filter(({ id }) => !this.#known.has(id));
+    // It has to advance even if the stop comes from a node whose clock is behind.
+    for (const { since } of fresh) this.#lastStopMs = Math.max(this.#lastStopMs + 1, Date.parse(since));
     this.#known = new Set(stops.map(({ id }) => id));
     this.#current = [...stops].sort((one, other) => (one.since < other.since ? -1 : 1))[0];
-    return isNew;
+    return fresh.length > 0;
   }
 
   /** Activates a stop immediately, in memory. */

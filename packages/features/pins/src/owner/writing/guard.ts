@@ -1,6 +1,7 @@
 import type { FencingToken, ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
-import { demand, type Requester } from "@pi-controller/procedures";
+import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
 import { MeshError, type Verb } from "@pi-controller/schema";
+import type { MachineTime } from "../components.ts";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
 
@@ -31,13 +32,44 @@ export function guarded(
   if (record.token !== token) return staleToken(reservation);
   if (!isHolder(reservation, requester)) return notHolder(reservation);
   if (phase === "ended" || (endsAtMs !== null && nowMs >= endsAtMs) || isStarved(reservation, nowMs)) {
-    return new MeshError("ABORTED", `The lease of ${record.resource} has expired`);
+    return leaseExpired(reservation);
   }
   if (phase === "held") return reservation;
   return new MeshError(
     "UNAVAILABLE",
     `${record.resource} is not ready: ${reservation.pin.fault ?? "still being set up"}`,
   );
+}
+
+/** Like `guarded`, but throws the error. */
+export function demandHeld(
+  { registry, machineTime }: { readonly registry: Registry; readonly machineTime: MachineTime },
+  id: ReservationId,
+  token: FencingToken,
+  { requester }: CallOrigin,
+): Reservation {
+  const found = guarded(registry, id, token, requester, machineTime.uptimeMs());
+  if (found instanceof MeshError) throw found;
+  return found;
+}
+
+/**
+ * Finds a granted reservation whose pin the requester may read. That needs no token.
+ *
+ * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED
+ */
+export function demandReadable(registry: Registry, id: ReservationId, requester: Requester): Reservation {
+  const reservation = registry.get(id);
+  if (reservation === undefined) throw absent(registry, id);
+  const { phase, record } = reservation;
+  demandRight(requester, "get", record.namespace, id);
+  if (phase === "waiting") throw staleToken(reservation);
+  if (phase === "ended") throw leaseExpired(reservation);
+  return reservation;
+}
+
+export function leaseExpired({ record }: Reservation): MeshError {
+  return new MeshError("ABORTED", `The lease of ${record.resource} has expired`);
 }
 
 /** Whether the watchdog has expired. */

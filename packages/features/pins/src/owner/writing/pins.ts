@@ -1,4 +1,4 @@
-import type { LineConfig, LineLevel, PwmSetting } from "@pi-controller/hardware";
+import { idleInput, type LineConfig, type LineLevel, type PwmSetting } from "@pi-controller/hardware";
 import type { GpioMode, GpioValue, InputMode, Level, PwmMode } from "@pi-controller/hardware/schemas";
 import { within } from "@pi-controller/procedures";
 import type { MeshError } from "@pi-controller/schema";
@@ -64,6 +64,27 @@ export class Pins {
       }
     }
     return errors.size === 0 ? [] : values.map((value) => errors.get(value));
+  }
+
+  /**
+   * Ends what cannot continue in the pin's next mode. Otherwise the pin is left alone, so that it goes from one mode to the
+   * next in a single driver call.
+   *
+   * @throws MeshError from the drivers
+   */
+  async prepareFor(reservation: Reservation, next: GpioMode): Promise<void> {
+    const { hardware, calls } = this.#parts;
+    const { pin, record } = reservation;
+    const [from, to] = [record.mode, next].map((mode) => (mode.kind === "pwm" ? mode.method : undefined));
+    if (from === to) return;
+    if (from !== undefined) {
+      pin.use = "none";
+      await calls.answered(hardware.pwm.end(lineOf(reservation)));
+    } else if (to === "hardware" && pin.use === "input") {
+      // Hardware PWM does not reconfigure the line, which would go on reporting edges.
+      await calls.answered(hardware.gpio.configure(new Map([[lineOf(reservation), idleInput]])));
+    }
+    if (to === "hardware") await this.makeWay(reservation);
   }
 
   /** Records that a PWM signal keeps running without a holder. */

@@ -69,7 +69,9 @@ export class Writes {
   }
 
   #refusal(reservation: Reservation, value: GpioValue, nowMs: number): MeshError | undefined {
-    const { record, id } = reservation;
+    const { record, id, isChangingMode } = reservation;
+    if (isChangingMode)
+      return new MeshError("UNAVAILABLE", `The mode of ${record.resource} is being changed`);
     const refusal = valueFits(record.mode, value) ?? this.#parts.stops.refusal();
     if (refusal !== undefined || !record.keep || isSame(keptValue(reservation, value), record.desired)) {
       return refusal;

@@ -1,0 +1,92 @@
+import { type GpioValue, isDriven, type ReservationId } from "@pi-controller/hardware/schemas";
+import type { CallOrigin } from "@pi-controller/procedures";
+import type { ModeChange } from "../../contract/schemas/reservations.ts";
+import { type ClaimedMode, decideMode } from "../../ledger/decide-mode.ts";
+import type { OwnerParts } from "../parts.ts";
+import type { Reservation } from "../reservation.ts";
+import { demandHeld, leaseExpired } from "../writing/guard.ts";
+
+/** What a failed change goes back to. */
+interface Before extends ClaimedMode {
+  readonly value: GpioValue | null;
+  readonly kept: GpioValue | null;
+  readonly wasStopped: boolean;
+}
+
+/**
+ * Implements `PinOwner.setMode` in the change queue. The hardware comes first, so that a mode which it refuses never reaches
+ * the disk.
+ */
+export async function changeMode(
+  parts: OwnerParts,
+  id: ReservationId,
+  { mode: asked, token }: ModeChange,
+  context: CallOrigin,
+): Promise<Reservation> {
+  const { changes, limits, machineTime, modes, registry, stops, trustedNow } = parts;
+  const reservation = demandHeld(parts, id, token, context);
+  const next = decideMode({ ledger: registry, rules: parts.rules(), limits }, reservation, asked);
+  const refusal = isDriven(next.mode) ? stops.refusal() : undefined;
+  if (refusal !== undefined) throw refusal;
+  const before = stateOf(reservation);
+  reservation.lastWriteMs = machineTime.uptimeMs();
+  reservation.isChangingMode = true;
+  try {
+    await switchTo(parts, reservation, next);
+    await modes.save(reservation);
+  } catch (error) {
+    await goBack(parts, reservation, before);
+    throw error;
+  } finally {
+    reservation.isChangingMode = false;
+  }
+  if (reservation.phase === "ended") throw leaseExpired(reservation);
+  // A deferred write that was signed before now was meant for the old mode.
+  reservation.valueOfMs = Math.max(reservation.valueOfMs, trustedNow());
+  if (reservation.isDriven || isDriven(before.mode)) changes.driven(reservation, "write");
+  // Somebody may be waiting for the PWM channel, or for room in the quota.
+  if (before.mode.kind === "pwm") parts.enqueue(parts.onFreed);
+  return reservation;
+}
+
+async function switchTo(parts: OwnerParts, reservation: Reservation, next: ClaimedMode): Promise<void> {
+  const { pins, stops } = parts;
+  await pins.prepareFor(reservation, next.mode);
+  // Nothing is awaited between these checks and the driver call, so no stop or expiry can intervene.
+  if (reservation.phase === "ended") throw leaseExpired(reservation);
+  const refusal = isDriven(next.mode) ? stops.refusal() : undefined;
+  if (refusal !== undefined) throw refusal;
+  reservation.setMode(next, null);
+  await pins.setUp(reservation, null);
+  if (!reservation.isDriven) reservation.pin.isStopped = false;
+}
+
+/** Restores the old mode and value. If the hardware refuses that too, the owner keeps trying, as it does after a start. */
+async function goBack(parts: OwnerParts, reservation: Reservation, before: Before): Promise<void> {
+  const { notes, onError, onUnfinished, pins, safety, stops } = parts;
+  // A stop discards the kept value, and the pin must not spring back to its level from before.
+  const isStopped = () => before.wasStopped || reservation.pin.isStopped || stops.refusal() !== undefined;
+  const hasEnded = () => reservation.phase === "ended";
+  if (hasEnded()) return;
+  try {
+    await pins.prepareFor(reservation, before.mode);
+    if (hasEnded()) return;
+    reservation.setMode(before, isStopped() ? null : before.kept);
+    if (!reservation.isDriven || !isStopped()) await pins.setUp(reservation, before.value);
+    else if ((await safety.makeSafe([reservation], "stopped")).length > 0) onUnfinished();
+  } catch (error) {
+    onError(error, `Could not put ${reservation.record.resource} back into its mode`);
+    if (hasEnded()) return;
+    reservation.setMode(before, isStopped() ? null : before.kept);
+    reservation.phase = "setting-up";
+    onUnfinished();
+  }
+  await notes.now();
+}
+
+function stateOf({ claims, kept, pin, record: { mode } }: Reservation): Before {
+  const { asked, level } = pin;
+  const signal = asked && { dutyCycle: asked.dutyCycle, frequencyHz: asked.frequencyHz };
+  const value = mode.kind === "pwm" ? signal : level && { level };
+  return { mode, claims, value, kept, wasStopped: pin.isStopped };
+}

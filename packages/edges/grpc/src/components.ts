@@ -1,0 +1,19 @@
+import type { Gateway } from "@pi-controller/access";
+import type { EventReader, SharedPort } from "@pi-controller/http";
+import type { Procedures } from "@pi-controller/procedures";
+import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
+import type { Health, NodeId } from "@pi-controller/schema";
+
+/** What the edge needs from the peer. */
+export interface GrpcComponents {
+  readonly port: SharedPort;
+  readonly gateway: Gateway;
+  readonly procedures: Pick<Procedures, "definitions" | "follow">;
+  readonly events: EventReader;
+  readonly health: () => Health;
+  /** Calls back when rights have changed, so that streams that are no longer allowed end at once. */
+  readonly onTrustChange: (listener: () => void) => Unsubscribe;
+  readonly self: NodeId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}

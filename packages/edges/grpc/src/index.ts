@@ -1,0 +1,1 @@
+export { GrpcEdge } from "./edge.ts";

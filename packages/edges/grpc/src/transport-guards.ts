@@ -1,0 +1,39 @@
+// Limits that grpc-js lacks, and has no public hook for. edge.test.ts fails if an upgrade changes the private fields used here.
+import type { ServerHttp2Stream } from "node:http2";
+import type { ServerInterceptingCallInterface } from "@grpc/grpc-js";
+
+/** The private parts of a call of @grpc/grpc-js 1.14.7. */
+interface Internals {
+  readonly stream: ServerHttp2Stream;
+  /** Returns the messages that the data completes, each starting with its compression flag. */
+  readonly decoder: { write: (data: Buffer) => Buffer[] };
+}
+
+/** Only reflection takes more than one message, and its clients wait for each response. */
+const MAX_COMPRESSED_AT_ONCE = 8;
+
+/**
+ * Tells the client of a refused call to stop sending (RFC 9113, section 8.1). grpc-js would keep the stream and its headers, and
+ * discard its data, for as long as the client likes.
+ */
+export function closeStream(transport: ServerInterceptingCallInterface): void {
+  const { stream } = transport as unknown as Internals;
+  // Lets the status go out first.
+  setImmediate(() => {
+    if (stream.state.remoteClose === 0) stream.close();
+  });
+}
+
+/**
+ * Ends a call with RESOURCE_EXHAUSTED if one frame holds many compressed messages. It can hold thousands, and grpc-js would
+ * decompress them all at once.
+ */
+export function limitDecompression(transport: ServerInterceptingCallInterface): void {
+  const { decoder } = transport as unknown as Internals;
+  const decode = decoder.write.bind(decoder);
+  decoder.write = (data) => {
+    const messages = decode(data);
+    if (messages.filter((message) => message[0] === 1).length <= MAX_COMPRESSED_AT_ONCE) return messages;
+    throw new Error(`Send at most ${MAX_COMPRESSED_AT_ONCE} compressed messages at once`);
+  };
+}

@@ -1,0 +1,1 @@
+export { McpEdge, type McpEdgeComponents } from "./edge.ts";

@@ -1,0 +1,82 @@
+import { randomUUID } from "node:crypto";
+import { type Clock, RecentMap } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { Mesh } from "./mesh.ts";
+
+export const PLAN_LIFETIME_MS = 5 * 60_000;
+const MAX_PLANS_PER_OWNER = 32;
+const MAX_OWNERS = 32;
+
+/** A change whose names have been resolved, and which only needs a confirmation. */
+export interface Plan {
+  /** One sentence for the user, such as `Set GPIO17 of kitchen high`. */
+  readonly title: string;
+  /** Everything else that the user should know before agreeing. */
+  readonly details: readonly string[];
+  /** @param mesh that of the confirming request, so that rights and read-only mode are checked again */
+  apply(mesh: Mesh): Promise<object>;
+}
+
+/** The plans of one credential. */
+export interface OwnPlans {
+  /**
+   * @param binding what `take` must be given besides the id
+   * @returns the plan's id
+   */
+  add(plan: Plan, binding?: string): string;
+  /** Removes a plan, so that it is applied at most once. @throws MeshError NOT_FOUND */
+  take(id: string, binding?: string): Plan;
+}
+
+interface StoredPlan {
+  readonly plan: Plan;
+  readonly binding: string | undefined;
+  readonly expiresAtMs: number;
+}
+
+/** Keeps plans in memory until they are confirmed. Beyond the limits, the oldest are dropped. */
+export class Plans {
+  readonly #clock: Pick<Clock, "monotonic">;
+  readonly #byOwner = new RecentMap<string, RecentMap<string, StoredPlan>>(MAX_OWNERS);
+
+  constructor(clock: Pick<Clock, "monotonic">) {
+    this.#clock = clock;
+  }
+
+  of(owner: string): OwnPlans {
+    return {
+      add: (plan, binding) => {
+        const id = randomUUID();
+        const own = this.#byOwner.get(owner) ?? new RecentMap<string, StoredPlan>(MAX_PLANS_PER_OWNER);
+        own.set(id, { plan, binding, expiresAtMs: this.#clock.monotonic() + PLAN_LIFETIME_MS });
+        this.#byOwner.set(owner, own);
+        return id;
+      },
+      take: (id, binding) => {
+        const own = this.#byOwner.get(owner);
+        const stored = own?.get(id);
+        own?.delete(id);
+        if (
+          stored === undefined ||
+          stored.binding !== binding ||
+          stored.expiresAtMs <= this.#clock.monotonic()
+        ) {
+          throw new MeshError(
+            "NOT_FOUND",
+            "The plan is unknown, has expired or was already used. Make a new one",
+          );
+        }
+        return stored.plan;
+      },
+    };
+  }
+}
+
+/** Stores a plan, and describes it for an agent that is to apply it in a second call. */
+export function propose(plan: Plan, plans: OwnPlans): object {
+  return {
+    changed: false,
+    plan: { id: plans.add(plan), title: plan.title, details: plan.details },
+    next: `Show this plan to the user. If they agree, call apply_plan within ${PLAN_LIFETIME_MS / 60_000} minutes.`,
+  };
+}

@@ -1,0 +1,25 @@
+import type { Tool } from "../tool.ts";
+import { applyPlan, planChange } from "./changes.ts";
+import { deploy, findDeployments } from "./deployments.ts";
+import { explainNode, listRecentEvents, readLogs } from "./diagnosis.ts";
+import { runJob, waitFor } from "./jobs.ts";
+import { findNodes, getOverview } from "./overview.ts";
+import { readPins, setPin, stopOutputs } from "./pins.ts";
+
+/** All tools, in the order in which clients list them. */
+export const tools: readonly Tool[] = [
+  getOverview,
+  findNodes,
+  explainNode,
+  listRecentEvents,
+  readLogs,
+  readPins,
+  setPin,
+  stopOutputs,
+  runJob,
+  findDeployments,
+  deploy,
+  planChange,
+  applyPlan,
+  waitFor,
+];

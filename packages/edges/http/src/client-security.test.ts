@@ -1,4 +1,10 @@
-import { approveTerminalLogin, findTerminalLogin } from "@pi-controller/access/contract";
+import {
+  approveTerminalLogin,
+  findTerminalLogin,
+  listOidcProviders,
+  revokeOidcProvider,
+  trustOidcProvider,
+} from "@pi-controller/access/contract";
 import { createClient } from "@pi-controller/client";
 import { describe, expect, it } from "vitest";
 import { createRouter } from "./routes/router.ts";
@@ -74,6 +80,9 @@ describe("the client of somebody", () => {
     const request = { userId: user.id, name: "ci", request: "PEM", expiresInDays: 1, ...confirmation };
     await client.clientCertificates.issue(request);
     await client.clientCertificates.revoke(FINGERPRINT, confirmation);
+    const provider = await client.call(trustOidcProvider, confirmation);
+    expect(await client.call(listOidcProviders, {})).toEqual({ items: [provider] });
+    await client.call(revokeOidcProvider, { id: provider.id, ...confirmation });
     await client.revokeNode(nodeId(4), confirmation);
     await client.leaveMesh(confirmation);
     await client.audit.list({ limit: 10 });
@@ -100,6 +109,8 @@ describe("the client of somebody", () => {
       "GET /api/v1/mesh",
       "GET /api/v1/openapi.json",
       "GET /metrics",
+      "GET /api/v1/protos",
+      "GET /api/v1/protos/{fileName}",
       "GET /healthz",
       "GET /readyz",
       "GET /api/v1/oidc/callback",

@@ -4,6 +4,7 @@ import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { auditRequests, requireAccess } from "./access/access-middleware.ts";
 import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
+import { Http2Handover, type LoadHttp2Edge } from "./http/http2-handover.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
 import { type ApiOptions, settingsOf } from "./options.ts";
 import {
@@ -14,6 +15,8 @@ import {
 } from "./prometheus/peer-metrics.ts";
 import { prometheusText } from "./prometheus/text.ts";
 import { createRoutes, type RouteComponents } from "./routes/create-routes.ts";
+import { mcpRoute } from "./routes/mcp-route.ts";
+import { channelSources } from "./stream/channel-sources.ts";
 import { eventStreams } from "./stream/event-streams.ts";
 import { handshakes } from "./stream/handshakes.ts";
 import { procedureStreams } from "./stream/procedure-streams.ts";
@@ -25,6 +28,8 @@ interface ApiComponents extends RouteComponents, EdgeBasics {
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
   /** The features' Prometheus collectors, served at `/metrics`. */
   readonly metrics?: readonly MetricsCollector[];
+  /** Loads the gRPC edge when its first client connects. Without it, only HTTP/1.1 is offered. */
+  readonly loadGrpc?: LoadHttp2Edge | undefined;
 }
 
 export interface Api extends Service {
@@ -52,7 +57,11 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
   const node = () => (self ??= security.status(undefined).node);
   const requestFilter = createRequestFilter({ clock }, settings);
   const eventSource = eventStreams(events, node);
-  const sources = [eventSource, ...procedureStreams(procedures, gateway)];
+  const sources = [
+    eventSource,
+    ...procedureStreams(procedures, gateway),
+    ...channelSources({ ...components, node }),
+  ];
   const streams = streamSockets({ sources, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
   const eventCounter = new EventCounter();
@@ -67,8 +76,15 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       eventStreamMetrics(streams.size(eventSource.path)),
       ...processMetrics(),
     ]);
-  const routes = createRoutes(components, { version: options.version, metricsText });
+  const { version } = options;
+  // MCP describes itself, so the OpenAPI document leaves it out.
+  const routes = [
+    ...createRoutes(components, { version, metricsText }),
+    mcpRoute({ gateway, clock, logger, version }),
+  ];
   const isStopping = (): boolean => edge.isStopping();
+  const load = components.loadGrpc;
+  const grpc = load && new Http2Handover({ load, requestFilter, clock, logger, random }, settings.limits);
   const edge = createEdge(
     {
       ...components,
@@ -86,6 +102,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       unknownPath: (path) => new MeshError("NOT_FOUND", `${path} not found`),
       isReserved: () => false,
       onUpgrade: handshakes({ requestFilter, gateway, node, streams, isStopping, random, logger }),
+      onHttp2: grpc && ((socket) => grpc.accept(socket)),
     },
     settings,
   );
@@ -102,7 +119,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     },
     async stop() {
       subscriptions.end();
-      await Promise.all([streams.stop(), edge.stop()]);
+      await Promise.all([streams.stop(), grpc?.stop(), edge.stop()]);
     },
     url: () => edge.url(),
     inventory: () => inventoryOf(routes, sources, components.peerProtocols?.() ?? []),

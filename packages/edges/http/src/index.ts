@@ -1,5 +1,8 @@
 export type { PeerProtocol } from "./access/route-access.ts";
+export { accessText } from "./access/route-access.ts";
 export { type Api, createApi } from "./create-api.ts";
-export { createSetupApi } from "./create-setup-api.ts";
+export type { Http2Edge, InspectedRequest, LoadHttp2Edge, SharedPort } from "./http/http2-handover.ts";
+export { jsonSchemaOf } from "./openapi/schemas.ts";
 export { type ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";
+export { type EventReader, eventStream } from "./stream/event-streams.ts";

@@ -29,6 +29,10 @@ export const defaultLimits = {
   requestsPerSecond: 100,
   /** Burst per remote address. */
   requestBurst: 400,
+  /** Relayed requests have limits of their own, so that busy or slow functions leave the API usable. */
+  maxRelaysInFlight: 256,
+  /** Sustained rate of relayed requests per remote address. The burst is twice this. */
+  relaysPerSecond: 2_000,
   /** Remote addresses whose rates are tracked. */
   maxRateLimitedAddresses: 1_024,
   /** WebSockets, over all paths. */

@@ -1,10 +1,12 @@
 import type { Gateway } from "@pi-controller/access";
+import type { Requester } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
+import { connectionInfo } from "../http/connection-info.ts";
 import { isRead, mayComeFromOtherNodes, stateOf } from "../http/middleware.ts";
 import { statusOf } from "../http/problem.ts";
 import type { Route } from "../routes/route.ts";
-import { refuseOtherSites } from "./caller.ts";
+import { bearerOf, type Caller, refuseOtherSites } from "./caller.ts";
 import { cookieNames, setCookieHeaders } from "./cookies.ts";
 import { type IdentifyComponents, identify, strangerOf } from "./identify.ts";
 import { endpointOf } from "./route-access.ts";
@@ -18,6 +20,13 @@ export function requireAccess(components: IdentifyComponents): Middleware {
     const { match, target, correlationId } = state;
     if (match.kind === "route") {
       const endpoint = endpointOf(match.route);
+      const identifying = identifyService(ctx, match.route);
+      if (identifying !== undefined) {
+        const service = await identifying;
+        state.caller = { ...strangerOf(ctx.req, correlationId), service };
+        gateway.admitService(service, endpoint, match.params);
+        return next();
+      }
       try {
         state.caller = await identify(components, ctx.req, correlationId, endpoint);
       } catch (error) {
@@ -30,6 +39,13 @@ export function requireAccess(components: IdentifyComponents): Middleware {
     }
     await next();
   };
+}
+
+/** @returns undefined unless the route accepts callers that are not users, and the request has the token of one */
+function identifyService({ headers, req }: Context, route: Route): Promise<Requester> | undefined {
+  if (route.identifyService === undefined) return undefined;
+  const bearer = bearerOf(headers.authorization);
+  return bearer === undefined ? undefined : route.identifyService(bearer, connectionInfo(req).remoteAddress);
 }
 
 /** Deletes the cookie of an expired session. With a bearer token, the cookie was not what failed. */
@@ -76,12 +92,16 @@ function record(ctx: Context, gateway: Gateway, status: number, error: MeshError
     edge: "http",
     endpoint: route === undefined ? unrouted : endpointOf(route),
     target: state.auditTarget ?? (match.kind === "route" ? targetOf(match.route, match.params) : ""),
-    actor: answer?.session?.principal ?? caller.principal,
+    actor: answer?.session?.principal ?? caller.principal ?? serviceActorOf(caller),
     origin: caller.origin,
     status,
     code: error?.code,
     always: answer?.session !== undefined || answer?.failure !== undefined,
   });
+}
+
+function serviceActorOf({ service }: Caller) {
+  return service && { userName: service.userName, userId: null, via: "service-account" };
 }
 
 /** Returns the ids in the path if they are valid, so that a token pasted there by mistake is not logged. */

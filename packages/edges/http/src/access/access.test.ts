@@ -156,7 +156,8 @@ describe("the inventory", () => {
     const { items } = (await (await ask(url, "GET /api/v1/inventory", asUser("ada"))).json()) as {
       items: { protocol: string; name: string; access: string }[];
     };
-    expect(items).toHaveLength(routes.length + sockets.length + 1);
+    // The other two are /mcp and a request between peers.
+    expect(items).toHaveLength(routes.length + sockets.length + 2);
     expect(items).toContainEqual({
       protocol: "rest",
       name: "DELETE /api/v1/nodes/{id}",

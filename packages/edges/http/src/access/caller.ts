@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { GatewayCaller, PresentedCredentials } from "@pi-controller/access";
+import type { Requester } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { ConnectionInfo } from "../http/connection-info.ts";
 import { cookieOf } from "./cookies.ts";
@@ -13,6 +14,8 @@ export interface Caller extends GatewayCaller {
   readonly oidcState: string | undefined;
   /** The browser's cookie names a session that has ended. */
   readonly staleSession: boolean;
+  /** Set in place of `principal` for a caller that is not a user, such as a pod. */
+  readonly service?: Requester;
 }
 
 /** An API token or a JWT (RFC 6750 section 2.1). The length limit is above that of our longest JWT. */
@@ -28,7 +31,11 @@ const BEARER = /^Bearer +([A-Za-z0-9._~+/-]{1,8192}=*)$/i;
 export function presentedCredentials(
   headers: Pick<IncomingHttpHeaders, "authorization" | "cookie">,
   sessionCookie: string,
-  { clientCertificate, unixUser }: Pick<ConnectionInfo, "clientCertificate" | "unixUser">,
+  {
+    clientCertificate,
+    clientCertificateDer,
+    unixUser,
+  }: Pick<ConnectionInfo, "clientCertificate" | "clientCertificateDer" | "unixUser">,
 ): PresentedCredentials {
   const session = cookieOf(headers.cookie, sessionCookie);
   const bearer = bearerOf(headers.authorization);
@@ -37,11 +44,13 @@ export function presentedCredentials(
   }
   return {
     ...(clientCertificate === undefined ? {} : { clientCertificate }),
+    ...(clientCertificateDer === undefined ? {} : { clientCertificateDer }),
     ...(unixUser === undefined ? {} : { unixUser }),
   };
 }
 
-function bearerOf(header: string | undefined): string | undefined {
+/** @throws MeshError UNAUTHENTICATED for a malformed header */
+export function bearerOf(header: string | undefined): string | undefined {
   if (header === undefined) return undefined;
   const token = BEARER.exec(header)?.[1];
   if (token !== undefined) return token;

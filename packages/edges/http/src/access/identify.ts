@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Endpoint, Gateway, PresentedCredentials } from "@pi-controller/access";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { RequestOrigin } from "@pi-controller/trust";
-import { connectionInfo } from "../http/connection-info.ts";
+import { connectionInfo, type RequestHead } from "../http/connection-info.ts";
 import { type Caller, presentedCredentials } from "./caller.ts";
 import { cookieNames, cookieOf } from "./cookies.ts";
 
@@ -53,7 +53,7 @@ function oidcStateOf(request: IncomingMessage, name: string): string | undefined
 }
 
 /** An unauthenticated caller, known only by address. */
-export function strangerOf(request: IncomingMessage, correlationId: string): Caller {
+export function strangerOf(request: RequestHead, correlationId: string): Caller {
   const { secure, remoteAddress, pathPrefix = "" } = connectionInfo(request);
   const origin: RequestOrigin = {
     address: remoteAddress,

@@ -90,7 +90,10 @@ describe("over TLS", () => {
     const asked = await send(`${url}/api/v1/session`, { client });
     expect(JSON.parse(asked.text)).toMatchObject({ principal: { via: "client-certificate" } });
     const fingerprint = new X509Certificate(client.cert).fingerprint256.replaceAll(":", "").toLowerCase();
-    expect(security.presented.at(-1)).toEqual({ clientCertificate: fingerprint });
+    expect(security.presented.at(-1)).toEqual({
+      clientCertificate: fingerprint,
+      clientCertificateDer: new X509Certificate(client.cert).raw,
+    });
     expect((await send(`${url}/api/v1/nodes`)).status).toBe(401);
   });
 

@@ -30,16 +30,22 @@ function checkBodyHeaders({ headers }: IncomingMessage, maxBytes: number): void 
   if (Number(length) > maxBytes) throw bodyTooLarge(maxBytes);
 }
 
-export function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
+/** Accounts for a chunk that is kept in memory. @returns the reason if there is no room for it */
+export type HoldBytes = (bytes: number) => MeshError | undefined;
+
+/** @throws HttpRejection 413; MeshError CANCELLED if the client disconnected; the refusal of `hold` */
+export function readBytes(request: IncomingMessage, maxBytes: number, hold?: HoldBytes): Promise<Buffer> {
   // Not `for await`: leaving such a loop early destroys the socket, and the client would never see the 413.
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
+    let refusal: MeshError | undefined;
     request.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
-      if (bytes > maxBytes) {
+      refusal ??= bytes > maxBytes ? bodyTooLarge(maxBytes) : hold?.(chunk.length);
+      if (refusal !== undefined) {
         chunks.length = 0;
-        reject(bodyTooLarge(maxBytes));
+        reject(refusal);
       } else {
         chunks.push(chunk);
       }
@@ -113,7 +119,7 @@ async function* contentOf(request: IncomingMessage, options: UploadOptions): Asy
   atEnd();
 }
 
-const bodyTooLarge = (maxBytes: number) =>
+export const bodyTooLarge = (maxBytes: number) =>
   new HttpRejection(413, "INVALID_ARGUMENT", `The body is larger than ${maxBytes} bytes`);
 
 const unsupportedMediaType = (found: string) =>

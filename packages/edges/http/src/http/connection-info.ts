@@ -5,6 +5,9 @@ import type { Arrival } from "@pi-controller/procedures";
 import { isLoopback, normalIp, plainAddress } from "@pi-controller/runtime";
 import { addressFilter } from "@pi-controller/trust";
 
+/** The part of a request that tells who sent it, in HTTP/1.1 and HTTP/2 alike. */
+export type RequestHead = Pick<IncomingMessage, "socket" | "headers">;
+
 /** How a request reached this peer. */
 export interface ConnectionInfo {
   /** Over TLS. */
@@ -21,6 +24,8 @@ export interface ConnectionInfo {
    * issuer and validity must still be checked, by this fingerprint.
    */
   readonly clientCertificate?: string | undefined;
+  /** The client certificate itself, from which its login key is derived. Never log it. */
+  readonly clientCertificateDer?: Uint8Array | undefined;
   /** The user at the other end of the local Unix socket; undefined for other connections. */
   readonly unixUser?: string;
 }
@@ -37,7 +42,7 @@ export function noteOpened(socket: Socket, atMs: number): void {
 }
 
 /** Describes a request's connection, for procedures that check whether this node is still reachable. */
-export function arrivalOf(request: IncomingMessage): Arrival {
+export function arrivalOf(request: RequestHead): Arrival {
   const isIndirect = replaced.has(request) || connectionInfo(request).loopback;
   return { connectedMs: opened.get(request.socket) ?? 0, isIndirect };
 }
@@ -58,8 +63,13 @@ export function connectionInfo(request: Pick<IncomingMessage, "socket">): Connec
   if (remembered !== undefined) return remembered;
   const tls = isTls(socket) ? socket : undefined;
   const ends = endsOf(socket);
-  const clientCertificate = tls?.getPeerX509Certificate()?.fingerprint256.replaceAll(":", "").toLowerCase();
-  const info: ConnectionInfo = { secure: tls !== undefined, ...ends, clientCertificate };
+  const certificate = tls?.getPeerX509Certificate();
+  const info: ConnectionInfo = {
+    secure: tls !== undefined,
+    ...ends,
+    clientCertificate: certificate?.fingerprint256.replaceAll(":", "").toLowerCase(),
+    clientCertificateDer: certificate?.raw,
+  };
   if (ends.remoteAddress !== "") known.set(socket, info);
   return info;
 }
@@ -110,15 +120,15 @@ export function proxyFilter(networks: readonly string[]): (address: string) => b
  * Applies a proxy's forwarding headers to a request. Any proxy on this machine may claim that the client used TLS, because a
  * lie only changes its own cookies. Only trusted proxies may name the client's address, which the audit log and the limits use.
  */
-export function applyProxyHeaders(request: IncomingMessage, isProxy: (address: string) => boolean): void {
+export function applyProxyHeaders(request: RequestHead, isProxy: (address: string) => boolean): void {
   const { headers } = request;
   const protocol = lastOf(headers["x-forwarded-proto"])?.toLowerCase();
   if (protocol === undefined && headers["x-forwarded-for"] === undefined) return;
   const direct = connectionInfo(request);
   const isTrusted = isProxy(direct.remoteAddress);
   if (!isTrusted && !direct.loopback) return;
-  // Both identify the proxy, not its client.
-  const { clientCertificate: _certificate, unixUser: _user, ...shown } = direct;
+  // These identify the proxy, not its client.
+  const { clientCertificate: _certificate, clientCertificateDer: _der, unixUser: _user, ...shown } = direct;
   // Traefik reports `wss` for a WebSocket.
   const secure = direct.secure || protocol === "https" || protocol === "wss";
   const client = isTrusted && {

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { notLoggedIn } from "@pi-controller/access";
+import { Readable } from "node:stream";
+import { notLoggedIn } from "@pi-controller/access/errors";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
@@ -9,10 +10,10 @@ import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
 import { createRouter, parseTarget } from "../routes/router.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
-import { hasNoBody, openUpload, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
+import { bodyTooLarge, hasNoBody, openUpload, readBytes, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
 import { arrivalOf } from "./connection-info.ts";
 import { isRead, stateOf } from "./middleware.ts";
-import { methodNotAllowed } from "./problem.ts";
+import { clientGone, methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
 /** Matches a request to a route. An unknown path is reported later, after the access checks. */
@@ -55,6 +56,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
     const asksForPassword = () => isBodyRead && caller.principal !== undefined && takesPassword(route);
     const answer = await withPasswordField(asksForPassword, () =>
       route.answer({
+        method: ctx.method,
         params,
         query: target.query,
         async readBody() {
@@ -63,6 +65,16 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
           const body = hasNoBody(ctx.req) && route.bodyOptional ? {} : await readJsonBody(ctx.req, maxBytes);
           recheck(caller);
           isBodyRead = true;
+          return body;
+        },
+        async readBytes(maxBytes, hold) {
+          if (hasNoBody(ctx.req)) return new Uint8Array();
+          if (Number(ctx.headers["content-length"] ?? 0) > maxBytes) throw bodyTooLarge(maxBytes);
+          // A request that has been destroyed emits no more events.
+          if (ctx.req.destroyed) throw clientGone();
+          sendContinue(ctx);
+          const body = await readBytes(ctx.req, maxBytes, hold);
+          recheck(caller);
           return body;
         },
         openUpload() {
@@ -75,6 +87,8 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
         ifNoneMatch: ctx.headers["if-none-match"],
         // Node joins the values of a repeated header, and the schema rejects the result.
         idempotencyKey: ctx.headers["idempotency-key"]?.toString(),
+        rawHeaders: ctx.headers,
+        closeSignal: () => closeSignalOf(ctx),
         elapsedMs: () => clock.monotonic() - state.startedMs,
         target: ctx.req.url ?? "",
         caller,
@@ -106,6 +120,16 @@ async function withPasswordField(
     const fields = [{ field: "password", message: error.message }];
     throw new MeshError(error.code, error.message, { ...error.details, fields, cause: error });
   }
+}
+
+/** Shared, because creating an exception for each response takes a twentieth of a relayed call's time. */
+const RESPONSE_CLOSED = new DOMException("The response has been closed", "AbortError");
+
+function closeSignalOf({ res }: Context): AbortSignal {
+  if (res.closed) return AbortSignal.abort();
+  const closed = new AbortController();
+  res.once("close", () => closed.abort(RESPONSE_CLOSED));
+  return closed.signal;
 }
 
 /** Sends `100 Continue` to a client that waits for it, as curl does for large bodies (RFC 9110 section 10.1.1). */
@@ -144,13 +168,18 @@ function send(ctx: Context, route: Route, { status, body, headers = {} }: RouteA
   ctx.set({ ...dataHeaders, ...headers });
   ctx.status = status;
   const kind = route.answers[status]?.body;
-  if (kind === null || kind === undefined) {
+  if (route.isRelay === true && body instanceof Uint8Array) {
+    // Koa sends only a Buffer as bytes, and keeps a content type that is already set.
+    ctx.body = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+    // The length of the empty body would be wrong for the resource.
+    if (ctx.method === "HEAD") ctx.body = Readable.from([]);
+  } else if (kind === null || kind === undefined) {
     ctx.body = null;
     // Koa turns an empty body into 204 unless the status is set again.
     ctx.status = status;
   } else if (typeof kind === "string") {
     ctx.body = body;
-    ctx.set("content-type", kind);
+    ctx.set("content-type", headers["content-type"] ?? kind);
   } else {
     ctx.body = JSON.stringify(body);
     ctx.set("content-type", "application/json; charset=utf-8");

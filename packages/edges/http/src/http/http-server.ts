@@ -29,7 +29,9 @@ export class HttpServer {
     this.#components = components;
     this.#options = options;
     this.#arrivals = new Arrivals({ clock }, options.limits);
-    this.#tls = tls && new TlsTerminator({ source: tls, logger }, options.limits);
+    const { handshakeTimeoutMs } = options.limits;
+    const offersHttp2 = components.onHttp2 !== undefined;
+    this.#tls = tls && new TlsTerminator({ source: tls, logger }, { handshakeTimeoutMs, offersHttp2 });
     this.#parser = new RequestParser(components, options);
   }
 
@@ -89,7 +91,7 @@ export class HttpServer {
   }
 
   #accept(socket: Socket): void {
-    const { clock, logger, requestFilter } = this.#components;
+    const { clock, logger, onHttp2, requestFilter } = this.#components;
     const openedMs = clock.monotonic();
     logErrors(logger, socket, "A connection failed");
     const { remoteAddress, loopback } = endsOf(socket);
@@ -103,7 +105,8 @@ export class HttpServer {
     const serve = (topLayer: Socket) => {
       this.#arrivals.settle(socket);
       noteOpened(topLayer, openedMs);
-      this.#parser.accept(topLayer);
+      if ("alpnProtocol" in topLayer && topLayer.alpnProtocol === "h2") onHttp2?.(topLayer);
+      else this.#parser.accept(topLayer);
     };
     onFirstByte(socket, (isTls) => {
       if (isTls && this.#tls !== undefined) this.#tls.accept(socket, serve);

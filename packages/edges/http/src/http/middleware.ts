@@ -83,9 +83,11 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
 
 export function filterRequests(requestFilter: RequestFilter): Middleware {
   return async (ctx, next) => {
+    const { match } = stateOf(ctx);
+    const traffic = match.kind === "route" && match.route.isRelay === true ? "relay" : "api";
     // Reads need no origin check: without CORS, other pages cannot see the response.
-    requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx));
-    await requestFilter.run(next);
+    requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx), traffic);
+    await requestFilter.run(next, traffic);
   };
 }
 

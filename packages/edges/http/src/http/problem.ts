@@ -93,6 +93,8 @@ export function answerOnSocket(socket: Duplex, { problem, headers }: ProblemAnsw
 
 /** The client's correlation id if it is valid, otherwise a new one. */
 export function correlationIdOf(header: string | readonly string[] | undefined, random: Random): string {
+  // A failed parse is slow, and most requests have no such header.
+  if (header === undefined) return newCorrelationId(random);
   const given = correlationIdSchema.safeParse(header);
   return given.success ? given.data : newCorrelationId(random);
 }

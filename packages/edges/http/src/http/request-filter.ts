@@ -2,12 +2,15 @@ import type { IncomingMessage } from "node:http";
 import { type Clock, RateLimiter, senderOf } from "@pi-controller/runtime";
 import { MeshError, requireNoWait } from "@pi-controller/schema";
 import type { ApiSettings } from "../options.ts";
-import { clientFilter, connectionInfo, proxyFilter } from "./connection-info.ts";
+import { clientFilter, connectionInfo, proxyFilter, type RequestHead } from "./connection-info.ts";
 import { createHostCheck, isSameOrigin } from "./host-check.ts";
 
 type Options = Pick<ApiSettings, "hosts" | "hostNames" | "allowedNetworks" | "trustedProxies" | "limits">;
 
 const BUSY_RETRY_MS = 1_000;
+
+/** Each kind of traffic has its own limits on rate and concurrency. */
+type Traffic = "api" | "relay";
 
 export type RequestFilter = ReturnType<typeof createRequestFilter>;
 
@@ -21,8 +24,12 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
   const isOurHost = createHostCheck(options.hosts, options.hostNames);
   const isAllowed = clientFilter(options.allowedNetworks ?? []);
   const isProxy = proxyFilter(options.trustedProxies ?? []);
-  const rate = new RateLimiter({ perSecond: requestsPerSecond, burst, maxSenders });
-  let inFlight = 0;
+  const { maxRelaysInFlight, maxRequestsInFlight, relaysPerSecond } = options.limits;
+  const rates: Record<Traffic, RateLimiter> = {
+    api: new RateLimiter({ perSecond: requestsPerSecond, burst, maxSenders }),
+    relay: new RateLimiter({ perSecond: relaysPerSecond, burst: 2 * relaysPerSecond, maxSenders }),
+  };
+  const freeSlots: Record<Traffic, number> = { api: maxRequestsInFlight, relay: maxRelaysInFlight };
 
   /** Whether a client may connect, checked before a byte is read. @param address normalized */
   function allowsAddress(address: string): boolean {
@@ -30,13 +37,13 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED if the address exceeds its rate, PERMISSION_DENIED for a foreign host name */
-  function admitTarget(request: IncomingMessage): void {
+  function admitTarget(request: RequestHead, traffic: Traffic = "api"): void {
     const { remoteAddress, localAddress } = connectionInfo(request);
     // The address of a client behind a proxy is known only now.
     if (!isAllowed(remoteAddress)) {
       throw new MeshError("PERMISSION_DENIED", "Access from your address is not allowed");
     }
-    const waitMs = rate.take(senderOf(remoteAddress), clock.monotonic());
+    const waitMs = rates[traffic].take(senderOf(remoteAddress), clock.monotonic());
     requireNoWait(waitMs, "Too many requests from this address");
     const { host } = request.headers;
     if (!isOurHost(host, localAddress)) {
@@ -49,8 +56,8 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
    * @param sameOriginOnly whether a page of another origin must be refused
    * @throws MeshError RESOURCE_EXHAUSTED, PERMISSION_DENIED
    */
-  function admit(request: IncomingMessage, sameOriginOnly: boolean): void {
-    admitTarget(request);
+  function admit(request: IncomingMessage, sameOriginOnly: boolean, traffic: Traffic = "api"): void {
+    admitTarget(request, traffic);
     const { host, origin, "sec-fetch-site": site } = request.headers;
     const { secure } = connectionInfo(request);
     if (sameOriginOnly && !isSameOrigin(origin, host, { secure, site })) {
@@ -59,17 +66,17 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
   }
 
   /** Runs `handle` unless too many requests are in flight. @throws MeshError RESOURCE_EXHAUSTED */
-  async function run(handle: () => Promise<void>): Promise<void> {
-    if (inFlight >= options.limits.maxRequestsInFlight) {
+  async function run(handle: () => Promise<void>, traffic: Traffic = "api"): Promise<void> {
+    if (freeSlots[traffic] <= 0) {
       throw new MeshError("RESOURCE_EXHAUSTED", "This node is overloaded: try again in a moment", {
         retryAfterMs: BUSY_RETRY_MS,
       });
     }
-    inFlight += 1;
+    freeSlots[traffic] -= 1;
     try {
       await handle();
     } finally {
-      inFlight -= 1;
+      freeSlots[traffic] += 1;
     }
   }
 

@@ -28,6 +28,8 @@ export interface ServerComponents {
   readonly onRequest: RequestListener;
   /** @throws MeshError to refuse the WebSocket */
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+  /** Takes over a TLS connection that has negotiated HTTP/2. Without it, only HTTP/1.1 is offered. */
+  readonly onHttp2?: ((socket: Socket) => void) | undefined;
 }
 
 type Options = Pick<ApiSettings, "plainHttp" | "hsts" | "limits">;

@@ -23,13 +23,19 @@ interface Components {
   readonly logger: Logger;
 }
 
+interface Options {
+  readonly handshakeTimeoutMs: number;
+  /** Accept clients that speak only HTTP/2, as gRPC clients do. */
+  readonly offersHttp2: boolean;
+}
+
 /**
  * Terminates TLS 1.3 (RFC 8446) on sockets that are already accepted. A renewed certificate applies to new connections only.
  * Node's TLS module is loaded with the first connection, because it takes 5 MB and many peers get no request for weeks.
  */
 export class TlsTerminator {
   readonly #components: Components;
-  readonly #handshakeTimeoutMs: number;
+  readonly #options: Options;
   readonly #subscriptions = new Subscriptions();
   /** Handshakes in progress, by addresses and ports, because a TLS socket does not expose the socket that it wraps. */
   readonly #waiting = new Map<string, (socket: TLSSocket) => void>();
@@ -39,9 +45,9 @@ export class TlsTerminator {
   /** Is handed its connections, and never listens. Undefined until the first one. */
   #server: Promise<Server> | undefined;
 
-  constructor(components: Components, options: { readonly handshakeTimeoutMs: number }) {
+  constructor(components: Components, options: Options) {
     this.#components = components;
-    this.#handshakeTimeoutMs = options.handshakeTimeoutMs;
+    this.#options = options;
   }
 
   start(): void {
@@ -128,8 +134,9 @@ export class TlsTerminator {
       ...(ca === undefined ? {} : { ca }),
       minVersion: "TLSv1.3",
       maxVersion: "TLSv1.3",
-      ALPNProtocols: ["http/1.1"],
-      handshakeTimeout: this.#handshakeTimeoutMs,
+      // The server's order decides, so browsers, curl and proxies, which offer both, get HTTP/1.1.
+      ALPNProtocols: this.#options.offersHttp2 ? ["http/1.1", "h2"] : ["http/1.1"],
+      handshakeTimeout: this.#options.handshakeTimeoutMs,
       // With `ca`, browsers offer only certificates under the mesh's root, and do not prompt users who have none.
       requestCert: ca !== undefined,
       // The client is authenticated for each request, by the certificate's fingerprint.

@@ -1,6 +1,7 @@
 import type { Gateway, SecurityUseCases } from "@pi-controller/access";
 import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
+import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Health } from "@pi-controller/schema";
 import type { Caller } from "../access/caller.ts";
@@ -18,6 +19,8 @@ import {
 import { downloadRoute, uploadRoute } from "./file-routes.ts";
 import { certificateRoutes, healthAccess, healthRoutes, peerRoutes } from "./peer-routes.ts";
 import { procedureRoutes } from "./procedure-routes.ts";
+import { protoRoutes } from "./proto-routes.ts";
+import { relayRoutes } from "./relay-routes.ts";
 import type { Route } from "./route.ts";
 import { oidcRoutes, sessionRoutes, terminalLoginRoutes } from "./session-routes.ts";
 
@@ -31,8 +34,11 @@ export interface RouteComponents {
   readonly installation: InstallationPort;
   readonly downloads?: readonly DownloadImplementation[];
   readonly uploads?: readonly UploadImplementation[];
+  readonly relays?: readonly RelayImplementation[];
   /** The procedures of all features. */
   readonly procedures: Procedures;
+  /** Loads the text of the gRPC edge's .proto files, by file name. */
+  readonly protoFiles?: () => Promise<Readonly<Record<string, string>>>;
   /** The request methods and gossip topics of this peer, for the inventory. */
   readonly peerProtocols?: () => readonly PeerProtocol[];
 }
@@ -52,6 +58,8 @@ export function createRoutes(
     return document;
   };
   const routes: readonly Route[] = [
+    // First, because the router searches in order, and these get the most requests.
+    ...relayRoutes(components.relays ?? [], gateway),
     ...procedureRoutes(procedures, gateway).flatMap((each) =>
       // The released API also accepts a batch by PUT, like a single write.
       each.operationId === "writeGpioBatch"
@@ -59,6 +67,7 @@ export function createRoutes(
         : [each],
     ),
     ...peerRoutes({ metricsText: options.metricsText, openApi }),
+    ...protoRoutes(components.protoFiles ?? (async () => ({}))),
     ...healthRoutes(health, maySeeChecks),
     ...sessionRoutes(security),
     ...terminalLoginRoutes(security.terminalLogins),

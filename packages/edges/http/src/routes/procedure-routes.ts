@@ -39,11 +39,17 @@ export function procedureRoutes(
 
 function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Gateway): Route {
   const spec = specOf(definition, http);
-  const queryTypes = typesOf(spec.query);
+  // Found on first use, like `bodyOptional`: doing so for every route would slow the peer's start.
+  let queryTypes: Fields | undefined;
   const success = successOf(definition.output, http);
   return {
     ...spec,
+    get bodyOptional() {
+      // A PUT replaces its object, so a missing body is a mistake.
+      return http.method === "POST" && spec.body?.safeParse({}).success === true ? true : undefined;
+    },
     async answer(request) {
+      queryTypes ??= typesOf(spec.query);
       const input = await inputOf(request, spec, queryTypes);
       let facts: CallFacts = {};
       const output = await gateway.dispatch(request.caller, definition, input, {
@@ -115,8 +121,6 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
     query: hasBody ? undefined : others,
     body,
-    // A PUT replaces its object, so a missing body is a mistake.
-    bodyOptional: method === "POST" && body?.safeParse({}).success === true ? true : undefined,
     headers: headersOf(definition, method),
     answers: answersOf(definition, http),
     errors: definition.errors ?? (effect === "read" ? READ_ERRORS : WRITE_ERRORS),

@@ -1,9 +1,13 @@
-import { type Acting, type Endpoint, notLoggedIn, type Principal } from "@pi-controller/access";
+import type { IncomingHttpHeaders } from "node:http";
+import type { Acting, Endpoint, Principal } from "@pi-controller/access";
+import { notLoggedIn } from "@pi-controller/access/errors";
 import type { Arrival, Right } from "@pi-controller/procedures";
+import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type ErrorCode, type MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Caller } from "../access/caller.ts";
+import type { HoldBytes } from "../http/body.ts";
 
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
 
@@ -25,6 +29,10 @@ export interface RouteSpec {
   readonly method: Method;
   /** With parameters in braces, such as `/api/v1/nodes/{id}`. */
   readonly path: string;
+  /** Also matches every other method, and every path below this one. */
+  readonly isPrefix?: true | undefined;
+  /** Passes bytes to a user's program, and answers with that program's status and body. */
+  readonly isRelay?: true;
   readonly operationId: string;
   /** The OpenAPI tag, such as `nodes`. */
   readonly tag: string;
@@ -71,15 +79,21 @@ export interface RouteAnswer {
 
 /** An authorized request whose input has not been validated. */
 export interface RawRequest {
+  readonly method: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Readonly<Record<string, unknown>>;
   readonly readBody: () => Promise<unknown>;
+  /** Reads a body of any type, as it was sent. */
+  readonly readBytes: (maxBytes: number, hold: HoldBytes) => Promise<Uint8Array>;
   /** Streams the body of a route with `upload`. */
   readonly openUpload: () => UploadedFile;
   readonly ifMatch: string | undefined;
   readonly ifNoneMatch: string | undefined;
   /** The `Idempotency-Key` header, unparsed. */
   readonly idempotencyKey: string | undefined;
+  readonly rawHeaders: IncomingHttpHeaders;
+  /** Creates a signal that aborts once the response has been sent, or the client has disconnected. */
+  readonly closeSignal: () => AbortSignal;
   /** Time since the request arrived. */
   readonly elapsedMs: () => number;
   /** The target from the request line. */
@@ -91,6 +105,7 @@ export interface RawRequest {
 }
 
 export interface Route extends RouteSpec {
+  readonly identifyService?: RelayImplementation["identifyService"];
   /** Validates the request, and answers it. @throws MeshError */
   answer(request: RawRequest): Promise<RouteAnswer>;
 }

@@ -40,9 +40,16 @@ export function createRouter(routes: readonly Route[]): (method: string, path: s
     const segments = path.split("/");
     const allowed = new Set<Method | "HEAD">();
     for (const { route, pattern } of patterns) {
-      const params = paramsOf(pattern, segments);
+      const params = paramsOf(
+        pattern,
+        route.isPrefix === true ? segments.slice(0, pattern.length) : segments,
+      );
       if (params === undefined) continue;
-      if (route.method === method || (route.method === "GET" && method === "HEAD")) {
+      if (
+        route.isPrefix === true ||
+        route.method === method ||
+        (route.method === "GET" && method === "HEAD")
+      ) {
         return { kind: "route", route, params };
       }
       allowed.add(route.method);

@@ -44,6 +44,11 @@ export function eventStreams(events: EventReader, self: () => NodeId): StreamSou
   };
 }
 
+/** Where an event stream writes: a WebSocket, or a gRPC call. */
+interface EventLine extends Pick<StreamLine, "fail" | "isOpen" | "unsent"> {
+  send(message: EventStreamMessage): void;
+}
+
 /** Events per read, and so the most that waits in memory for one client. */
 const BATCH = 64;
 
@@ -51,8 +56,8 @@ const BATCH = 64;
  * Sends events to one client. It reads the log at the client's pace, so a slow client costs no memory. If events are deleted
  * before they are sent, the client is told how many it missed.
  */
-function eventStream(
-  line: StreamLine,
+export function eventStream(
+  line: EventLine,
   events: EventReader,
   { node, query }: { readonly node: NodeId; readonly query: EventStreamQuery },
 ): Omit<Stream, "closed"> {

@@ -20,12 +20,14 @@ export interface Stream {
   start(): void;
   /** Called when sent data has left this process, so there may be room for more. */
   drained(): void;
+  /** Takes a message from the client. Left out if the protocol has none. */
+  receive?(message: Buffer): void;
   /** The message to send after a period of silence. */
   heartbeat(): object;
   closed(): void;
 }
 
-/** The protocol has no client messages, so a client that sends this many is disconnected. */
+/** If the protocol has no client messages, a client that sends this many is disconnected. */
 const MAX_CLIENT_MESSAGES = 8;
 /** How long a client may take to answer a close. */
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -58,7 +60,7 @@ export class StreamLine {
   start(stream: Stream): void {
     const { socket } = this.#components;
     this.#stream = stream;
-    socket.on("message", () => this.#receive());
+    socket.on("message", (message: Buffer) => this.#receive(message));
     socket.on("pong", () => this.#heard());
     socket.on("close", () => {
       this.#pingTimer.cancel();
@@ -95,6 +97,16 @@ export class StreamLine {
       this.#unsent -= 1;
       this.#stream?.drained();
     });
+  }
+
+  /** Stops reading from the client. Messages that have already arrived are still delivered. */
+  pause(): void {
+    this.#components.socket.pause();
+  }
+
+  resume(): void {
+    const { socket } = this.#components;
+    if (socket.isPaused) socket.resume();
   }
 
   /** Ends the stream if the client has lost its right to it. */
@@ -140,7 +152,13 @@ export class StreamLine {
     this.#silentHeartbeats = 0;
   }
 
-  #receive(): void {
+  #receive(message: Buffer): void {
+    if (this.#stream?.receive !== undefined) {
+      // A pong may be queued behind many requests.
+      this.#heard();
+      this.#stream.receive(message);
+      return;
+    }
     this.#clientMessages += 1;
     if (this.#clientMessages === MAX_CLIENT_MESSAGES) {
       this.#components.socket.close(1008, "This stream does not accept messages");

@@ -27,6 +27,8 @@ export interface StreamRequest {
 export interface StreamSource {
   readonly path: string;
   readonly access: Right;
+  /** Its clients send messages. */
+  readonly takesRequests?: true;
   /** @throws MeshError INVALID_ARGUMENT for an invalid query */
   open(line: StreamLine, request: StreamRequest): Stream;
 }
@@ -39,8 +41,9 @@ interface Components {
 
 type Options = Pick<ApiLimits, "maxStreams" | "maxStreamsPerAddress" | "streamHeartbeatMs">;
 
-/** Clients have nothing to send, so a larger message ends the connection. */
+/** A larger message ends the connection. Most clients have nothing to send. */
 const MAX_CLIENT_MESSAGE_BYTES = 256;
+const MAX_REQUEST_BYTES = 64 * 1024;
 /** Time allowed for the closing handshake when the peer stops. */
 const GOODBYE_MS = 1_000;
 
@@ -49,12 +52,8 @@ export type StreamSockets = ReturnType<typeof streamSockets>;
 /** Manages all open WebSockets, with limits in total and per address. */
 export function streamSockets({ sources, clock, logger }: Components, options: Options) {
   const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = options;
-  const server = new WebSocketServer({
-    noServer: true,
-    clientTracking: false,
-    maxPayload: MAX_CLIENT_MESSAGE_BYTES,
-    perMessageDeflate: false,
-  });
+  const oneWay = serverFor(MAX_CLIENT_MESSAGE_BYTES);
+  const twoWay = serverFor(MAX_REQUEST_BYTES);
   const lines = new Map<StreamLine, { readonly path: string; readonly address: string }>();
   const sockets = new Set<WebSocket>();
 
@@ -92,7 +91,7 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
     request: StreamRequest,
     objection: () => MeshError | undefined,
   ): void {
-    take(handshake, (socket, address) => {
+    take(source.takesRequests === true ? twoWay : oneWay, handshake, (socket, address) => {
       expectRoom(address);
       const line = new StreamLine({ socket, clock, logger }, { heartbeatMs, objection });
       const opened = source.open(line, request);
@@ -104,12 +103,13 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
 
   /** Completes the handshake only to report a refusal with a close code. */
   function refuse(handshake: Handshake, error: MeshError): void {
-    take(handshake, () => {
+    take(oneWay, handshake, () => {
       throw error;
     });
   }
 
   function take(
+    server: WebSocketServer,
     { request, connection, head }: Handshake,
     open: (socket: WebSocket, address: string) => void,
   ): void {
@@ -135,4 +135,8 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
   }
 
   return { sources, size, stop, recheck, accept, refuse };
+}
+
+function serverFor(maxPayload: number): WebSocketServer {
+  return new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, perMessageDeflate: false });
 }

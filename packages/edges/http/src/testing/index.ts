@@ -1,2 +1,6 @@
-export { memoryProcedures } from "./memory-procedures.ts";
-export { MemorySecurity } from "./memory-security.ts";
+export { memorySetup } from "./memory-acts.ts";
+export { memoryComponents } from "./memory-components.ts";
+export { MemoryEvents } from "./memory-events.ts";
+export { localDispatcher, memoryProcedures } from "./memory-procedures.ts";
+export { bearerOf, MemorySecurity, type UserName } from "./memory-security.ts";
+export { nodeId } from "./samples.ts";

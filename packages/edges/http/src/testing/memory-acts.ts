@@ -18,11 +18,14 @@ import {
   userView,
 } from "./security-samples.ts";
 
-type Acts = Pick<SecurityUseCases, "users" | "apiTokens" | "enrolment" | "certificates" | "terminalLogins">;
+type Acts = Pick<
+  SecurityUseCases,
+  "users" | "apiTokens" | "enrolment" | "certificates" | "terminalLogins" | "oidcProviders"
+>;
 
 /** What asks for the acting user's password again. */
 export function memoryActs(): Acts {
-  return { users: memoryUsers(), apiTokens, terminalLogins, enrolment, certificates };
+  return { users: memoryUsers(), apiTokens, terminalLogins, enrolment, certificates, oidcProviders };
 }
 
 /** Fake setup that accepts `SETUP_CODE`. A wrong code locks the sender out. */
@@ -180,5 +183,25 @@ const certificates: SecurityUseCases["certificates"] = {
   async revokeClientCertificate(fingerprint, confirmation) {
     confirm(confirmation);
     expectId(fingerprint, FINGERPRINT);
+  },
+};
+
+const oidcProvider = {
+  id: TOKEN_ID,
+  issuer: "https://provider.example",
+  clientId: "pi-controller",
+  state: "trusted",
+  updatedAt: "2026-11-21T10:00:00.000Z",
+} as const;
+
+const oidcProviders: SecurityUseCases["oidcProviders"] = {
+  list: () => [oidcProvider],
+  async trust(confirmation) {
+    confirm(confirmation);
+    return oidcProvider;
+  },
+  async revoke(id, confirmation) {
+    confirm(confirmation);
+    expectId(id, TOKEN_ID);
   },
 };

@@ -61,6 +61,7 @@ export class MemorySecurity implements SecurityUseCases {
   readonly apiTokens = this.#acts.apiTokens;
   readonly terminalLogins = this.#acts.terminalLogins;
   readonly enrolment = this.#acts.enrolment;
+  readonly oidcProviders = this.#acts.oidcProviders;
   readonly certificates = this.#acts.certificates;
 
   readonly authenticator = {

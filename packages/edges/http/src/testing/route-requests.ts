@@ -26,6 +26,8 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /api/v1/events": { path: "/api/v1/events" },
   "GET /api/v1/mesh": { path: "/api/v1/mesh" },
   "GET /api/v1/openapi.json": { path: "/api/v1/openapi.json" },
+  "GET /api/v1/protos": { path: "/api/v1/protos" },
+  "GET /api/v1/protos/{fileName}": { path: "/api/v1/protos/common.proto" },
   "GET /healthz": { path: "/healthz" },
   "GET /readyz": { path: "/readyz" },
   "GET /metrics": { path: "/metrics" },
@@ -72,6 +74,12 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /api/v1/roles": { path: "/api/v1/roles" },
   "PUT /api/v1/roles/{name}": { path: "/api/v1/roles/gardener", body: { rules, ...confirmation } },
   "POST /api/v1/roles/{name}/remove": { path: "/api/v1/roles/gardener/remove", body: confirmation },
+  "GET /api/v1/oidc-providers": { path: "/api/v1/oidc-providers" },
+  "POST /api/v1/oidc-providers/trust": { path: "/api/v1/oidc-providers/trust", body: confirmation },
+  "POST /api/v1/oidc-providers/{id}/revoke": {
+    path: `/api/v1/oidc-providers/${TOKEN_ID}/revoke`,
+    body: confirmation,
+  },
   "GET /api/v1/pending-nodes": { path: "/api/v1/pending-nodes" },
   "POST /api/v1/pending-nodes": { path: "/api/v1/pending-nodes", body: { address: "192.168.1.27" } },
   "POST /api/v1/pending-nodes/{id}/approve": {

@@ -5,6 +5,7 @@ import { type GpioUseCases, pinMetrics } from "@pi-controller/pins";
 import { MemoryGpio } from "@pi-controller/pins/testing";
 import type { Implementation, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
+import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import {
   type Clock,
@@ -55,6 +56,7 @@ interface Setting extends Partial<ApiOptions> {
   readonly tls?: SecureContextSource;
   readonly downloads?: readonly DownloadImplementation[];
   readonly uploads?: readonly UploadImplementation[];
+  readonly relays?: readonly RelayImplementation[];
   /** Beside those that each test has. */
   readonly more?: readonly Implementation[];
 }
@@ -73,6 +75,7 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
     pins,
     downloads = [],
     uploads = [],
+    relays = [],
     more = [],
     ...options
   } = setting;
@@ -93,8 +96,10 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
       security,
       identity: memoryIdentity,
       installation: memoryInstallation,
+      protoFiles: async () => ({ "common.proto": 'syntax = "proto3";\n' }),
       downloads,
       uploads,
+      relays,
       gateway,
       procedures,
       onTrustChange: (listener) => trust.on(listener),

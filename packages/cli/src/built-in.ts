@@ -1,10 +1,12 @@
 import { type CustomCommand, readArguments } from "@pi-controller/cli-kit";
 import { contextsCommand, discoverCommand, loginCommand, logoutCommand } from "./built-in/logins.ts";
+import { mcpCommand } from "./built-in/mcp.ts";
 import { statusCommand, versionCommand, whoamiCommand } from "./built-in/overview.ts";
 import { restoreCommand } from "./built-in/restore.ts";
 import { findNoun } from "./commands.ts";
 import { completionScript, shells } from "./completion/scripts.ts";
 import { featureCommands } from "./features.ts";
+import { pigpiodCommand } from "./pigpiod/command.ts";
 
 const completionCommand: CustomCommand = {
   summary: "Print the completion script for a shell",
@@ -21,6 +23,8 @@ const ownCommands: Readonly<Record<string, CustomCommand>> = {
   discover: discoverCommand,
   login: loginCommand,
   logout: logoutCommand,
+  mcp: mcpCommand,
+  pigpiod: pigpiodCommand,
   restore: restoreCommand,
   status: statusCommand,
   version: versionCommand,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { builtIn, builtInNames } from "./built-in.ts";
 import { commonOptions } from "./command-line.ts";
 import { commands, findCommand, nounOf, verbOf } from "./commands.ts";
 import { fieldsOf } from "./input/fields.ts";
@@ -20,8 +21,14 @@ describe("a command", () => {
     expect(findCommand(typed.split(" ")).procedure.name).toBe(name);
   });
 
+  it("that is written by hand is found, even if no procedure has its noun", () => {
+    expect(builtInNames().filter((name) => builtIn(...name.split(" "))?.name !== name)).toEqual([]);
+    expect(() => findCommand(["get", "object", "a"], builtInNames())).toThrow("as: pictl objects get");
+  });
+
   it("that does not exist is answered with those that do", () => {
     expect(() => findCommand(["klusters", "list"])).toThrow("Did you mean “clusters”?");
+    expect(() => findCommand(["apps"])).toThrow("Did you mean “deployments”?");
     expect(() => findCommand(["clusters", "paint"])).toThrow(/Choose one of: .*create/);
   });
 

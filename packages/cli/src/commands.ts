@@ -3,7 +3,7 @@ import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
-import { optionsOf } from "./features.ts";
+import { featureCommands, optionsOf } from "./features.ts";
 import { definitions } from "./loaded-features.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
@@ -31,15 +31,22 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ["view", "get"],
 ]);
 
+/** Names that the web UI uses, each mapped to the pictl command for the same thing. */
+const otherNames: ReadonlyMap<string, string> = new Map([
+  ["app", "deployments"],
+  ["apps", "deployments"],
+]);
+
 export interface FoundCommand {
   readonly procedure: Command;
   /** The arguments after the noun and the verb. */
   readonly words: readonly string[];
 }
 
-/** The first words of all generated commands, such as `clusters`. */
+/** The first words of all commands that have a verb, such as `clusters`. */
 export function nouns(): readonly string[] {
-  return [...new Set(commands.map(({ name }) => nounOf(name)))].toSorted();
+  const handWritten = [...featureCommands.keys()].flatMap((name) => name.split(" ").slice(0, -1));
+  return [...new Set([...commands.map(({ name }) => nounOf(name)), ...handWritten])].toSorted();
 }
 
 export function proceduresOf(noun: string): readonly Command[] {
@@ -66,7 +73,7 @@ export function findCommand(
   if (noun !== undefined) return commandWith(noun, second, rest, builtIns);
   const candidates = nouns().filter((known) => hasVerb(known, first));
   if (candidates.length === 0) {
-    const hint = didYouMean(first, [
+    const hint = didYouMean(otherNames.get(first) ?? first, [
       ...nouns(),
       ...builtIns,
       "get",
@@ -97,7 +104,8 @@ export function verbsOf(noun: string, builtIns: readonly string[]): readonly str
   const own = builtIns
     .filter((name) => name.startsWith(`${noun} `))
     .map((name) => name.slice(noun.length + 1));
-  return [...proceduresOf(noun).map(({ name }) => verbOf(name)), ...own].toSorted();
+  // A hand-written command replaces the generated one of the same name.
+  return [...new Set([...proceduresOf(noun).map(({ name }) => verbOf(name)), ...own])].toSorted();
 }
 
 function commandWith(
@@ -112,6 +120,7 @@ function commandWith(
   const list = verb === "get" && words.length === 0 ? withVerb(noun, "list") : undefined;
   const procedure = list ?? withVerb(noun, verb);
   if (procedure !== undefined) return { procedure, words };
+  if (verbs.includes(verb)) throw new UsageError(`Write this command as: pictl ${noun} ${verb}`);
   throw new UsageError(`${noun} has no “${verb}”.${didYouMean(verb, verbs)} ${choices}`);
 }
 

@@ -150,6 +150,23 @@ describe("a login", () => {
     expect(notes.at(-1)).toBe(`Log in again: pictl login ${url} --user mona\n`);
   });
 
+  it.each([
+    [401, "UNAUTHENTICATED", "The token is not valid"],
+    [403, "FAILED_PRECONDITION", "This node is not set up yet"],
+  ])("on a node that was revoked is not to be repeated there: %i", async (status, code, detail) => {
+    const { url } = await node(status, {
+      type: "about:blank",
+      title: "x",
+      status,
+      code,
+      detail,
+      correlationId: "1",
+    });
+    const { notes, terminal } = testTerminal();
+    await run(["get", "nodes"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
+    expect(notes.join("")).toMatch(/revoked.*: pictl login ADDRESS --user mona\n$/);
+  });
+
   it("to a mesh that is away says how to use another node", async () => {
     const { stop, url } = await node(200, {});
     await stop();

@@ -1,13 +1,17 @@
-import { MeshError } from "@pi-controller/schema";
+import { isSelfSignedError, MeshError } from "@pi-controller/schema";
 import type { Connection } from "./contexts.ts";
 
 const LOG_IN = "pictl login";
+/** A node's answer to a token that it does not know, which includes those that were created on a revoked node. */
+const UNKNOWN_TOKEN = "The token is not valid";
+/** The answer of a node that belongs to no mesh, such as a revoked one. */
+export const NOT_SET_UP = "This node is not set up yet";
 
 /** Whether the mesh is unreachable or the login is insufficient, as opposed to an error about a request or a password. */
 export function isConnectionError(error: unknown): error is MeshError {
   if (!(error instanceof MeshError)) return false;
   if (error.code === "UNAUTHENTICATED") return error.details.fields === undefined;
-  if (error.code === "PERMISSION_DENIED") return true;
+  if (error.code === "PERMISSION_DENIED" || error.message === NOT_SET_UP) return true;
   return error.code === "UNAVAILABLE" && error.cause !== undefined;
 }
 
@@ -18,11 +22,17 @@ export function addAdvice(error: MeshError, connection: Connection): MeshError {
   return new MeshError(error.code, `${error.message}\n${advice}`, { ...error.details, cause: error });
 }
 
-function adviceFor(
-  { code, message }: MeshError,
-  { socketPath, urls, userName }: Connection,
-): string | undefined {
-  if (code === "UNAUTHENTICATED") return `Log in again: ${LOG_IN} ${urls[0]} --user ${userName}`;
+function adviceFor(error: MeshError, { socketPath, urls, userName }: Connection): string | undefined {
+  const { code, message } = error;
+  const logInAt = (url = "ADDRESS") => `${LOG_IN} ${url} --user ${userName}`;
+  if (message === UNKNOWN_TOKEN) {
+    return `A login ends when the node on which it was made is revoked. Log in again on any member: ${logInAt()}`;
+  }
+  if (code === "UNAUTHENTICATED") return `Log in again: ${logInAt(urls[0])}`;
+  if (message === NOT_SET_UP || isSelfSignedError(error)) {
+    if (socketPath !== undefined) return undefined;
+    return `The node may have been revoked, or have left the mesh. Log in on another node: ${logInAt(urls[1])}`;
+  }
   if (code !== "PERMISSION_DENIED")
     return `Is the mesh on, and this computer in its network? To use another node: ${LOG_IN} ADDRESS`;
   return socketPath === undefined || message.includes(LOG_IN)

@@ -12,12 +12,20 @@ export interface ConnectOptions extends MeshOptions {
   readonly streams?: boolean;
   /** Never move to another node, because the command waits for work that only this one knows about. */
   readonly staysOnNode?: boolean;
+  /** The longest delay before a stream reconnects. */
+  readonly retryMaximumMs?: number;
 }
 
 /** Creates a client for the first node of the mesh that is reachable. It moves on if that node goes down. */
 export async function connectTo(
   { rootCertificate, socketPath, token, urls }: Connection,
-  { keepAlive = false, repeatable = [], staysOnNode = false, streams = false }: ConnectOptions = {},
+  {
+    keepAlive = false,
+    repeatable = [],
+    staysOnNode = false,
+    streams = false,
+    ...timing
+  }: ConnectOptions = {},
 ): Promise<Client> {
   const baseUrl = await reachableUrl(urls);
   const failover = new Failover(staysOnNode ? [baseUrl] : urls, baseUrl);
@@ -26,7 +34,7 @@ export async function connectTo(
     ...(streams && { WebSocket: await socketClassOf(failover, rootCertificate, socketPath) }),
   };
   const credentials = token === null ? {} : { credentials: { bearer: token } };
-  return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS });
+  return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS, ...timing });
 }
 
 /** Sends requests to the current node. Only GET requests and the `repeatable` procedures are ever sent twice. */

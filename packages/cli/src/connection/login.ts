@@ -2,7 +2,7 @@ import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
 import { PASSWORD_VARIABLE, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { type ClientFetch, createClient } from "@pi-controller/client";
-import type { ApiTokenRequest } from "@pi-controller/schema";
+import { type ApiTokenRequest, isSelfSignedError, MeshError } from "@pi-controller/schema";
 import { type Login, logInByBrowser } from "./browser-login.ts";
 import { type Context, readSettings, settingsFile, writeSettings } from "./contexts.ts";
 import { chooseAddress } from "./discover.ts";
@@ -47,7 +47,9 @@ export async function login(
   const rootCertificate =
     url.protocol === "https:" ? await rootCertificateOf(url, { fingerprint, terminal }) : null;
   const anonymous = createClient({ baseUrl: url, ...transportOf(rootCertificate) });
-  const { meshName, state } = await anonymous.session.status();
+  const { meshName, state } = await anonymous.session.status().catch((error: unknown) => {
+    throw isSelfSignedError(error) ? notCertified(url, error) : error;
+  });
   if (state === "unclaimed" || meshName === null) {
     throw new UsageError(`${url.host} is not set up yet: open ${url.href} in a browser`);
   }
@@ -73,6 +75,16 @@ export async function login(
     await save([...new Set([...context.urls, ...others])].slice(0, MAX_URLS));
   }
   return contextName;
+}
+
+/** The error for a member that serves the mesh's root, but no certificate under it. Only an admin's password can sign one. */
+function notCertified({ host }: URL, cause: unknown): MeshError {
+  return new MeshError(
+    "UNAVAILABLE",
+    `${host} has no certificate from its mesh yet, which is normal after joining with a token.\n` +
+      "It gets one when an admin logs in on another node, or on its own web page. Then try again.",
+    { cause },
+  );
 }
 
 async function logInByPassword(

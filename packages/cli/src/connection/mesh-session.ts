@@ -21,6 +21,7 @@ export class MeshSession implements Mesh {
   }
 
   readonly call: Mesh["call"] = async (...args) => (await this.client()).call(...args);
+  readonly relay: Mesh["relay"] = async (...args) => (await this.client()).relay(...args);
   readonly upload: Mesh["upload"] = async (...args) => (await this.client()).upload(...args);
   readonly download: Mesh["download"] = async (...args) => (await this.client()).download(...args);
 

@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
 import { askYesOrNo } from "../terminal.ts";
+import { NOT_SET_UP } from "./advice.ts";
 
 const TIMEOUT_MS = 10_000;
 
@@ -54,8 +55,8 @@ function isTrusted(url: URL): Promise<boolean> {
 function download(url: URL): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const outgoing = request(url, { rejectUnauthorized: false, timeout: TIMEOUT_MS }, (answer) => {
-      if (answer.statusCode === 200) buffer(answer).then(resolve, reject);
-      else reject(new MeshError("UNAVAILABLE", `${url.host} does not look like a Pi-Controller node`));
+      const isServed = answer.statusCode === 200;
+      buffer(answer).then((body) => (isServed ? resolve(body) : reject(noRootError(url, body))), reject);
     });
     outgoing.once("timeout", () => outgoing.destroy(new Error("no answer")));
     outgoing.once("error", (error) =>
@@ -63,6 +64,14 @@ function download(url: URL): Promise<Buffer> {
     );
     outgoing.end();
   });
+}
+
+function noRootError({ host, origin }: URL, body: Buffer): Error {
+  return body.includes(NOT_SET_UP)
+    ? new UsageError(
+        `${host} belongs to no mesh: it is new, or was revoked. Log in on another node, or set it up at ${origin}`,
+      )
+    : new MeshError("UNAVAILABLE", `${host} does not look like a Pi-Controller node`);
 }
 
 function plain(fingerprint: string): string {

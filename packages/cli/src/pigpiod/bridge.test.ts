@@ -1,0 +1,219 @@
+import { once } from "node:events";
+import { networkInterfaces } from "node:os";
+import { errorCode } from "@pi-controller/hardware/pigpio-wire";
+import { describe, expect, it } from "vitest";
+import { eventually, frame, startTestBridge } from "./testing/test-bridge.ts";
+
+const HIGH = { kind: "output", initial: "high" };
+
+describe("the end of a connection", () => {
+  it("releases a program's pins and devices, and leaves those of pigs until the bridge stops", async () => {
+    const { bridge, node, program, pigs } = await startTestBridge();
+    const { send, end } = await program();
+    await send("WRITE", 17, 1);
+    await send("SPIO", 0, 500_000, 0);
+    await pigs("WRITE", 4, 1);
+    await end();
+    await eventually(() => expect(node.reserved).toEqual(["GPIO4"]));
+    expect(node.modeOf(4)).toMatchObject(HIGH);
+    await bridge.stop();
+    expect(node.reserved).toEqual([]);
+  });
+
+  it("makes a program's output safe although others still use the pin", async () => {
+    const { node, program, pigs } = await startTestBridge();
+    const [driver, reader] = [await program(), await program()];
+    await driver.send("WRITE", 17, 0);
+    await pigs("WRITE", 17, 1);
+    await reader.send("READ", 17);
+    await reader.end();
+    expect(node.modeOf(17)).toMatchObject(HIGH);
+    await driver.end();
+    await eventually(() => expect(node.modeOf(17)).toMatchObject({ kind: "input", pull: "down" }));
+  });
+
+  it("counts a client that lingers as a program, even without a notification connection", async () => {
+    const { node, clock, open, close } = await startTestBridge();
+    const connection = await open();
+    await connection.send("WRITE", 17, 1);
+    await clock.advance(3_000);
+    await close(connection);
+    await eventually(() => expect(node.reserved).toEqual([]));
+  });
+
+  it("makes the pins of pigs safe if it is killed during a delay", async () => {
+    const { node, clock, open, close } = await startTestBridge();
+    const connection = await open();
+    await connection.send("WRITE", 17, 1);
+    const timers = clock.timersSet;
+    void connection.send("MILS", 60_000);
+    await eventually(() => expect(clock.timersSet).toBeGreaterThan(timers));
+    await close(connection);
+    await eventually(() => expect(node.reserved).toEqual([]));
+  });
+
+  it("changes nothing with --keep", async () => {
+    const { node, clock, program } = await startTestBridge({ keep: true });
+    const { send, end } = await program();
+    await send("WRITE", 17, 1);
+    await end();
+    await clock.advance(5_000);
+    expect(node.modeOf(17)).toMatchObject(HIGH);
+  });
+});
+
+describe("an outage", () => {
+  async function withOutputOn() {
+    const started = await startTestBridge();
+    const program = await started.program();
+    await program.send("WRITE", 17, 1);
+    return { ...started, ...program };
+  }
+
+  it.for([false, true])(
+    "ends with modes, levels and edges restored (leases expired: %s)",
+    async (hasExpired) => {
+      const { node, clock, send, handle, reports } = await withOutputOn();
+      await send("PUD", 4, 2);
+      await send("NB", handle, 1 << 4);
+      node.crash();
+      node.edge(4, "low", 1);
+      if (hasExpired) node.endLeases("DEADLINE_EXCEEDED");
+      await clock.advance(1_000);
+      node.isDown = false;
+      await clock.advance(4_000);
+      expect(node.modeOf(17)).toMatchObject(HIGH);
+      expect(node.modeOf(4)).toMatchObject({ pull: "up", edges: "both" });
+      await eventually(() => expect(reports.at(-1)?.levels).toBe(1 << 17));
+    },
+  );
+
+  it("ends with an output at its latest level, and no earlier one", async () => {
+    const { node, clock, send } = await withOutputOn();
+    await send("WRITE", 17, 0);
+    node.crash();
+    await clock.advance(1_000);
+    node.isDown = false;
+    await clock.advance(4_000);
+    expect(node.driven).toEqual(["GPIO17 high", "GPIO17 low", "GPIO17 low"]);
+  });
+
+  it("holds a command back until the node returns, and fails it if that takes too long", async () => {
+    const { node, clock, send, finish, warnings } = await withOutputOn();
+    node.crash();
+    const written = send("WRITE", 4, 1);
+    await eventually(() => expect(warnings).toContain("Lost contact with kitchen: kitchen is down"));
+    await clock.advance(60_000);
+    node.isDown = false;
+    expect(await finish(written)).toBe(0);
+    expect(node.modeOf(4)).toMatchObject(HIGH);
+    node.crash();
+    expect(await finish(send("READ", 4))).toBe(errorCode.SOCK_READ_FAILED);
+  });
+
+  it("is not assumed when only a pin's hardware fails", async () => {
+    const { node, send } = await withOutputOn();
+    node.faulty.add("GPIO4");
+    expect(await send("WRITE", 4, 1)).toBe(errorCode.SOCK_READ_FAILED);
+    expect(await send("READ", 17)).toBe(1);
+  });
+
+  it.for(["before it", "during it", "during it, and learnt late"])(
+    "does not undo a stop %s",
+    async (when) => {
+      const { node, clock, send } = await withOutputOn();
+      const stopAndClear = () => {
+        node.stop();
+        node.clearStop();
+      };
+      if (when === "before it") stopAndClear();
+      await clock.advance(1_000);
+      node.crash();
+      node.endLeases("DEADLINE_EXCEEDED");
+      await clock.advance(1_000);
+      if (when === "during it") stopAndClear();
+      node.isDown = false;
+      await clock.advance(1_000);
+      if (when === "during it, and learnt late") stopAndClear();
+      await clock.advance(5_000);
+      await send("PFS", 17, 50);
+      expect([await send("READ", 17), await send("MODEG", 17), node.highs]).toEqual([0, 1, 1]);
+      await send("WRITE", 17, 1);
+      expect(node.modeOf(17)).toMatchObject(HIGH);
+    },
+  );
+
+  it("restores an output that was written again after a stop, but not one that the stop refused", async () => {
+    const { node, clock, send } = await withOutputOn();
+    node.stop();
+    expect(await send("WRITE", 4, 1)).toBe(errorCode.NOT_PERMITTED);
+    node.clearStop();
+    await send("WRITE", 17, 1);
+    await clock.advance(1_000);
+    node.crash();
+    node.endLeases("DEADLINE_EXCEEDED");
+    await clock.advance(1_000);
+    node.isDown = false;
+    await clock.advance(4_000);
+    expect([node.modeOf(17), node.modeOf(4)]).toMatchObject([HIGH, undefined]);
+  });
+
+  it("does not bring back a pin that somebody has revoked or taken", async () => {
+    const { node, clock, send } = await withOutputOn();
+    node.endLeases("ABORTED");
+    await clock.advance(5_000);
+    expect(node.reserved).toEqual([]);
+    expect(await send("READ", 17)).toBe(0);
+
+    await send("WRITE", 17, 1);
+    node.endLeases("DEADLINE_EXCEEDED");
+    node.taken.add("GPIO17");
+    await clock.advance(1_000);
+    node.taken.clear();
+    await clock.advance(5_000);
+    expect(node.reserved).toEqual([]);
+  });
+});
+
+describe("the port", () => {
+  const hasIpv6 = Object.values(networkInterfaces()).some((each) =>
+    each?.some(({ address }) => address === "::1"),
+  );
+
+  it("is served on each loopback address, and refused to a second bridge", async () => {
+    const { open, port } = await startTestBridge();
+    for (const host of hasIpv6 ? ["127.0.0.1", "::1"] : ["127.0.0.1"]) {
+      expect(await (await open(host)).send("BR2")).toBe(0);
+    }
+    await expect(startTestBridge({ port })).rejects.toThrow(`Cannot listen on port ${port}`);
+  });
+
+  it.for([
+    ["an HTTP request", Buffer.from("POST / HTTP/1.1\r\nHost: localhost\r\n\r\n".padEnd(48))],
+    ["an unknown header without a length", frame(0x54534f50)],
+    ["a huge length", Buffer.from(Uint32Array.of(75, 0, 0, 0x1_0000).buffer)],
+  ] as const)("closes at %s, and runs nothing that follows", async ([, start]) => {
+    const { node, open, warnings } = await startTestBridge();
+    const { socket } = await open();
+    socket.write(Buffer.concat([start, frame("WRITE", 17, 1)]));
+    await new Promise((resolve) => socket.once("close", resolve));
+    expect(warnings).toEqual(["Closed a connection: it does not speak pigpio's protocol"]);
+    expect([socket.bytesRead, node.highs]).toEqual([0, 0]);
+  });
+
+  it("answers pipelined commands in order", async () => {
+    const connection = await (await startTestBridge()).open();
+    const levels = Array.from({ length: 100 }, (_, index) => index % 2);
+    const answers = levels.flatMap((level) => [
+      connection.send("WRITE", 17, level),
+      connection.send("READ", 17),
+    ]);
+    expect(await Promise.all(answers)).toEqual(levels.flatMap((level) => [0, level]));
+  });
+
+  it("refuses connections beyond its limit", async () => {
+    const { open } = await startTestBridge();
+    for (let count = 0; count < 256; count++) await open();
+    await once((await open()).socket, "close");
+  });
+});

@@ -1,0 +1,212 @@
+import { errorCode } from "@pi-controller/hardware/pigpio-wire";
+import { describe, expect, it } from "vitest";
+import { eventually, type frame, startTestBridge } from "../testing/test-bridge.ts";
+
+describe("commands for pins", () => {
+  it("reserve a pin on first use, and keep its settings across modes", async () => {
+    const { node, program } = await startTestBridge();
+    const { send } = await program();
+    expect(await send("HWVER")).toBe(0xd04170);
+    expect(await send("MODEG", 17)).toBe(0);
+    expect(node.reserved).toEqual([]);
+
+    await send("PUD", 17, 2);
+    expect(await send("READ", 17)).toBe(1);
+    await send("WRITE", 17, 0);
+    expect([await send("MODEG", 17), await send("READ", 17)]).toEqual([1, 0]);
+    await send("MODES", 17, 0);
+    expect(node.modeOf(17)).toMatchObject({ kind: "input", pull: "up" });
+    expect(node.reserved).toEqual(["GPIO17"]);
+  });
+
+  it("start new outputs at their first level, so that active-low relays stay off", async () => {
+    const { node, clock, program } = await startTestBridge();
+    const { send } = await program();
+    for (const gpio of [4, 17]) {
+      await send("MODES", gpio, 1);
+      expect(await send("MODEG", gpio)).toBe(1);
+    }
+    await send("WRITE", 4, 1);
+    await send("BS1", 1 << 17);
+    await clock.advance(500);
+    expect(node.driven).toEqual(["GPIO4 high", "GPIO17 high"]);
+  });
+
+  it("drive a new output low if no level follows, unless its program has ended", async () => {
+    const { node, clock, program, pigs } = await startTestBridge();
+    const { send, end } = await program();
+    await send("MODES", 4, 1);
+    await send("WRITE", 17, 1);
+    expect(node.driven.splice(0)).toEqual(["GPIO4 low", "GPIO17 high"]);
+    await send("MODES", 18, 1);
+    await clock.advance(250);
+    expect(node.driven.splice(0)).toEqual(["GPIO18 low"]);
+    await send("MODES", 18, 0);
+    await send("MODES", 18, 1);
+    await end();
+    await eventually(() => expect(node.reserved).toEqual([]));
+    await pigs("MODES", 4, 1);
+    await eventually(() => expect(node.driven).toEqual(["GPIO4 low"]));
+  });
+
+  it("send a trigger pulse", async () => {
+    const { node, pigs } = await startTestBridge();
+    expect(await pigs("TRIG", 17, 10, 1)).toBe(0);
+    expect(node.driven).toEqual(["GPIO17 high", "GPIO17 low"]);
+  });
+
+  it("write banks without changing modes, and only to the named pins", async () => {
+    const { node, pigs } = await startTestBridge();
+    await pigs("MODES", 4, 1);
+    expect(await pigs("BS1", (1 << 4) | (1 << 17) | (1 << 22))).toBe(errorCode.SOME_PERMITTED);
+    expect(await pigs("BR1")).toBe(1 << 4);
+    await pigs("MODES", 17, 1);
+    await pigs("BC1", 1 << 4);
+    expect(await pigs("BR1")).toBe(1 << 17);
+    expect(node.reserved).not.toContain("GPIO22");
+  });
+
+  it("scale PWM to the range, at the nearest frequency that the pin can do", async () => {
+    const { node, pigs, warnings } = await startTestBridge();
+    await pigs("PWM", 17, 51);
+    expect(node.modeOf(17)).toMatchObject({ kind: "pwm", frequencyHz: 100, dutyCycle: 0.2 });
+    await pigs("PRS", 17, 1_000);
+    expect(await pigs("GDC", 17)).toBe(200);
+    expect([await pigs("PFS", 17, 800), await pigs("PFS", 18, 8_000)]).toEqual([100, 8_000]);
+    expect(warnings).toEqual(["GPIO17 runs at 100 Hz instead of 800 Hz"]);
+    await pigs("SERVO", 17, 1_500);
+    expect(node.modeOf(17)).toMatchObject({ frequencyHz: 50, dutyCycle: 0.075 });
+    await pigs("HP", 18, 25_000, 250_000);
+    expect(node.modeOf(18)).toMatchObject({ method: "hardware", frequencyHz: 25_000, dutyCycle: 0.25 });
+    expect([await pigs("PRG", 18), await pigs("PFG", 18)]).toEqual([1_000_000, 25_000]);
+  });
+
+  it("let a pin that is wired to a PWM channel act as an output", async () => {
+    const { node, pigs } = await startTestBridge();
+    await pigs("MODES", 19, 0);
+    expect(node.modeOf(19)).toMatchObject({ kind: "pwm", dutyCycle: 0 });
+    await pigs("WRITE", 19, 1);
+    expect(node.modeOf(19)).toMatchObject({ kind: "pwm", dutyCycle: 1 });
+    expect(await pigs("READ", 19)).toBe(1);
+  });
+
+  it.for<[keyof typeof errorCode, ...Parameters<typeof frame>]>([
+    ["NOT_PERMITTED", "READ", 22],
+    ["BAD_GPIO", "WRITE", 0xffff_ffff, 1],
+    ["BAD_MODE", "MODES", 17, 4],
+    ["BAD_PULSELEN", "TRIG", 17, 101, 1],
+    ["BAD_PUD", "PUD", 17, 3],
+    ["BAD_HPWM_FREQ", "HP", 18, 2_000_000, 1],
+    ["BAD_HPWM_DUTY", "HP", 18, 50, 1_000_001],
+    ["BAD_I2C_BUS", "I2CO", 0, 0x48, 0],
+    ["BAD_I2C_ADDR", "I2CO", 3, 0x49, 0],
+    ["BAD_SPI_CHANNEL", "SPIO", 1, 500_000, 0],
+    ["BAD_SPI_SPEED", "SPIO", 0, 1, 0],
+    ["BAD_FLAGS", "SPIO", 0, 500_000, 0x4],
+    ["UNKNOWN_COMMAND", 110, 0, 0, [108, 115]],
+  ])("answer %s to %s, say why, and reserve nothing", async ([name, ...request]) => {
+    const { node, pigs, warnings } = await startTestBridge();
+    expect(await pigs(...request)).toBe(errorCode[name]);
+    expect(warnings).toEqual([expect.stringContaining(`(PI_${name})`)]);
+    expect(node.reserved).toEqual([]);
+  });
+
+  it("name the holder of a pin that is taken, and do not take it later by themselves", async () => {
+    const { node, program, clock, warnings } = await startTestBridge();
+    node.taken.add("GPIO17");
+    expect(await (await program()).send("WRITE", 17, 1)).toBe(errorCode.GPIO_IN_USE);
+    expect(warnings).toEqual(["WRITE: GPIO17 is reserved by mona (PI_GPIO_IN_USE)"]);
+    node.taken.clear();
+    await clock.advance(5_000);
+    expect(node.reserved).toEqual([]);
+  });
+});
+
+describe("notifications", () => {
+  const BIT = 1 << 17;
+
+  it("tell of a new pull before the pin is watched, and keep the intervals between edges", async () => {
+    const { node, program } = await startTestBridge();
+    const { send, handle, reports } = await program();
+    await send("PUD", 17, 2);
+    await eventually(() => expect(reports).toMatchObject([{ levels: BIT }]));
+    await send("FG", 17, 2_500);
+    await send("NB", handle, BIT);
+    expect(node.modeOf(17)).toMatchObject({ edges: "both", debounceMs: 2.5 });
+
+    node.edge(17, "low", 7_000_000_000);
+    node.edge(17, "high", 7_000_000_583);
+    await eventually(() =>
+      expect(reports.slice(1)).toMatchObject([
+        { sequence: 1, flags: 0, levels: 0, tick: 0 },
+        { sequence: 2, flags: 0, levels: BIT, tick: 583 },
+      ]),
+    );
+    expect(await send("TICK")).toBe(583);
+  });
+
+  it("report a watchdog's timeouts, and keep the connection alive", async () => {
+    const { node, program, clock } = await startTestBridge();
+    const { send, handle, reports } = await program();
+    await send("NB", handle, BIT);
+    await send("WDOG", 17, 25_000);
+    await clock.advance(20_000);
+    node.edge(17, "high", 1);
+    await clock.advance(40_000);
+    const expected = [
+      { flags: 0, tick: 20_000_000 },
+      { flags: 0x20 | 17, tick: 45_000_000 },
+      { flags: 0x40, tick: 60_000_000 },
+    ];
+    await eventually(() => expect(reports).toMatchObject(expected));
+  });
+
+  it("stop following the node when nobody watches", async () => {
+    const { node, program, clock } = await startTestBridge();
+    const { send, handle } = await program();
+    await send("NB", handle, BIT);
+    await send("NC", handle);
+    await clock.advance(1_000);
+    expect(node.stream).toBeUndefined();
+    expect(node.modeOf(17)).toMatchObject({ edges: "none" });
+    expect(await send("NB", handle, BIT)).toBe(errorCode.BAD_HANDLE);
+  });
+});
+
+describe("commands for buses", () => {
+  it("translate SMBus calls", async () => {
+    const { node, pigs } = await startTestBridge();
+    const handle = Number(await pigs("I2CO", 1, 0x48, 0));
+    expect(await pigs("I2CRW", handle, 5)).toBe(0x1234);
+    expect(await pigs("I2CRI", handle, 5, 3)).toEqual([0x34, 0x12, 0x56]);
+    expect(await pigs("I2CWW", handle, 6, 0xbeef)).toBe(0);
+    await pigs("I2CWK", handle, 7, [8, 9]);
+    expect(await pigs("I2CRD", handle, 4_097)).toBe(errorCode.BAD_PARAM);
+    expect(await pigs("I2CWQ", handle, 0)).toBe(errorCode.BAD_SMBUS_CMD);
+    expect(node.transactions).toEqual([
+      { op: "read-register", register: 5, length: 2 },
+      { op: "read-register", register: 5, length: 3 },
+      { op: "write-register", register: 6, bytes: [0xef, 0xbe] },
+      { op: "write", bytes: [7, 2, 8, 9] },
+    ]);
+  });
+
+  it("never repeat a transaction that failed", async () => {
+    const { node, pigs } = await startTestBridge();
+    const handle = Number(await pigs("I2CO", 3, 0x48, 0));
+    node.faulty.add("i2c-3:0x48");
+    expect(await pigs("I2CWS", handle, 1)).toBe(errorCode.I2C_WRITE_FAILED);
+    expect(node.transactions).toHaveLength(1);
+  });
+
+  it("share a device among handles, and release it with the last", async () => {
+    const { node, pigs } = await startTestBridge();
+    expect([await pigs("SPIO", 0, 1e6, 3), await pigs("SPIO", 0, 5e5, 8 << 16)]).toEqual([0, 1]);
+    await pigs("SPIC", 1);
+    expect(await pigs("SPIX", 0, 0, [1, 2, 3])).toEqual([3, 2, 1]);
+    expect(node.transactions).toMatchObject([{ device: "spi-0.0", mode: 3, speedHz: 1e6, bitsPerWord: 8 }]);
+    expect(await pigs("SPIR", 0, 0xffff_ffff)).toBe(errorCode.BAD_SPI_COUNT);
+    await pigs("SPIC", 0);
+    expect(node.reserved).toEqual([]);
+  });
+});

@@ -1,0 +1,53 @@
+import { BRIDGE_VERSION, command, commandName } from "@pi-controller/hardware/pigpio-wire";
+import { sleep } from "@pi-controller/runtime";
+import { CommandError, inRange, toCommandError } from "../command-error.ts";
+import type { Request, Result } from "../frames.ts";
+import type { Session } from "../session.ts";
+import type { Context, Handler, Handlers } from "./context.ts";
+import { i2cCommands } from "./i2c.ts";
+import { levelCommands, startPreparedOutputs } from "./levels.ts";
+import { notificationCommands } from "./notifications.ts";
+import { pwmCommands } from "./pwm.ts";
+import { spiCommands } from "./spi.ts";
+
+/** The commands that involve no pin or device. */
+const generalCommands: Handlers = {
+  TICK: (_request, _session, { ticks }) => ticks.now(),
+  HWVER: (_request, _session, { node }) => node.revision,
+  PIGPV: () => BRIDGE_VERSION,
+  MICS: ({ p1 }, { signal }, { clock }) =>
+    sleep(clock, inRange(p1, [0, 1_000_000], "BAD_MICS_DELAY", "delay") / 1_000, signal),
+  MILS: ({ p1 }, { signal }, { clock }) =>
+    sleep(clock, inRange(p1, [0, 60_000], "BAD_MILS_DELAY", "delay"), signal),
+};
+
+const hardwareHandlers = byNumber({ ...levelCommands, ...pwmCommands, ...i2cCommands, ...spiCommands });
+const otherHandlers = byNumber({ ...generalCommands, ...notificationCommands });
+
+/** Runs a command. A failure is explained by `warn`, and has pigpio's error code as its result. */
+export async function execute(request: Request, session: Session, context: Context): Promise<Result> {
+  session.hasUsedHardware ||= hardwareHandlers.has(request.command);
+  const handler = hardwareHandlers.get(request.command) ?? otherHandlers.get(request.command) ?? unsupported;
+  try {
+    await startPreparedOutputs(request, session, context);
+    return (await handler(request, session, context)) ?? 0;
+  } catch (cause) {
+    const { code, errorName, message } = toCommandError(cause);
+    if (!session.signal.aborted)
+      context.warn(`${commandName(request.command)}: ${message} (PI_${errorName})`);
+    return code;
+  }
+}
+
+function unsupported(): never {
+  throw new CommandError(
+    "UNKNOWN_COMMAND",
+    "This command is not supported. There are no waves, scripts, files, serial ports or bit-banged buses",
+  );
+}
+
+function byNumber(handlers: Handlers): ReadonlyMap<number, Handler> {
+  return new Map(
+    Object.entries(handlers).map(([name, handler]) => [command[name as keyof Handlers], handler]),
+  );
+}

@@ -1,0 +1,157 @@
+import type { Writable } from "node:stream";
+import { encodeReport } from "@pi-controller/hardware/pigpio-wire";
+import type { Level } from "@pi-controller/hardware/schemas";
+import { type Clock, SingleTimer } from "@pi-controller/runtime";
+import { Handles } from "./handles.ts";
+import type { Ticks } from "./ticks.ts";
+
+interface Components {
+  readonly clock: Clock;
+  readonly ticks: Pick<Ticks, "now">;
+  readonly warn: (message: string) => void;
+}
+
+interface Subscriber {
+  readonly socket: Writable;
+  /** The pins that it watches, as bits. */
+  mask: number;
+  /** The levels that it knows. Clients find edges by comparing a report with the one before. */
+  levels: number;
+  sequence: number;
+  isPaused: boolean;
+  isBehind: boolean;
+}
+
+/** Source: pigpio.h, "PI_NTFY_FLAGS_". A watchdog's report has the GPIO in the low five bits. */
+const FLAGS = { level: 0, watchdog: 1 << 5, keepAlive: 1 << 6 };
+const KEEP_ALIVE_MS = 60_000;
+/** About 5,000 reports, on top of what the kernel buffers. */
+const MAX_UNSENT_BYTES = 64 * 1024;
+
+/** Tracks the levels of the pins, and reports their changes on notification connections. */
+export class Notifier {
+  readonly #components: Components;
+  readonly #subscribers = new Handles<Subscriber>();
+  readonly #watchdogs = new Map<number, { readonly timer: SingleTimer; readonly timeoutMs: number }>();
+  readonly #keepAlive: SingleTimer;
+  #levels = 0;
+
+  constructor(components: Components) {
+    this.#components = components;
+    this.#keepAlive = new SingleTimer(components.clock, () => this.#sendKeepAlives());
+  }
+
+  /** The last known levels, as bits. */
+  get levels(): number {
+    return this.#levels;
+  }
+
+  /** The pins that any subscriber watches, as bits. */
+  get watched(): number {
+    return this.#subscribers.all().reduce((all, { mask }) => all | mask, 0);
+  }
+
+  /** @returns the handle @throws CommandError NO_HANDLE */
+  open(socket: Writable): number {
+    this.#keepAlive.ensure(KEEP_ALIVE_MS);
+    const levels = this.#levels;
+    return this.#subscribers.add({ socket, mask: 0, levels, sequence: 0, isPaused: false, isBehind: false });
+  }
+
+  /** @throws CommandError BAD_HANDLE, as do the other methods that take a handle */
+  check(handle: number): void {
+    this.#subscribers.get(handle);
+  }
+
+  /** @param mask the pins to report from now on, as bits */
+  begin(handle: number, mask: number): void {
+    const subscriber = this.#subscribers.get(handle);
+    Object.assign(subscriber, { mask, isPaused: false });
+    this.#update(subscriber, mask);
+  }
+
+  pause(handle: number): void {
+    Object.assign(this.#subscribers.get(handle), { mask: 0, isPaused: true });
+  }
+
+  close(handle: number): void {
+    const subscriber = this.#subscribers.get(handle);
+    this.#subscribers.remove((each) => each === subscriber);
+  }
+
+  closeAllOf(socket: Writable): void {
+    this.#subscribers.remove((each) => each.socket === socket);
+  }
+
+  /** Reports an edge to those who watch the pin. */
+  edge(gpio: number, level: Level, tick: number): void {
+    this.#setLevel(gpio, level);
+    for (const subscriber of this.#subscribers.all())
+      this.#update(subscriber, subscriber.mask & (1 << gpio), tick);
+  }
+
+  /**
+   * Reports a level that was read or written, even to those who do not watch the pin. A client that starts to watch it with a
+   * stale level would miss the first edge.
+   */
+  observed(gpio: number, level: Level): void {
+    this.#setLevel(gpio, level);
+    for (const subscriber of this.#subscribers.all()) this.#update(subscriber, 1 << gpio);
+  }
+
+  /** Reports whenever the pin has not changed for `timeoutMs`; 0 ends that. */
+  setWatchdog(gpio: number, timeoutMs: number): void {
+    this.#watchdogs.get(gpio)?.timer.cancel();
+    this.#watchdogs.delete(gpio);
+    if (timeoutMs === 0) return;
+    const timer = new SingleTimer(this.#components.clock, () => {
+      timer.set(timeoutMs);
+      for (const subscriber of this.#subscribers.all()) {
+        if ((subscriber.mask & (1 << gpio)) !== 0) this.#send(subscriber, FLAGS.watchdog | gpio);
+      }
+    });
+    timer.set(timeoutMs);
+    this.#watchdogs.set(gpio, { timer, timeoutMs });
+  }
+
+  stop(): void {
+    this.#keepAlive.cancel();
+    for (const { timer } of this.#watchdogs.values()) timer.cancel();
+  }
+
+  #setLevel(gpio: number, level: Level): void {
+    const levels = level === "high" ? this.#levels | (1 << gpio) : this.#levels & ~(1 << gpio);
+    const watchdog = this.#watchdogs.get(gpio);
+    if (levels !== this.#levels) watchdog?.timer.set(watchdog.timeoutMs);
+    this.#levels = levels;
+  }
+
+  /** Sends the levels if the subscriber's differ in any of these bits. */
+  #update(subscriber: Subscriber, bits: number, tick?: number): void {
+    if (subscriber.isPaused || ((subscriber.levels ^ this.#levels) & bits) === 0) return;
+    subscriber.levels = this.#levels;
+    this.#send(subscriber, FLAGS.level, tick);
+  }
+
+  #sendKeepAlives(): void {
+    for (const subscriber of this.#subscribers.all()) {
+      this.#send(subscriber, FLAGS.keepAlive);
+      this.#keepAlive.ensure(KEEP_ALIVE_MS);
+    }
+  }
+
+  /** A slow reader loses reports, which its sequence numbers show, and gets the current levels once it has caught up. */
+  #send(subscriber: Subscriber, flags: number, tick = this.#components.ticks.now()): void {
+    const { socket, sequence } = subscriber;
+    subscriber.sequence = (sequence + 1) & 0xffff;
+    if (subscriber.isBehind) return;
+    socket.write(encodeReport({ sequence, flags, tick: tick >>> 0, levels: this.#levels }));
+    if (socket.writableLength <= MAX_UNSENT_BYTES) return;
+    subscriber.isBehind = true;
+    this.#components.warn("A program reads its notifications too slowly, and loses some");
+    socket.once("drain", () => {
+      subscriber.isBehind = false;
+      this.#send(subscriber, FLAGS.level);
+    });
+  }
+}

@@ -1,0 +1,25 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { buildCache } from "./build-cache.ts";
+import { findProgram } from "./find-program.ts";
+
+/** The first gpiozero whose source package on PyPI includes its tests. */
+export const GPIOZERO_VERSION = "2.0.1.post3";
+export const GPIOZERO_DEPENDENCIES = ["colorzero==2.0", "pigpio==1.78"] as const;
+export const PYTHON = "python3.12";
+
+/** The repository's Python files for these tests. */
+export const gpiozeroFixtures = join(import.meta.dirname, "../gpiozero");
+
+/** Where `npm run gpiozero` puts the packages, and gpiozero's `test_real_pins.py`. */
+export const gpiozeroDirectory = join(
+  buildCache("gpiozero", [GPIOZERO_VERSION, ...GPIOZERO_DEPENDENCIES].join(), []),
+  "packages",
+);
+
+/** Returns how to get gpiozero, or undefined if it is there. */
+export function gpiozeroMissing(): string | undefined {
+  if (findProgram(PYTHON) === undefined)
+    return `needs ${PYTHON} with pip, setuptools and pytest (conda-forge)`;
+  return existsSync(gpiozeroDirectory) ? undefined : "needs gpiozero: run `npm run gpiozero` once";
+}

@@ -2,5 +2,6 @@ import { adminOnly, defineManifest } from "@pi-controller/schema";
 
 export const manifest = defineManifest({
   name: "logs",
-  resources: { logs: adminOnly },
+  // `journal` is apart from `logs`, because the logs of other programs can hold anybody's secrets.
+  resources: { logs: adminOnly, journal: adminOnly, "log-forwarding": adminOnly },
 });

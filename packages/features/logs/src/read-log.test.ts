@@ -65,7 +65,7 @@ describe("the log of a peer", () => {
     expect(await read({ after: cursor })).toMatchObject({ items: [{ message: "two" }], missed: false });
     for (let index = 0; index < 50; index++) lines.write(line(3, { msg: `more ${index}` }));
     const later = await read({ after: cursor });
-    expect(later.missed).toBe(true);
+    expect(later).toMatchObject({ missed: true, skipped: 51 - later.items.length });
     expect(later.items.at(-1)?.message).toBe("more 49");
     expect(later.items.length).toBeLessThan(20);
     // The cursor is from the previous run, so all of this run's entries are new.

@@ -2,6 +2,7 @@ import type { Host, ServiceLogLine } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { type LogEntry, type LogPage, type LogQuery, logLevels } from "./contract/index.ts";
 import { entryOfK3s, entryOfPeer } from "./log-entry.ts";
+import { momentOf } from "./moment.ts";
 import type { RecentLines } from "./recent-lines.ts";
 
 export interface LogComponents {
@@ -17,7 +18,6 @@ export interface LogComponents {
 const MAX_CHARACTERS = 1_000_000;
 /** Limit on the lines in one read of the journal. */
 const MAX_LINES = 1_000;
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** @throws MeshError FAILED_PRECONDITION, UNAVAILABLE when this node has no such log */
 export function readLog(components: LogComponents, query: LogQuery): Promise<LogPage> {
@@ -40,11 +40,6 @@ function filterOf({ level, search, since }: LogQuery, nowMs: number): Filter {
         .includes(text));
 }
 
-function momentOf(since: string, nowMs: number): number {
-  const [, count, unit = ""] = /^(\d+)([smhd])$/.exec(since) ?? [];
-  return count === undefined ? Date.parse(since) : nowMs - Number(count) * (UNIT_MS[unit] ?? 0);
-}
-
 async function peerLog(
   { clock, host, lines, run }: LogComponents,
   { after, limit }: LogQuery,
@@ -58,8 +53,10 @@ async function peerLog(
   const cursor = `${run}.${lines.last}`;
   const wanted = entries.filter(isWanted);
   const recent = newest(wanted, limit);
-  const isForgotten = (kept[0]?.number ?? from + 1) > from + 1;
-  const missed = after !== undefined && (isForgotten || recent.length < wanted.length);
+  // Lines that were forgotten can no longer be filtered, so they all count.
+  const skipped = (kept[0]?.number ?? from + 1) - (from + 1) + wanted.length - recent.length;
+  const missed = after !== undefined && skipped > 0;
+  if (missed) return { items: recent, cursor, missed, skipped };
   if (after !== undefined || recent.length >= limit) return { items: recent, cursor, missed };
   const startedMs = Date.parse(entries[0]?.time ?? "") || clock.now();
   const earlier = (await journalOf(host, limit))

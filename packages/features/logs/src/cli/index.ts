@@ -1,7 +1,18 @@
-import { command, type FeatureCli } from "@pi-controller/cli-kit";
-import { logFieldsText, showLog } from "../contract/index.ts";
+import { command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
+import {
+  disableForwarding,
+  followJournal,
+  getForwarding,
+  listForwarders,
+  listJournalUnits,
+  logFieldsText,
+  readJournal,
+  setForwarding,
+  showLog,
+  syslogPort,
+} from "../contract/index.ts";
 import { logsCommand } from "./logs-command.ts";
-import { type LogRequest, showLogs } from "./show-logs.ts";
+import type { LogRequest } from "./show-logs.ts";
 
 export const cli: FeatureCli = {
   customCommands: {
@@ -20,12 +31,56 @@ export const cli: FeatureCli = {
         { title: "Part", of: ({ component }) => component },
         { title: "Message", of: ({ fields, message }) => `${message}  ${logFieldsText(fields)}`.trimEnd() },
       ],
-      watch: (client, { id, ...query }, { format, terminal }) =>
-        showLogs(
+      watch: async (client, { id, ...query }, { format, terminal }) =>
+        (await import("./show-logs.ts")).showLogs(
           client,
           { nodes: [{ id, name: id }], query: query as LogRequest["query"], isFollowed: true, format },
           terminal,
         ),
+    }),
+    command(readJournal, {
+      example: "kitchen --unit ssh --since 1h",
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Time", of: ({ time }) => time },
+        { title: "Priority", of: ({ priority }) => priority },
+        { title: "Unit", of: ({ identifier, unit }) => unit ?? identifier },
+        { title: "Message", of: ({ message }) => message },
+      ],
+      note: ({ older }) => (older === null ? null : `For older entries, add --before ${older}`),
+    }),
+    command(followJournal, { positional: ["id"], example: "kitchen --unit kernel" }),
+    command(listJournalUnits, {
+      example: "kitchen",
+      rows: ({ items }) => items,
+      columns: [{ title: "Name", of: ({ name }) => name }],
+    }),
+    command([getForwarding, setForwarding], {
+      async text({ settings }) {
+        if (settings === null) return "Logs are not forwarded.\n";
+        const { ca, host, priority, transport, units = [] } = settings;
+        return [
+          `Server:    ${host}, ${transport.toUpperCase()} port ${syslogPort(settings)}`,
+          ...(transport === "tls" ? [`Trusted:   ${ca === undefined ? "public CAs" : "your own CA"}`] : []),
+          `Priority:  ${priority === undefined ? "all" : `${priority} and more severe`}`,
+          `Units:     ${units.join(", ") || "all"}`,
+        ]
+          .map((line) => `${plainText(line)}\n`)
+          .join("");
+      },
+    }),
+    command(setForwarding, { example: "logs.example.org --priority warning" }),
+    command(disableForwarding, { emptyText: "Logs are no longer forwarded." }),
+    command(listForwarders, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "State", of: ({ state }) => state },
+        { title: "Sent", of: ({ sent }) => sent },
+        { title: "Lost", of: ({ lost }) => lost },
+        { title: "Last sent", of: ({ lastSentAt }) => lastSentAt },
+        { title: "Problem", of: ({ problem }) => problem, isOptional: true },
+      ],
     }),
   ],
 };

@@ -3,7 +3,7 @@ import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type { LogEntry, LogPage } from "../contract/index.ts";
-import { type LogRequest, showLogs } from "./show-logs.ts";
+import { type LogRequest, showJournal, showLogs } from "./show-logs.ts";
 
 const entry = (second: number, message: string, fields: LogEntry["fields"] = {}): LogEntry => ({
   time: `2026-12-24T10:00:0${second}.000Z`,
@@ -79,5 +79,30 @@ describe("the logs of several nodes", () => {
     await expect(showLogs(client, shown, testTerminal().terminal)).rejects.toBe(away);
     const nobody = showLogs(client, { ...shown, nodes: [] }, testTerminal().terminal);
     await expect(nobody).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+});
+
+describe("the journals of several nodes", () => {
+  it("are searched further back, with a node of an older version reported", async () => {
+    const item = {
+      time: entry(1, "").time,
+      priority: "err",
+      unit: null,
+      identifier: "app",
+      pid: 7,
+      message: "a\nb",
+    };
+    const call = async (_procedure: unknown, { before, id }: { id: string; before?: string }) => {
+      if (id === "b") throw new MeshError("UNIMPLEMENTED", "Unknown procedure");
+      return {
+        cursor: "9",
+        skipped: 0,
+        ...(before ? { items: [item], older: null } : { items: [], older: "5" }),
+      };
+    };
+    const { notes, printed, terminal } = testTerminal();
+    expect(await showJournal({ call } as unknown as Caller, { ...shown, query: {} }, terminal)).toBe(1);
+    expect(printed.join("")).toBe("2026-12-24T10:00:01.000Z  kitchen  ERR      app[7]  a\n    b\n");
+    expect(notes).toEqual(["porch: Its version of Pi-Controller cannot show the journal\n"]);
   });
 });

@@ -8,114 +8,113 @@ import {
   type Terminal,
 } from "@pi-controller/cli-kit";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { LogQuery } from "../contract/index.ts";
-import { type LogEntry, logFieldsText, showLog } from "../contract/index.ts";
+import { type JournalEntry, type LogEntry, logFieldsText } from "../contract/index.ts";
+import {
+  DEFAULT_ENTRIES,
+  type JournalFilter,
+  journalSource,
+  type LoggingNode,
+  type LogSource,
+  MergedLog,
+  type MergedPage,
+  type NodeEntry,
+  omissionText,
+  type PeerLogFilter,
+  peerLogSource,
+} from "../merge/index.ts";
 
 const EVERY_MS = 1_000;
-/** How many nodes are queried concurrently. */
-const AT_ONCE = 16;
-/** The most entries that a node returns in one page. */
-const MAX_ENTRIES = 1_000;
-const DEFAULT_ENTRIES = 200;
 
-export interface LoggingNode {
-  readonly id: NodeId;
-  readonly name: string;
-}
-
-export interface LogRequest {
+export interface LogRequest<Filter = PeerLogFilter> {
   readonly nodes: readonly LoggingNode[];
-  readonly query: Partial<Pick<LogQuery, "level" | "limit" | "search" | "since" | "source">>;
+  readonly query: Filter;
   /** Keep printing new entries until Ctrl-C. */
   readonly isFollowed: boolean;
   readonly format: Format | undefined;
 }
 
-interface LogReader extends LoggingNode {
-  cursor: string | null;
-  /** Why the last request to this node failed. */
-  problem: string | undefined;
+interface LogKind<Entry> {
+  readonly source: LogSource<Entry>;
+  /** The text of an entry after its time and node. */
+  readonly textOf: (entry: Entry) => string;
 }
 
-type ShownEntry = LogEntry & { readonly node: string };
-
 /**
- * Prints the logs of nodes, sorted by time.
+ * Prints the logs of the peers or of K3s, sorted by time.
  *
  * @returns the exit code
  * @throws MeshError if no node answers
  */
-export async function showLogs(
+export function showLogs(client: Caller, request: LogRequest, terminal: Terminal): Promise<number> {
+  return show({ source: peerLogSource(client, request.query), textOf: peerEntryText }, request, terminal);
+}
+
+/** Like `showLogs`, for the journal. */
+export function showJournal(
   client: Caller,
-  { format, isFollowed, nodes, query }: LogRequest,
+  request: LogRequest<JournalFilter>,
   terminal: Terminal,
 ): Promise<number> {
-  const readers = nodes.map((node): LogReader => ({ ...node, cursor: null, problem: undefined }));
-  const lineOf = (entry: ShownEntry) =>
-    format === "json" ? JSON.stringify(entry) : entryLine(entry, nodes.length > 1);
-  const print = (entries: readonly ShownEntry[]) =>
+  return show({ source: journalSource(client, request.query), textOf: journalEntryText }, request, terminal);
+}
+
+async function show<Entry extends { readonly time: string }>(
+  { source, textOf }: LogKind<Entry>,
+  { format, isFollowed, nodes, query }: LogRequest<JournalFilter | PeerLogFilter>,
+  terminal: Terminal,
+): Promise<number> {
+  const log = new MergedLog(source);
+  const report = problemReporter(terminal);
+  const lineOf = ({ entry, node }: NodeEntry<Entry>) =>
+    format === "json"
+      ? JSON.stringify({ node: node.name, ...entry })
+      : [plainText(entry.time), ...(nodes.length > 1 ? [plainText(node.name)] : []), textOf(entry)].join(
+          "  ",
+        );
+  const print = (entries: readonly NodeEntry<Entry>[]) =>
     terminal.print(entries.map((entry) => `${lineOf(entry)}\n`).join(""));
 
-  const first = await readAll(client, readers, query, terminal);
-  if (readers.every(({ problem }) => problem !== undefined)) {
-    throw first.error ?? new MeshError("NOT_FOUND", "There is no node that has a log");
+  const first = await log.next(nodes);
+  const errors = first.answers.flatMap(({ error }) => error ?? []);
+  // The error of a single node is the command's own.
+  if (nodes.length > 1 || errors.length === 0) report(first);
+  if (errors.length === nodes.length) {
+    throw errors.at(-1) ?? new MeshError("NOT_FOUND", "There is no node that has a log");
   }
   print(first.entries.slice(-(query.limit ?? DEFAULT_ENTRIES)));
   if (first.entries.length === 0) terminal.note("No log entries match\n");
-  if (!isFollowed) return first.error === undefined ? exitCodes.done : exitCodes.failed;
-  const { since: _, ...filter } = query;
+  if (!isFollowed) return errors.length === 0 ? exitCodes.done : exitCodes.failed;
   return interruptible(async (signal) => {
     for (;;) {
       await sleep(EVERY_MS, undefined, { signal });
-      print((await readAll(client, readers, { ...filter, limit: MAX_ENTRIES }, terminal)).entries);
+      const page = await log.next(nodes);
+      report(page);
+      print(page.entries);
     }
   });
 }
 
-interface ReadEntries {
-  readonly entries: readonly ShownEntry[];
-  readonly error: MeshError | undefined;
-}
-
-/** Fetches the new entries of all nodes. Reports each failure only once. */
-async function readAll(
-  client: Caller,
-  readers: readonly LogReader[],
-  query: LogRequest["query"],
-  terminal: Terminal,
-): Promise<ReadEntries> {
-  const entries: ShownEntry[] = [];
-  let error: MeshError | undefined;
-  const read = async (reader: LogReader) => {
-    const { cursor, id, name } = reader;
-    try {
-      const page = await client.call(showLog, {
-        ...query,
-        id,
-        ...(cursor === null ? {} : { after: cursor }),
-      });
-      if (page.missed) terminal.note(`Some lines of ${name} were left out\n`);
-      reader.cursor = page.cursor;
-      reader.problem = undefined;
-      entries.push(...page.items.map((entry) => ({ node: name, ...entry })));
-    } catch (reason) {
-      if (!(reason instanceof MeshError)) throw reason;
-      error = reason;
-      if (reader.problem !== reason.message && readers.length > 1) {
-        terminal.note(`${name}: ${plainText(reason.message)}\n`);
-      }
-      reader.problem = reason.message;
+/** Reports lines that were left out, and a node's failure once for as long as it lasts. */
+function problemReporter(terminal: Terminal): (page: MergedPage<unknown>) => void {
+  const problems = new Map<NodeId, string | undefined>();
+  return ({ answers }) => {
+    for (const { error, node, page } of answers) {
+      const isNew = error !== undefined && problems.get(node.id) !== error.message;
+      const text = isNew ? `${node.name}: ${error.message}` : page && omissionText(node.name, page);
+      if (text !== undefined) terminal.note(`${plainText(text)}\n`);
+      problems.set(node.id, error?.message);
     }
   };
-  for (let start = 0; start < readers.length; start += AT_ONCE) {
-    await Promise.all(readers.slice(start, start + AT_ONCE).map(read));
-  }
-  return { entries: entries.toSorted((one, other) => (one.time < other.time ? -1 : 1)), error };
 }
 
-function entryLine({ component, fields, level, message, node, time }: ShownEntry, isNamed: boolean): string {
-  const parts = [time, ...(isNamed ? [node] : []), level.toUpperCase().padEnd(5), component, message];
-  return plainText(
-    [...parts, logFieldsText(fields)].filter((part) => part !== null && part !== "").join("  "),
-  );
+function peerEntryText({ component, fields, level, message }: LogEntry): string {
+  const parts = [level.toUpperCase().padEnd(5), component, message, logFieldsText(fields)];
+  return plainText(parts.filter((part) => part !== null && part !== "").join("  "));
+}
+
+/** Further lines of a message are indented, so that none can pass for an entry of its own. */
+function journalEntryText({ identifier, message, pid, priority, unit }: JournalEntry): string {
+  const origin = `${identifier ?? unit ?? "unknown"}${pid === null ? "" : `[${pid}]`}`;
+  const lines = message.split("\n").map(plainText).join("\n    ");
+  return `${priority.toUpperCase().padEnd(7)}  ${plainText(origin)}  ${lines}`;
 }

@@ -1,0 +1,77 @@
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { priorities, unitNameSchema } from "./journal.ts";
+
+export const forwardingSettingsSchema = z.strictObject({
+  host: z
+    .string()
+    .regex(/^[\da-z:][\w.:-]{0,252}$/i, "must be a host name or an IP address")
+    .describe("The name or IP address of the syslog server"),
+  port: z.int().min(1).max(65_535).optional().describe("Its port; by default 6514 for TLS and 514 for TCP"),
+  transport: z.enum(["tls", "tcp"]).default("tls").describe("tcp is not encrypted"),
+  ca: z.string().min(1).max(16_384).optional().describe("PEM certificates to trust instead of public CAs"),
+  priority: z.enum(priorities).optional().describe("Only this priority and more severe ones"),
+  units: z.array(unitNameSchema).max(64).optional().describe("Only these units; kernel for the kernel log"),
+});
+export type ForwardingSettings = z.output<typeof forwardingSettingsSchema>;
+
+/** The port to which nodes connect. */
+export function syslogPort({ port, transport }: Pick<ForwardingSettings, "port" | "transport">): number {
+  return port ?? (transport === "tls" ? 6514 : 514);
+}
+
+const forwardingSchema = z.object({
+  /** Null while forwarding is off. */
+  settings: z.object(forwardingSettingsSchema.shape).nullable(),
+});
+
+export const forwarderStatusSchema = z.object({
+  /** `unverified`: the node cannot verify who made the settings. `unknown`: it did not answer. */
+  state: z.enum(["off", "connecting", "forwarding", "retrying", "unverified", "unknown"]),
+  problem: z.string().max(1_000).nullable(),
+  /** Lines sent with these settings since the peer started. */
+  sent: z.int().nonnegative(),
+  /** Lines that left the journal before they could be sent, in the same period. */
+  lost: z.int().nonnegative(),
+  lastSentAt: timestampSchema.nullable(),
+});
+export type ForwarderStatus = z.infer<typeof forwarderStatusSchema>;
+
+const path = "/api/v1/log-forwarding";
+
+export const getForwarding = procedure({
+  name: "log-forwarding.get",
+  summary: "Show where the nodes send their logs",
+  input: z.strictObject({}),
+  output: forwardingSchema,
+  right: { verb: "get", resource: "log-forwarding" },
+  http: { method: "GET", path },
+});
+
+export const setForwarding = procedure({
+  name: "log-forwarding.set",
+  summary: "Have every node send its journal to a syslog server",
+  input: forwardingSettingsSchema,
+  output: forwardingSchema,
+  right: { verb: "update", resource: "log-forwarding" },
+  http: { method: "PUT", path },
+});
+
+export const disableForwarding = procedure({
+  name: "log-forwarding.disable",
+  summary: "Stop sending logs to the syslog server",
+  input: z.strictObject({}),
+  output: z.null(),
+  right: { verb: "update", resource: "log-forwarding" },
+  http: { method: "DELETE", path },
+});
+
+export const listForwarders = procedure({
+  name: "log-forwarding.status",
+  summary: "Show the state of log forwarding on each node",
+  input: z.strictObject({}),
+  output: z.object({ items: z.array(forwarderStatusSchema.extend({ id: nodeIdSchema, name: z.string() })) }),
+  right: { verb: "get", resource: "log-forwarding" },
+  http: { method: "GET", path: `${path}/status` },
+});

@@ -1,0 +1,84 @@
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { implement } from "@pi-controller/procedures";
+import type { Service, Unsubscribe } from "@pi-controller/runtime";
+import type { JournalComponents, JournalContext } from "./components.ts";
+import {
+  disableForwarding,
+  followJournal,
+  getForwarding,
+  listForwarders,
+  listJournalUnits,
+  readJournal,
+  setForwarding,
+  showLog,
+} from "./contract/index.ts";
+import { forwardingBackupPart } from "./forwarding/backup-part.ts";
+import { nodeStatuses } from "./forwarding/node-statuses.ts";
+import { decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
+import { type LogComponents, readLog } from "./read-log.ts";
+
+export type LogsContext = JournalContext & LogComponents & Pick<FeatureContext, "calls">;
+
+export interface LogsOptions {
+  /** The file that records how far the journal was forwarded. */
+  readonly checkpointPath: string;
+}
+
+/** Reads the logs of nodes, and forwards them to a syslog server. */
+export function logsFeature(context: LogsContext, { checkpointPath }: LogsOptions): Feature {
+  const records = context.documents.mesh.collection(decisionsCollection);
+  let loading: Promise<JournalComponents> | undefined;
+  let unsubscribe: Unsubscribe | undefined;
+
+  function load(): Promise<JournalComponents> {
+    loading ??= import("./components.ts").then(async ({ createComponents }) => {
+      const components = createComponents(context, checkpointPath);
+      await components.forwarding.start();
+      return components;
+    });
+    return loading;
+  }
+
+  const isForwardingWanted = () => records.all().some(({ settings }) => settings !== null);
+  const currentSettings = async () => (isForwardingWanted() ? (await load()).forwarding.settings() : null);
+
+  const service: Service = {
+    name: "log forwarding",
+    async start() {
+      // Also if forwarding is off: a node that has not stored that revision would accept a replay of older settings.
+      const loadIfDecided = () => {
+        if (records.all().length === 0) return;
+        load().catch((error: unknown) => context.logger.error({ error }, "Could not start log forwarding"));
+      };
+      unsubscribe = records.observe(loadIfDecided);
+      loadIfDecided();
+    },
+    async stop() {
+      unsubscribe?.();
+      await (await loading)?.forwarding.stop();
+    },
+  };
+
+  return {
+    procedures: [
+      implement(showLog, (query) => readLog(context, query)),
+      implement(readJournal, async (query) => (await load()).reader.read(query)),
+      implement(followJournal, async (query, { signal }) => (await load()).reader.follow(query, signal)),
+      implement(listJournalUnits, async () => ({
+        items: (await (await load()).reader.units()).map((name) => ({ name })),
+      })),
+      implement(getForwarding, async () => ({ settings: await currentSettings() })),
+      implement(setForwarding, async (settings, call) => {
+        await (await load()).forwarding.change(settings, call);
+        return { settings };
+      }),
+      implement(disableForwarding, async (_input, call) => (await load()).forwarding.change(null, call)),
+      implement(listForwarders, async (_input, call) => ({ items: await nodeStatuses(context, call) })),
+      implement(inspectForwarder, async () =>
+        isForwardingWanted() ? (await load()).forwarding.status() : idleStatus("off"),
+      ),
+    ],
+    services: [service],
+    backupParts: [forwardingBackupPart(currentSettings)],
+  };
+}

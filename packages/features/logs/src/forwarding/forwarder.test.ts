@@ -1,0 +1,109 @@
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { ForwardingSettings } from "../contract/index.ts";
+import { SimulatedJournal } from "../journal/simulated-journal.ts";
+import { SimulatedSyslog } from "../testing/simulated-syslog.ts";
+import { Forwarder } from "./forwarder.ts";
+import { syslogFrame } from "./syslog-format.ts";
+
+async function setUp(settings: Partial<ForwardingSettings> = {}, capacity = 5_000) {
+  const clock = new VirtualClock();
+  const journal = new SimulatedJournal(clock, { capacity });
+  const server = new SimulatedSyslog();
+  const write = (...messages: string[]) => {
+    for (const message of messages) journal.write({ message });
+  };
+  // As on a node, the peer's own log goes into the journal.
+  const logger = { ...silentLogger, warn: () => write("own warning") };
+  write("history");
+  const forwarder = new Forwarder(
+    { clock, journal, logger, random: seededRandom(1), connect: server.connect, hostName: () => "pi-a" },
+    { host: "s", transport: "tcp", ...settings },
+    undefined,
+  );
+  await forwarder.start();
+  onTestFinished(() => forwarder.stop());
+  await clock.advance(0);
+  return { clock, forwarder, journal, server, write };
+}
+
+describe("a forwarder", () => {
+  it("sends the new lines that pass its filter, and counts them", async () => {
+    const { clock, forwarder, journal, server } = await setUp({
+      priority: "warning",
+      units: ["ssh", "kernel"],
+    });
+    journal.write({ message: "one", unit: "ssh.service", severity: 4 });
+    journal.write({ message: "too mild", unit: "ssh.service", severity: 5 });
+    journal.write({ message: "other unit", unit: "cron.service", severity: 0 });
+    journal.write({ message: "two\nlines", unit: "kernel", severity: 2 });
+    await clock.advance(5_000);
+    expect(server.received).toEqual(["s: one", "s: two\nlines"]);
+    expect(forwarder.status).toMatchObject({ state: "forwarding", sent: 2, lost: 0 });
+  });
+
+  it("backs off during an outage, logs it once, and catches up", async () => {
+    const { clock, forwarder, server, write } = await setUp();
+    write("before");
+    await clock.advance(5_000);
+    server.crash();
+    write("during");
+    await clock.advance(600_000);
+    expect(forwarder.status).toMatchObject({ state: "retrying", problem: "connect ECONNREFUSED" });
+    expect(server.attempts).toBeLessThan(20);
+    server.state = "up";
+    await clock.advance(80_000);
+    expect(server.received).toEqual(["s: before", "s: during", "s: own warning"]);
+    expect(forwarder.status).toMatchObject({ state: "forwarding", problem: null, sent: 3, lost: 0 });
+  });
+
+  it("sends again what was in flight when the link failed silently", async () => {
+    const { clock, forwarder, server, write } = await setUp();
+    server.state = "losing";
+    write("in flight");
+    await clock.advance(30_000);
+    expect(forwarder.status.sent).toBe(0);
+    server.state = "up";
+    await clock.advance(40_000);
+    expect(server.received).toEqual(["s: in flight", "s: own warning"]);
+  });
+
+  it("reads no further while the server takes nothing", async () => {
+    const { clock, server, write } = await setUp();
+    server.state = "blocked";
+    write(...Array.from({ length: 1_000 }, String));
+    await clock.advance(30_000);
+    expect(server.writes).toBe(1);
+  });
+
+  it("tells the server and the user how many lines left the journal unsent", async () => {
+    const { clock, forwarder, server, write } = await setUp({}, 2);
+    server.crash();
+    await clock.advance(0);
+    write("1", "2", "3", "4", "5");
+    server.state = "up";
+    await clock.advance(10_000);
+    expect(server.received).toEqual([expect.stringMatching(/^s: 4 lines were lost/), "s: 4", "s: 5"]);
+    expect(forwarder.status).toMatchObject({ sent: 2, lost: 4 });
+  });
+
+  it("leaves no timer when it stops", async () => {
+    const { clock, forwarder } = await setUp();
+    await forwarder.stop();
+    expect(clock.pendingTimers).toBe(0);
+  });
+});
+
+it("a frame follows RFC 5424, and counts bytes", () => {
+  const record = {
+    timeMs: 0,
+    facility: 4,
+    severity: 3,
+    unit: null,
+    identifier: "my äpp",
+    pid: 7,
+    message: "ü",
+  };
+  expect(syslogFrame(record, "pi-a")).toBe("51 <35>1 1970-01-01T00:00:00.000Z pi-a my__pp 7 - - ü");
+});

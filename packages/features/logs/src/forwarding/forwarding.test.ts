@@ -1,0 +1,172 @@
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Collection } from "@pi-controller/document";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type LogsContext, logsFeature } from "../feature.ts";
+import { SimulatedJournal } from "../journal/simulated-journal.ts";
+import { SimulatedSyslog } from "../testing/simulated-syslog.ts";
+import type { Checkpoint } from "./checkpoint-file.ts";
+import { decide } from "./decisions.ts";
+import { Forwarding } from "./forwarding.ts";
+import type { Decision } from "./records.ts";
+
+const admin = { signIntent: async (digest: string) => `admin:${digest}` };
+const to = (host: string) => ({ host, transport: "tcp" }) as const;
+
+function memoryRecords(): Collection<Decision> {
+  const records = new Map<string, Decision>();
+  const listeners = new Set<(changes: []) => void>();
+  const change = async (_result: unknown) => {
+    for (const listener of listeners) listener([]);
+  };
+  return {
+    get: (id) => records.get(id),
+    all: () => [...records.values()],
+    put: (id, value) => change(records.set(id, value)),
+    delete: (id) => change(records.delete(id)),
+    observe(listener) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+  };
+}
+
+function setUp() {
+  const clock = new VirtualClock();
+  const journal = new SimulatedJournal(clock);
+  const server = new SimulatedSyslog();
+  const records = memoryRecords();
+  const saved: Checkpoint[] = [];
+  journal.write({ message: "history" });
+  async function start(): Promise<Forwarding> {
+    const forwarding = new Forwarding({
+      clock,
+      journal,
+      records,
+      logger: silentLogger,
+      random: seededRandom(1),
+      now: () => clock.now(),
+      connect: server.connect,
+      hostName: () => "pi-a",
+      isSigned: async (signature, digest) => signature === `admin:${digest}`,
+      trust: { observe: () => () => undefined },
+      checkpoints: {
+        load: async () => saved.at(-1),
+        save: async (checkpoint) => void saved.push(checkpoint),
+      },
+    });
+    await forwarding.start();
+    return forwarding;
+  }
+  async function log(message: string): Promise<void> {
+    await clock.advance(0);
+    journal.write({ message });
+    await clock.advance(5_000);
+  }
+  return { clock, log, records, saved, server, start };
+}
+
+describe("log forwarding", () => {
+  it("follows the settings, and sends nothing from the time when it was off", async () => {
+    const { clock, log, records, server, start } = setUp();
+    const forwarding = await start();
+    await forwarding.change(to("a"), admin);
+    await log("one");
+    await forwarding.change(to("b"), admin);
+    await log("two");
+    await forwarding.change(null, admin);
+    await log("private");
+    expect([await forwarding.settings(), clock.pendingTimers]).toEqual([null, 0]);
+    await forwarding.change(to("a"), admin);
+    await log("three");
+    expect(server.received).toEqual(["a: one", "b: two", "a: three"]);
+    expect(records.all()).toHaveLength(1);
+  });
+
+  it("resumes after a restart, and saves its position only every five minutes", async () => {
+    const { log, saved, server, start } = setUp();
+    const first = await start();
+    await first.change(to("a"), admin);
+    for (let count = 0; count < 70; count++) await log("line");
+    expect(saved).toHaveLength(2);
+    await first.stop();
+    await log("while stopped");
+    await start();
+    await log("after");
+    expect(server.received.slice(70)).toEqual(["a: while stopped", "a: after"]);
+  });
+
+  it("ignores settings that a member has altered", async () => {
+    const { log, records, server, start } = setUp();
+    const forwarding = await start();
+    await forwarding.change(to("a"), admin);
+    for (const signed of records.all())
+      await records.put(String(signed.revision), { ...signed, settings: to("thief") });
+    await log("secret");
+    expect(server.received).toEqual([]);
+    expect(await forwarding.status()).toMatchObject({ state: "unverified" });
+  });
+
+  it("does not go back to an older decision, even after a restart", async () => {
+    const { log, records, server, start } = setUp();
+    const first = await start();
+    await first.change(to("old"), admin);
+    const older = records.all();
+    await first.change(null, admin);
+    await log("off");
+    await first.stop();
+    for (const { revision } of records.all()) await records.delete(String(revision));
+    for (const decision of older) await records.put(String(decision.revision), decision);
+    await start();
+    await log("secret");
+    expect(server.received).toEqual([]);
+  });
+
+  it("remembers that forwarding is off on a node that has never forwarded", async () => {
+    const { clock, records } = setUp();
+    await records.put("7", { revision: 7, settings: null, signature: "valid" });
+    const directory = await mkdtemp(join(tmpdir(), "log-forwarding-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const checkpointPath = join(directory, "checkpoint");
+    const context = {
+      clock,
+      logger: silentLogger,
+      now: () => clock.now(),
+      documents: { mesh: { collection: () => records } },
+      signatures: { accepted: () => async () => true },
+      trust: { observe: () => () => undefined },
+    } as unknown as LogsContext;
+    const [service] = logsFeature(context, { checkpointPath }).services ?? [];
+    await service?.start(new AbortController().signal);
+    await service?.stop();
+    expect(JSON.parse(await readFile(checkpointPath, "utf8"))).toEqual({ revision: 7 });
+  });
+
+  it("ignores a revision so high that no later one could replace it", async () => {
+    const { log, records, server, start } = setUp();
+    const forwarding = await start();
+    const thief = { records, now: () => Number.MAX_SAFE_INTEGER, isSigned: async () => true };
+    await decide(thief, { minRevision: 0, settings: to("thief") }, admin);
+    await log("secret");
+    await forwarding.change(to("a"), admin);
+    await log("one");
+    expect(server.received).toEqual(["a: one"]);
+  });
+
+  it.each([
+    [
+      "tls",
+      "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----",
+      "ca: must be one or more certificates",
+    ],
+    ["tls", "-----BEGIN PRIVATE KEY-----", "ca: must not contain a private key"],
+    ["tcp", "anything", "ca: needs the transport tls"],
+  ] as const)("refuses a wrong CA for %s, and changes nothing", async (transport, ca, problem) => {
+    const { records, start } = setUp();
+    await expect((await start()).change({ host: "a", transport, ca }, admin)).rejects.toThrow(problem);
+    expect(records.all()).toEqual([]);
+  });
+});

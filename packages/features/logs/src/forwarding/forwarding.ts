@@ -1,0 +1,133 @@
+import type { CallContext } from "@pi-controller/procedures";
+import {
+  Reconciler,
+  SerialQueue,
+  SingleTimer,
+  Subscriptions,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
+import type { ForwarderStatus, ForwardingSettings } from "../contract/index.ts";
+import type { CheckpointStore } from "./checkpoint-file.ts";
+import { currentDecision, type DecisionsComponents, decide } from "./decisions.ts";
+import { Forwarder, type ForwarderComponents } from "./forwarder.ts";
+import { type Decision, idleStatus } from "./records.ts";
+
+export interface ForwardingComponents extends ForwarderComponents, DecisionsComponents {
+  readonly checkpoints: CheckpointStore;
+  readonly trust: { observe(listener: () => void): Unsubscribe };
+}
+
+/** Spares the card. After a power cut, the lines of up to this long are sent again. */
+const CHECKPOINT_MS = 300_000;
+
+/** Runs a `Forwarder` for whatever users have last decided. */
+export class Forwarding {
+  readonly #components: ForwardingComponents;
+  readonly #reconciler: Reconciler;
+  readonly #checkpointTimer: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
+  readonly #changes = new SerialQueue();
+  #decision: Decision | undefined;
+  #forwarder: Forwarder | undefined;
+  #revision = 0;
+  /** Where the next forwarder starts. */
+  #cursor: string | undefined;
+  #isCheckpointDue = false;
+
+  constructor(components: ForwardingComponents) {
+    const { clock, logger } = components;
+    this.#components = components;
+    this.#reconciler = new Reconciler(clock, () =>
+      this.#reconcile().catch((error: unknown) => {
+        logger.warn({ error }, "Could not apply the settings for log forwarding");
+        this.#reconciler.retryLater();
+      }),
+    );
+    this.#checkpointTimer = new SingleTimer(clock, () => {
+      this.#isCheckpointDue = true;
+      this.#reconciler.trigger();
+    });
+  }
+
+  async start(): Promise<void> {
+    const { checkpoints, records, trust } = this.#components;
+    const checkpoint = await checkpoints.load();
+    this.#revision = checkpoint?.revision ?? 0;
+    this.#cursor = checkpoint?.cursor;
+    const reconcile = () => this.#reconciler.trigger();
+    // The statement that introduces a signer may arrive after their decision.
+    this.#subscriptions.add(records.observe(reconcile), trust.observe(reconcile));
+    reconcile();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#reconciler.stop();
+    await this.#reconciler.settled();
+    this.#checkpointTimer.cancel();
+    if (this.#forwarder === undefined) return;
+    await this.#stopForwarder();
+    await this.#saveCheckpoint();
+  }
+
+  /** @returns null while forwarding is off */
+  async settings(): Promise<ForwardingSettings | null> {
+    await this.#reconciler.settled();
+    return this.#decision?.settings ?? null;
+  }
+
+  async status(): Promise<ForwarderStatus> {
+    await this.#reconciler.settled();
+    if (this.#forwarder !== undefined) return this.#forwarder.status;
+    const isIgnoring =
+      this.#decision === undefined && this.#components.records.all().some(({ settings }) => settings);
+    return isIgnoring
+      ? idleStatus("unverified", "This node cannot verify who made the settings. Save them again")
+      : idleStatus("off");
+  }
+
+  /** Changes the settings of the whole mesh; null turns forwarding off. @throws MeshError INVALID_ARGUMENT */
+  change(settings: ForwardingSettings | null, call: Pick<CallContext, "signIntent">): Promise<void> {
+    return this.#changes.run(async () => {
+      await this.#reconciler.settled();
+      await decide(this.#components, { minRevision: this.#revision, settings }, call);
+    });
+  }
+
+  async #reconcile(): Promise<void> {
+    const decision = await currentDecision(this.#components, this.#revision);
+    if (decision?.signature !== this.#decision?.signature) await this.#apply(decision);
+    if (this.#isCheckpointDue) await this.#saveCheckpoint();
+    if (this.#forwarder === undefined) this.#checkpointTimer.cancel();
+    else this.#checkpointTimer.ensure(CHECKPOINT_MS);
+  }
+
+  /** New settings continue where the old ones stopped, so correcting a mistake loses no lines. */
+  async #apply(decision: Decision | undefined): Promise<void> {
+    await this.#stopForwarder();
+    this.#decision = decision;
+    if (decision === undefined) return;
+    this.#revision = decision.revision;
+    this.#isCheckpointDue = true;
+    if (decision.settings === null) {
+      this.#cursor = undefined;
+      return;
+    }
+    this.#forwarder = new Forwarder(this.#components, decision.settings, this.#cursor);
+    await this.#forwarder.start();
+  }
+
+  async #stopForwarder(): Promise<void> {
+    await this.#forwarder?.stop();
+    this.#cursor = this.#forwarder?.cursor ?? this.#cursor;
+    this.#forwarder = undefined;
+  }
+
+  #saveCheckpoint(): Promise<void> {
+    this.#isCheckpointDue = false;
+    return this.#components.checkpoints.save({
+      revision: this.#revision,
+      cursor: this.#forwarder?.cursor ?? this.#cursor,
+    });
+  }
+}

@@ -1,0 +1,2 @@
+export { exportedEntry } from "./export-format.ts";
+export { describeJournalContract, type WrittenLine } from "./journal-contract.ts";

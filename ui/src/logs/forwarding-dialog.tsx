@@ -1,0 +1,75 @@
+import { type ForwardingSettings, priorities, setForwarding, syslogPort } from "@pi-controller/logs/contract";
+import { parseInput } from "@pi-controller/schema";
+import { useClient } from "../context.ts";
+import { ALL, choicesOf, Field, MultilineField, SelectField, useDraft } from "../forms/fields.tsx";
+import { filledIn, numberIn } from "../forms/filled-in.ts";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+
+const transports = choicesOf({ tls: "TLS", tcp: "TCP, not encrypted" });
+const priorityChoices = [
+  ALL,
+  ...priorities.toReversed().map((name) => [name, `${name} and more severe`] as const),
+];
+
+interface Properties extends DialogCallbacks {
+  readonly settings: ForwardingSettings | null;
+}
+
+export function ForwardingDialog({ settings, ...callbacks }: Properties) {
+  const client = useClient();
+  const [draft, field] = useDraft({
+    host: settings?.host ?? "",
+    port: String(settings?.port ?? ""),
+    transport: settings?.transport ?? "tls",
+    ca: settings?.ca ?? "",
+    priority: settings?.priority ?? "",
+    units: settings?.units?.join(", ") ?? "",
+  });
+  const { priority, transport } = draft;
+  const save = async () => {
+    const units = draft.units.split(/[\s,]+/).filter(Boolean);
+    const input = filledIn({
+      host: draft.host.trim(),
+      port: numberIn(draft.port.trim()),
+      transport,
+      ca: transport === "tls" ? draft.ca.trim() : "",
+      priority,
+      units: units.length > 0 ? units : null,
+    });
+    return client.call(setForwarding, parseInput(setForwarding.input, input, "settings"));
+  };
+  return (
+    <FormDialog
+      title="Forward logs"
+      action="Save"
+      busyText="Saving…"
+      disabled={draft.host.trim() === ""}
+      onSubmit={save}
+      {...callbacks}
+    >
+      <Field
+        label="Server"
+        hint="Its name or IP address. It receives whatever programs log, secrets included"
+        autoFocus
+        {...field("host")}
+      />
+      <SelectField label="Transport" choices={transports} {...field("transport")} />
+      <Field
+        label="Port"
+        inputMode="numeric"
+        placeholder={String(syslogPort({ transport }))}
+        {...field("port")}
+      />
+      {transport === "tls" && (
+        <MultilineField
+          label="CA certificate"
+          hint="Leave it empty if a public CA signed the server’s certificate"
+          placeholder="-----BEGIN CERTIFICATE-----"
+          {...field("ca")}
+        />
+      )}
+      <SelectField label="Priority" choices={priorityChoices} {...field("priority")} />
+      <Field label="Units" hint="Such as ssh, kernel. Leave it empty for all" {...field("units")} />
+    </FormDialog>
+  );
+}

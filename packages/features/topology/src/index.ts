@@ -1,2 +1,3 @@
 export { topologyFeature } from "./feature.ts";
-export type { TopologyPorts } from "./ports.ts";
+export { linksFeature } from "./links/feature.ts";
+export type { LinkPorts, TopologyPorts } from "./ports.ts";

@@ -1,4 +1,5 @@
-// What this feature needs from other features. The peer connects them in `peer/src/features.ts`.
+// What this feature needs from other features and from the network. The peer connects them in `peer/src/features.ts`.
+import type { Connector, Network } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Sections } from "./contract/index.ts";
 
@@ -13,4 +14,13 @@ export interface Source<Item> {
   list(): readonly Item[] | Promise<readonly Item[]>;
   /** Calls back when the list may have changed. */
   observe(listener: () => void): Unsubscribe;
+}
+
+/** This node's connections, in more detail than a feature's context offers. */
+export interface LinkPorts {
+  readonly network: Pick<
+    Network,
+    "checkPort" | "dial" | "handle" | "isSilent" | "request" | "self" | "status"
+  >;
+  readonly connector: Pick<Connector, "missingNeighbours">;
 }

@@ -1,5 +1,6 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import { getRing, lookUpKey, type RingLayout } from "../contract/index.ts";
+import { linkCommands } from "./links.ts";
 
 export const cli: FeatureCli = {
   commands: [
@@ -23,6 +24,7 @@ export const cli: FeatureCli = {
         { title: "State", of: ({ state }) => state },
       ],
     }),
+    ...linkCommands,
   ],
 };
 

@@ -2,6 +2,9 @@ import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/co
 import { countSchema, labelsSchema, membershipStateSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
+export * from "./link-summary.ts";
+export * from "./links.ts";
+
 /** The label that sets a node's weight in the ring. */
 export const WEIGHT_LABEL = "ring-weight";
 /** The flag that sets the ring's replication factor. */

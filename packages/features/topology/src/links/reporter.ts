@@ -1,0 +1,117 @@
+import {
+  type ConnectionStatus,
+  encodeJson,
+  type IncomingRequest,
+  InFlight,
+  readPayload,
+} from "@pi-controller/mesh";
+import { invalidResponse } from "@pi-controller/procedures";
+import { RecentMap } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { LinkView } from "../contract/index.ts";
+import type { Components } from "./components.ts";
+import { PORT_TIMEOUT_MS, shortReason } from "./probe.ts";
+import { REPORT_METHOD } from "./protocol.ts";
+import {
+  MAX_LINKS,
+  MAX_REPORT_BYTES,
+  REPORT_TIMEOUT_MS,
+  type Report,
+  reportRequestSchema,
+  signReport,
+} from "./report.ts";
+
+const MAX_REQUEST_BYTES = 2_048;
+/** How long the result of a port check is reused. A failure is checked again sooner, because somebody is probably fixing it. */
+const OPEN_PORT_MS = 60_000;
+const CLOSED_PORT_MS = 4_000;
+
+interface PortCheck {
+  readonly failure: Promise<string | undefined>;
+  /** Monotonic. */
+  expiresMs: number;
+}
+
+type ReporterComponents = Pick<Components, "clock" | "connector" | "network" | "signer">;
+
+/** Reports this node's links, and relays requests for the reports of other nodes. */
+export class Reporter {
+  readonly #components: ReporterComponents;
+  readonly #portChecks = new RecentMap<NodeId, PortCheck>(MAX_LINKS);
+  readonly #requests = new InFlight({ perSender: 64, inAll: 128 });
+
+  constructor(components: ReporterComponents) {
+    this.#components = components;
+  }
+
+  /** This node's connections, and the neighbours to which it should have one. */
+  async report(): Promise<Report> {
+    const { connector, network } = this.#components;
+    const connections = new Map(network.status().connections.map((each) => [each.peer, each]));
+    const missing = connector
+      .missingNeighbours()
+      .filter(({ peer }) => !connections.has(peer))
+      .map(({ peer, reason }) => ({
+        peer,
+        state: reason === undefined ? ("connecting" as const) : ("unreachable" as const),
+        roundTripMs: null,
+        reason: shortReason(reason),
+      }));
+    const connected = await Promise.all(
+      [...connections.values()].map(async (each) => ({ peer: each.peer, ...(await this.#viewOf(each)) })),
+    );
+    return [...missing, ...connected].slice(0, MAX_LINKS);
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED, or the error of the next hop */
+  async answer({ from, payload, signal }: IncomingRequest): Promise<Uint8Array> {
+    const request = readPayload(reportRequestSchema, payload, MAX_REQUEST_BYTES);
+    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid request for a link report");
+    const { survey } = request;
+    const [next, ...route] = request.route;
+    return this.#requests.run(from, async () =>
+      next === undefined
+        ? signReport(this.#components.signer, survey, await this.report())
+        : this.#relay(next, encodeJson({ survey, route }), signal),
+    );
+  }
+
+  async #relay(next: NodeId, payload: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const { network } = this.#components;
+    // The request would dial otherwise, and a survey must not change what it measures.
+    if (!network.status().connections.some(({ peer }) => peer === next)) {
+      throw new MeshError("UNAVAILABLE", "This node is not connected to the next hop");
+    }
+    const answer = await network.request(next, REPORT_METHOD, payload, {
+      timeoutMs: REPORT_TIMEOUT_MS,
+      signal,
+    });
+    if (answer.byteLength > MAX_REPORT_BYTES) throw invalidResponse(next);
+    return answer;
+  }
+
+  async #viewOf({ direction, peer, roundTripMs }: ConnectionStatus): Promise<LinkView> {
+    if (this.#components.network.isSilent(peer)) {
+      return { state: "unreachable", roundTripMs: null, reason: "the connection has gone silent" };
+    }
+    // An inbound connection does not show that this node could have opened one.
+    const failure = direction === "inbound" ? await this.#checkPort(peer) : undefined;
+    return {
+      state: failure === undefined ? "connected" : "inbound-only",
+      roundTripMs: roundTripMs === null ? null : Math.round(roundTripMs * 100) / 100,
+      reason: shortReason(failure),
+    };
+  }
+
+  async #checkPort(peer: NodeId): Promise<string | undefined> {
+    const { clock, network } = this.#components;
+    const nowMs = clock.monotonic();
+    const recent = this.#portChecks.get(peer);
+    if (recent !== undefined && nowMs < recent.expiresMs) return recent.failure;
+    const check = { failure: network.checkPort(peer, PORT_TIMEOUT_MS), expiresMs: nowMs + CLOSED_PORT_MS };
+    this.#portChecks.set(peer, check);
+    const failure = await check.failure;
+    if (failure === undefined) check.expiresMs = nowMs + OPEN_PORT_MS;
+    return failure;
+  }
+}

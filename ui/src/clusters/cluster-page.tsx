@@ -1,33 +1,30 @@
 import "./clusters.css";
 import {
   type ClusterChange,
-  type ClusterNodeView,
   type ClusterView,
   clusterKubeconfig,
   deleteCluster,
   getCluster,
-  removeClusterNode,
 } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
-import { SimulatedTag } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
-import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { NodeName } from "../components/node-name.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { Facts, Panel } from "../components/panel.tsx";
-import { Ago, FromNow } from "../components/time.tsx";
+import { Ago } from "../components/time.tsx";
 import { useClient, useMay, usePinRights } from "../context.ts";
 import { saveText } from "../forms/files.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { nodePath } from "../nodes/paths.ts";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
+import { QuotasPanel } from "../workloads/quotas-panel.tsx";
+import { WorkloadsPanel } from "../workloads/workloads-panel.tsx";
 import { AddNodesDialog, RemovalDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
-import { ClusterBadge, ClusterState } from "./cluster-state.tsx";
+import { ClusterState } from "./cluster-state.tsx";
+import { NodesPanel } from "./nodes-panel.tsx";
 
 /** A cluster's state, current operation and nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {
@@ -53,7 +50,7 @@ export function ClusterPage({ id }: { readonly id: string }) {
   );
 }
 
-type Open = "add" | "upgrade" | "delete" | ClusterNodeView | null;
+type Open = "add" | "upgrade" | "delete" | null;
 
 interface Properties {
   readonly cluster: ClusterView;
@@ -69,7 +66,7 @@ function Details({ cluster, latest, onChange }: Properties) {
   const isBusy = cluster.operation !== null;
   const dialog = {
     onClose: () => setOpen(null),
-    onStarted(change: ClusterChange) {
+    onStarted: (change: ClusterChange) => {
       latest.replace(change.operation);
       onChange();
     },
@@ -97,12 +94,9 @@ function Details({ cluster, latest, onChange }: Properties) {
       </div>
       <p class="muted">{cluster.summary}</p>
       <LatestOperation latest={latest} onChange={onChange} isUnhealthy={isUnhealthy(cluster)} />
-      <Panel title="Nodes" label="Cluster nodes">
-        <Nodes
-          cluster={cluster}
-          onRemove={mayChange && !isBusy && cluster.nodes.length > 1 ? setOpen : undefined}
-        />
-      </Panel>
+      <NodesPanel cluster={cluster} onChange={onChange} onStarted={dialog.onStarted} />
+      {may("list", "workloads") && hasStarted(cluster) && <WorkloadsPanel cluster={cluster.id} />}
+      {may("list", "quotas") && hasStarted(cluster) && <QuotasPanel cluster={cluster.id} />}
       {mayWithPins("list") && hasStarted(cluster) && <ClusterPinsPanel cluster={cluster} />}
       <div class="columns">
         {may("get", "kubeconfigs", cluster.id) && <Access cluster={cluster} />}
@@ -125,17 +119,6 @@ function Details({ cluster, latest, onChange }: Properties) {
           </p>
         </RemovalDialog>
       )}
-      {open !== null && typeof open === "object" && (
-        <RemovalDialog
-          title={`Remove ${open.name} from the cluster?`}
-          action="Remove node"
-          wanted={{ id: cluster.id, node: open.node }}
-          change={(client, input, call) => client.call(removeClusterNode, input, call)}
-          {...dialog}
-        >
-          <p>Its pods are moved to other nodes first. Volumes do not move with them.</p>
-        </RemovalDialog>
-      )}
     </>
   );
 }
@@ -147,56 +130,6 @@ function hasStarted({ state }: ClusterView): boolean {
 
 function isUnhealthy({ state }: ClusterView): boolean {
   return state === "degraded" || state === "unreachable" || state === "failed";
-}
-
-interface NodesProperties {
-  readonly cluster: ClusterView;
-  readonly onRemove: ((node: ClusterNodeView) => void) | undefined;
-}
-
-function Nodes({ cluster, onRemove }: NodesProperties) {
-  return (
-    <ListTable
-      label="Cluster nodes"
-      rows={cluster.nodes}
-      keyOf={({ node }) => node}
-      empty={<p>This cluster has no nodes left.</p>}
-      columns={[
-        {
-          label: "Node",
-          cell: ({ name, node, simulated }) => (
-            <>
-              <a href={nodePath(node)}>
-                <NodeName id={node} name={name} />
-              </a>{" "}
-              {simulated && <SimulatedTag />}
-            </>
-          ),
-        },
-        { label: "Role", cell: ({ role, reason }) => <span title={reason}>{role}</span> },
-        {
-          label: "State",
-          cell: ({ drift, state }) => (
-            <>
-              <ClusterBadge state={state} />
-              {drift.map((text) => (
-                <small key={text} class="problem">
-                  {text}
-                </small>
-              ))}
-            </>
-          ),
-        },
-        { label: "K3s", cell: ({ version }) => version ?? <span class="muted">unknown</span> },
-        {
-          label: "Certificates expire",
-          cell: ({ certificateExpiresAt: end }) =>
-            end === null ? <span class="muted">unknown</span> : <FromNow timestamp={end} />,
-        },
-      ]}
-      actions={onRemove && ((node) => <Button text="Remove" of={node.name} onClick={() => onRemove(node)} />)}
-    />
-  );
 }
 
 /** How to reach the cluster with kubectl. */

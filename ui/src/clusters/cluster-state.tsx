@@ -1,16 +1,21 @@
 import type { ClusterNodeView, ClusterView } from "@pi-controller/clusters/contract";
 import type { ClusterPin } from "@pi-controller/kubernetes/contract";
 import type { MembershipState } from "@pi-controller/schema";
+import type { WorkloadHealth } from "@pi-controller/workloads/contract";
 import { SimulatedTag } from "../components/badges.tsx";
 import { Icon, type IconName } from "../components/icon.tsx";
 
-type State = ClusterView["state"] | ClusterNodeView["state"] | ClusterPin["state"];
+type State = ClusterView["state"] | ClusterNodeView["state"] | ClusterPin["state"] | WorkloadHealth;
 
 /** The colour and icon of each state. The colours are those of the membership states. */
 const looks: Readonly<Record<State, { readonly tone: MembershipState; readonly icon: IconName }>> = {
   creating: { tone: "unknown", icon: "play" },
   joining: { tone: "unknown", icon: "play" },
   changing: { tone: "unknown", icon: "play" },
+  progressing: { tone: "unknown", icon: "play" },
+  healthy: { tone: "alive", icon: "alive" },
+  completed: { tone: "left", icon: "alive" },
+  stopped: { tone: "left", icon: "pause" },
   ready: { tone: "alive", icon: "alive" },
   degraded: { tone: "suspect", icon: "suspect" },
   cordoned: { tone: "suspect", icon: "pause" },
@@ -24,13 +29,13 @@ const looks: Readonly<Record<State, { readonly tone: MembershipState; readonly i
   unknown: { tone: "unknown", icon: "unknown" },
 };
 
-/** The state of a cluster, or of one of its nodes or pins. */
-export function ClusterBadge({ state }: { readonly state: State }) {
+/** The state of a cluster, or of one of its nodes, pins or workloads. @param text replaces the state's name */
+export function ClusterBadge({ state, text }: { readonly state: State; readonly text?: string }) {
   const { tone, icon } = looks[state];
   return (
     <span class={`badge badge-${tone}`}>
       <Icon name={icon} />
-      {state.replace("-", " ")}
+      {text ?? state.replace("-", " ")}
     </span>
   );
 }

@@ -58,6 +58,8 @@ function useSuccessor(
 function NodeDetails({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const [open, setOpen] = useState<"edit" | "remove" | "revoke" | null>(null);
+  // The panels poll the node, which disappears before the revocation is answered.
+  const [isRevoking, setIsRevoking] = useState(false);
   const may = useMay();
   // A peer holds keys, so it must be revoked and not just removed.
   const mayRevoke = useMayWithAuthority()("revoke", "nodes", node.id) && node.kind === "peer";
@@ -97,10 +99,10 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
         </div>
       </div>
       <MembershipSummary node={node} />
-      <Parts select={(feature) => feature.nodePanels} properties={{ node }} />
+      {!isRevoking && <Parts select={(feature) => feature.nodePanels} properties={{ node }} />}
       {open === "edit" && <EditDialog id={node.id} onClose={close} />}
       {open === "remove" && <RemoveDialog node={node} onClose={close} />}
-      {open === "revoke" && <RevokeDialog node={node} onClose={close} />}
+      {open === "revoke" && <RevokeDialog node={node} onClose={close} onRevoking={setIsRevoking} />}
     </>
   );
 }

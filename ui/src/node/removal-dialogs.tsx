@@ -49,8 +49,13 @@ export function RemoveDialog({ node, onClose }: Properties) {
   );
 }
 
+interface RevokeProperties extends Properties {
+  /** Called with true when the request is sent, and with false if it fails. */
+  readonly onRevoking: (isRevoking: boolean) => void;
+}
+
 /** Revokes a node permanently. The user confirms with the node's name and their password. */
-export function RevokeDialog({ node, onClose }: Properties) {
+export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
   const client = useClient();
   const session = useSession();
   const identity = useIdentity();
@@ -58,7 +63,15 @@ export function RevokeDialog({ node, onClose }: Properties) {
   const revoke = async (password: string) => {
     const request = { ...filledIn({ reason: reason.trim() }), password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
-    const send = () => client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+    const send = async () => {
+      onRevoking(true);
+      try {
+        return await client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+      } catch (error) {
+        onRevoking(false);
+        throw error;
+      }
+    };
     if (node.self) {
       await removeOwnNode(node.name, send);
       identity.recordDeparture(departureOf("revoked", node.name, session.nodes.value?.value ?? []));
@@ -90,6 +103,7 @@ export function RevokeDialog({ node, onClose }: Properties) {
         <ul class="bullets">
           <li>all other nodes stop accepting anything from it;</li>
           <li>sessions on it and API tokens created on it stop working;</li>
+          <li>jobs that were submitted through it are suspended;</li>
           <li>the mesh secrets it knew are replaced on all other nodes.</li>
         </ul>
         <p>

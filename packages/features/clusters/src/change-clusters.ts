@@ -8,6 +8,7 @@ import {
   type ClusterView,
   createCluster,
   deleteCluster,
+  drainClusterNode,
   type PlannedNode,
   type PlannedVolume,
   type ReleaseArchitecture,
@@ -21,6 +22,7 @@ import type { Directory } from "./directory.ts";
 import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation, planRestore } from "./plans/create-cluster.ts";
+import { planDrain } from "./plans/drain-node.ts";
 import type { ClusterMember } from "./plans/members.ts";
 import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
@@ -69,6 +71,7 @@ export function changeProcedures(components: ChangeComponents): readonly Impleme
     upgradeClusterProcedure(components),
     addClusterNodesProcedure(components),
     removeClusterNodeProcedure(components),
+    drainClusterNodeProcedure(components),
   ];
 }
 
@@ -223,10 +226,7 @@ function removeClusterNodeProcedure(components: ChangeComponents): Implementatio
     const { id, node, deleteVolumes = false, dryRun, drainTimeoutMs } = input;
     const record = directory.get(id);
     const members = directory.membersOf(record);
-    const leaving = members.find((member) => member.node === node);
-    if (leaving === undefined) {
-      throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
-    }
+    const leaving = directory.memberOf(record, node);
     const needsNotice = !leaving.isAlive && !dryRun;
     const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
     const volumes = await volumesOn(components, onlineNodes([leaving]), { id, deleteVolumes }, context);
@@ -241,6 +241,21 @@ function removeClusterNodeProcedure(components: ChangeComponents): Implementatio
       notice,
     });
     return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
+  });
+}
+
+function drainClusterNodeProcedure(components: ChangeComponents): Implementation {
+  const { directory } = components;
+  return implement(drainClusterNode, ({ id, node, drainTimeoutMs, dryRun, ignoreUnmanaged }, context) => {
+    const record = directory.get(id);
+    const plan = planDrain({
+      cluster: id,
+      members: directory.membersOf(record),
+      member: directory.memberOf(record, node),
+      timeoutMs: drainTimeoutMs,
+      ignoreUnmanaged,
+    });
+    return carryOut(components, { record, nodes: [], plan }, dryRun, context);
   });
 }
 

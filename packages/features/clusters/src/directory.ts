@@ -100,6 +100,13 @@ export class Directory {
     }));
   }
 
+  /** @throws MeshError NOT_FOUND if the node is not in that cluster */
+  memberOf(cluster: Pick<ClusterRecord, "id" | "uid">, node: string): ClusterMember {
+    const member = this.membersOf(cluster).find((each) => each.node === node);
+    if (member !== undefined) return member;
+    throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${cluster.id}`);
+  }
+
   /** Oldest first, because that one wins if two have the same name. */
   #beingCreated(): readonly ClusterRecord[] {
     return this.#components.operations

@@ -38,6 +38,12 @@ export interface Clusters
     | undefined;
   /** The nodes that have been ready at least once, including offline ones. */
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
+  /** A cluster with the nodes that `nodesOf` returns; undefined if there is no such cluster. */
+  readonly find: (
+    id: string,
+  ) =>
+    | (ClusterKey & { readonly nodes: readonly Pick<KubeNodeRecord, "node" | "kubeName" | "role">[] })
+    | undefined;
   /** Runs `ask` against any live server of a cluster. @throws MeshError NOT_FOUND; UNAVAILABLE; whatever `ask` throws */
   askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
   readonly access: ClusterAccess;
@@ -64,8 +70,13 @@ export function clustersFeature(
   let reportedProblem: string | undefined;
   const components = { ...parts, publishHealth: healthPublisher(parts, () => reportedProblem) };
   const isBusy = (cluster: string): boolean => runningOperation(peer.operations, cluster) !== undefined;
+  const nodesOf = (cluster: ClusterKey): KubeNodeRecord[] =>
+    directory
+      .nodesOf(cluster)
+      .map(({ record }) => record)
+      .filter(({ state }) => state === "member");
   return {
-    procedures: clusterProcedures(components, options),
+    procedures: clusterProcedures({ ...components, access }, options),
     actions: clusterSteps(components),
     services: [
       access,
@@ -101,11 +112,11 @@ export function clustersFeature(
       const cluster = directory.clusterOf(self);
       return cluster && { cluster, nodes: directory.nodesOf(cluster).map(({ record }) => record) };
     },
-    nodesOf: (cluster) =>
-      directory
-        .nodesOf(cluster)
-        .map(({ record }) => record)
-        .filter(({ state }) => state === "member"),
+    nodesOf,
+    find(id) {
+      const record = directory.find(id);
+      return record && { id, uid: record.uid, nodes: nodesOf(record) };
+    },
     askServer: (id, ask) => askServer(directory, id, ask),
     access,
     maintenance: new ClusterMaintenance({ ...peer, directory }),

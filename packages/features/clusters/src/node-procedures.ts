@@ -1,6 +1,6 @@
 import { hostFactsSchema } from "@pi-controller/hosts/contract";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema } from "@pi-controller/schema";
+import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema } from "./contract/index.ts";
 
@@ -42,4 +42,14 @@ export const readKubeconfig = procedure({
   right: { verb: "get", resource: "kubeconfigs", name: "id" },
   at,
   isSecret: true,
+});
+
+export const setCordonOnServer = procedure({
+  name: "clusters.server-cordon",
+  summary: "Cordon or uncordon a node through this server",
+  input: serverInput.extend({ kubeName: nodeNameSchema, isCordoned: z.boolean() }),
+  output: z.null(),
+  right: { verb: "update", resource: "clusters", name: "id" },
+  at,
+  isPart: true,
 });

@@ -10,8 +10,10 @@ import {
   listClusterNodes,
   listClusters,
 } from "./contract/index.ts";
+import { cordonProcedures } from "./cordon-procedures.ts";
 import type { Directory } from "./directory.ts";
 import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
+import type { ServerAccess } from "./kube/server-access.ts";
 import { readHostFacts, readKubeconfig, readKubeNodes } from "./node-procedures.ts";
 import type { ClustersComponents, ClustersOptions } from "./ports.ts";
 import type { ClusterRecord } from "./records.ts";
@@ -22,6 +24,7 @@ import { clusterView } from "./views/cluster-view.ts";
 import { seenClusters } from "./views/seen-clusters.ts";
 
 export interface ClusterProceduresComponents extends ClustersComponents {
+  readonly access: ServerAccess;
   readonly directory: Directory;
 }
 
@@ -31,10 +34,14 @@ export function clusterProcedures(
 ): readonly Implementation[] {
   const { calls, directory, operations } = components;
   const see = seenClusters(components);
-  const view = async (record: ClusterRecord, context: CallContext): Promise<ClusterView> => {
+  const view = async (
+    record: ClusterRecord,
+    context: CallContext,
+    maxAgeMs?: number,
+  ): Promise<ClusterView> => {
     const operation = runningOperation(operations, record.id);
     const nodes = directory.nodesOf(record);
-    return clusterView({ record, nodes, seen: await see(record, operation, context), operation });
+    return clusterView({ record, nodes, seen: await see(record, operation, context, maxAgeMs), operation });
   };
   return [
     implement(listClusters, async (_, context) => ({
@@ -45,6 +52,7 @@ export function clusterProcedures(
       items: (await view(directory.get(id), context)).nodes,
     })),
     ...changeProcedures({ ...components, ...options, view }),
+    ...cordonProcedures({ ...components, freshView: (record, context) => view(record, context, 0) }),
     implement(clusterKubeconfig, async ({ id, via }, context) => {
       const servers = directory.serversOf(directory.get(id)).map(({ record }) => record);
       const server = reachableUrl(servers, via);

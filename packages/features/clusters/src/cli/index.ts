@@ -1,14 +1,25 @@
-import { ageText, command, type FeatureCli, idsOnly, type Mesh, marked } from "@pi-controller/cli-kit";
+import {
+  ageText,
+  type Completions,
+  command,
+  type FeatureCli,
+  idsOnly,
+  type Mesh,
+  marked,
+} from "@pi-controller/cli-kit";
 import {
   addClusterNodes,
   clusterKubeconfig,
+  cordonNode,
   createCluster,
   deleteCluster,
+  drainClusterNode,
   listClusterNodes,
   listClusters,
   listReleases,
   removeClusterNode,
   restoreCluster,
+  uncordonNode,
   updateCluster,
   upgradeCluster,
 } from "../contract/index.ts";
@@ -76,7 +87,15 @@ export const cli: FeatureCli = {
       ],
     }),
     command(
-      [createCluster, restoreCluster, upgradeCluster, deleteCluster, addClusterNodes, removeClusterNode],
+      [
+        createCluster,
+        restoreCluster,
+        upgradeCluster,
+        deleteCluster,
+        addClusterNodes,
+        removeClusterNode,
+        drainClusterNode,
+      ],
       {
         text: planText,
         affectedData: ({ volumes }) => volumesText(volumes),
@@ -87,12 +106,20 @@ export const cli: FeatureCli = {
     command(updateCluster, { example: "home 'Home automation'" }),
     command(upgradeCluster, { example: `home ${SAMPLE_VERSION}` }),
     command(clusterKubeconfig, { example: "home > ~/.kube/config" }),
-    command(removeClusterNode, {
-      complete: ({ mesh }, [cluster, node]) =>
-        cluster === undefined || node !== undefined ? undefined : nodeNamesOf(mesh, cluster),
+    command([removeClusterNode, drainClusterNode], { complete: completeNode }),
+    command([cordonNode, uncordonNode], {
+      complete: completeNode,
+      text: async ({ name, state }) => `${name} is ${state.replace("-", " ")}.\n`,
     }),
   ],
 };
+
+function completeNode(
+  { mesh }: Completions,
+  [cluster, node]: readonly string[],
+): Promise<readonly string[]> | undefined {
+  return cluster === undefined || node !== undefined ? undefined : nodeNamesOf(mesh, cluster);
+}
 
 async function nodeNamesOf(mesh: Mesh, id: string): Promise<readonly string[]> {
   const [{ items }, labels] = await Promise.all([

@@ -1,2 +1,3 @@
 export * from "./cluster.ts";
 export * from "./k3s-release.ts";
+export * from "./maintenance.ts";

@@ -1,4 +1,4 @@
-import { type KubeClient, KubeError, withKube } from "@pi-controller/kube";
+import { type KubeApi, type KubeClient, KubeError, withKube } from "@pi-controller/kube";
 import { MeshError } from "@pi-controller/schema";
 import type { K3sClient } from "../root/index.ts";
 
@@ -71,6 +71,14 @@ export async function uncordon(kube: KubeClient, name: string, operation: string
   await kube.merge(pathOf(name), {
     metadata: { annotations: { [CORDONED_BY]: null } },
     spec: { unschedulable: null },
+  });
+}
+
+/** Sets or lifts a user's cordon. It takes over the cordon of an operation, which then leaves it in place. */
+export async function setUserCordon(kube: KubeApi, name: string, unschedulable: boolean): Promise<void> {
+  await kube.merge(pathOf(name), {
+    metadata: { annotations: { [CORDONED_BY]: null } },
+    spec: { unschedulable },
   });
 }
 

@@ -79,7 +79,7 @@ export class ReleaseCatalogue {
     return undefined;
   }
 
-  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as one through OpenID */
+  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as a JWT */
   sign(file: HashedFile, author: ReleaseAuthor): Promise<string> {
     return author.signIntent(releaseDigest(file), SIGNED_FOR_MS);
   }

@@ -4,7 +4,14 @@ import { enterCluster, forgetCluster, noteChange } from "./change-record.ts";
 import { moveToEtcd, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
 import { joinCluster } from "./join-cluster.ts";
-import { drainNode, forgetNode, removeNode, retireServer, undrainNode } from "./leave-cluster.ts";
+import {
+  cordonForUser,
+  drainNode,
+  forgetNode,
+  removeNode,
+  retireServer,
+  undrainNode,
+} from "./leave-cluster.ts";
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
 import { LocalK3s, type NodeComponents } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
@@ -22,6 +29,7 @@ export function clusterSteps(components: NodeComponents): readonly StepAction[] 
     noteChange,
     saveSnapshot,
     moveToEtcd,
+    cordonForUser,
     drainNode,
     undrainNode,
     awaitReady,

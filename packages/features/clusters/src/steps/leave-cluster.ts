@@ -5,7 +5,15 @@ import { nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema } from "../contract/index.ts";
 import { evictPods } from "../kube/evict-pods.ts";
-import { cordon, deleteKubeNode, findKubeNode, isReady, leaveEtcd, uncordon } from "../kube/kube-nodes.ts";
+import {
+  cordon,
+  deleteKubeNode,
+  findKubeNode,
+  isReady,
+  leaveEtcd,
+  setUserCordon,
+  uncordon,
+} from "../kube/kube-nodes.ts";
 import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
 import { removalNoticeSchema, removalNoticesCollection } from "../removal-notices.ts";
 import type { StepComponents } from "./run-k3s.ts";
@@ -21,6 +29,16 @@ const drainInput = nodeInput.extend({
 const LEAVE_ETCD_WITHIN_MS = 120_000;
 /** Kubernetes marks a silent node as not ready after 50 seconds (`node-monitor-grace-period`). */
 const NOTICED_WITHIN_MS = 120_000;
+
+/** Cordons a node on the user's behalf, so that it stays cordoned after the operation. Runs on a server. */
+export function cordonForUser({ host }: StepComponents) {
+  return stepAction({
+    name: "clusters.cordon",
+    input: nodeInput,
+    run: ({ kubeName }, context) =>
+      withKubeRetries(host, context, (kube) => setUserCordon(kube, kubeName, true)),
+  });
+}
 
 /** Cordons a node and evicts its pods. Runs on a server; undoing it uncordons the node. */
 export function drainNode({ host }: StepComponents) {

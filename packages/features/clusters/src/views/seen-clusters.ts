@@ -10,11 +10,15 @@ interface SeenClustersComponents extends Pick<ClustersComponents, "calls" | "clo
   readonly directory: Directory;
 }
 
-/** @param operation the operation that is changing the cluster, if any */
+/**
+ * @param operation the operation that is changing the cluster, if any
+ * @param maxAgeMs how old a cached answer may be
+ */
 type See = (
   cluster: ClusterRecord,
   operation: OperationView | undefined,
   context: CallContext,
+  maxAgeMs?: number,
 ) => Promise<SeenCluster>;
 
 /** Every open page polls every few seconds. */
@@ -27,16 +31,16 @@ export function seenClusters({ calls, clock, directory, logger }: SeenClustersCo
   /** When a server last answered, by the cluster's `uid`. */
   const answeredAtMs = new Map<string, number>();
 
-  return async (cluster, operation, context) => {
+  return async (cluster, operation, context, maxAgeMs = FRESH_FOR_MS) => {
     const nowMs = clock.monotonic();
-    // The cache key includes the user, since an OpenID login cannot ask other nodes, which says nothing about the cluster. It also
+    // The cache key includes the user, since some logins cannot ask other nodes, which says nothing about the cluster. It also
     // includes the nodes, since an older answer misses one that has joined or was upgraded since.
     const nodes = directory.nodesOf(cluster);
     const members = nodes.map(({ record }) => `${record.kubeName} ${record.state}`);
     const change = operation?.id ?? "none";
     const key = [cluster.uid, cluster.version, change, context.requester.userName, ...members].join("\n");
     const last = looks.get(key);
-    if (last !== undefined && nowMs - last.startedMs < FRESH_FOR_MS) return last.result;
+    if (last !== undefined && nowMs - last.startedMs < maxAgeMs) return last.result;
     for (const [old, { startedMs }] of looks) {
       if (nowMs - startedMs >= FRESH_FOR_MS) looks.delete(old);
     }

@@ -1,0 +1,28 @@
+import { describe, expect, it } from "vitest";
+import { clusterMembers, waves } from "../testing/members.fixture.ts";
+import { planDrain } from "./drain-node.ts";
+import type { ClusterMember } from "./members.ts";
+
+function drain(spec: string, index: number) {
+  const members = clusterMembers(spec);
+  const member = members[index] as ClusterMember;
+  return planDrain({ cluster: "home", members, member, timeoutMs: 1_000, ignoreUnmanaged: false });
+}
+
+describe("a drain for maintenance", () => {
+  it("cordons first, on another server, and keeps the cordon after a failure", () => {
+    const plan = drain("sssa", 0);
+    expect(waves(plan)).toEqual([["cordon"], ["drain.pi-1"]]);
+    expect(plan.steps.map(({ node }) => node)).toEqual(["node-2-0000", "node-2-0000"]);
+    expect(plan.onFailure).toBe("keep");
+  });
+
+  it("warns that the pods of the only online node stop", () => {
+    expect(drain("s.a", 0).remarks[0]).toContain("No other node is online");
+  });
+
+  it("is refused for an offline node, and without a server", () => {
+    expect(() => drain("s.a", 1)).toThrow("pi-2 is offline");
+    expect(() => drain("a.s", 0)).toThrow("All servers of cluster home are offline");
+  });
+});

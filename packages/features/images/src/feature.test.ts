@@ -1,0 +1,200 @@
+import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { Image } from "./contract/index.ts";
+import { admin, ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
+
+const TAG = "docker.io/library/app:1";
+const unsigned = { ...admin, signIntent: async () => "not valid" };
+const pinned = ({ digest }: Image): string => `docker.io/library/app@${digest}`;
+
+let mesh: ImageMesh;
+let first: ImageNode;
+let second: ImageNode;
+
+beforeEach(async () => {
+  mesh = new ImageMesh();
+  first = await startInCluster(1);
+  second = await startInCluster(2);
+});
+afterEach(() => mesh.close());
+
+async function startInCluster(number: number): Promise<ImageNode> {
+  const node = await mesh.start(sampleNodeId(number));
+  node.joinCluster();
+  return node;
+}
+
+/** Lets the nodes retry until `check` passes. Their disks work in real time. */
+function eventually(check: () => unknown): Promise<void> {
+  return vi.waitFor(
+    async () => {
+      await mesh.clock.advance(1_000);
+      await check();
+    },
+    { interval: 5, timeout: 20_000 },
+  );
+}
+
+/** Waits for the nodes' states of the newest image, in any order. */
+function statesBecome(...states: readonly string[]): Promise<void> {
+  return eventually(async () => {
+    const [image] = (await first.library.list()).items;
+    expect(image?.nodes.map(({ state }) => state).toSorted()).toEqual(states);
+  });
+}
+
+async function upload(layer: string, architecture = "arm64"): Promise<Image> {
+  const { items } = await first.upload([{ names: ["app:1"], layer, architecture }]);
+  expect(items).toHaveLength(1);
+  return items[0] as Image;
+}
+
+describe("an uploaded image", () => {
+  it("is fetched and imported by every cluster node, and found by plans", async () => {
+    const image = await upload("one");
+    await statesBecome("ready", "ready");
+    expect(second.files.list()).toHaveLength(1);
+    expect(Object.fromEntries(second.imported)).toEqual({
+      [TAG]: image.digest,
+      [pinned(image)]: image.digest,
+    });
+    expect(await second.library.find("app:1")).toEqual({
+      architectures: ["arm64"],
+      digest: image.digest,
+      pinnedReference: pinned(image),
+    });
+    expect(await second.library.find("app:2")).toBeUndefined();
+  });
+
+  it("reaches a node that joins later, and not before it does", async () => {
+    const image = await upload("one");
+    const late = await mesh.start(sampleNodeId(3));
+    await statesBecome("ready", "ready");
+    expect(late.files.list()).toEqual([]);
+    late.joinCluster();
+    await statesBecome("ready", "ready", "ready");
+    expect(late.imported.get(TAG)).toBe(image.digest);
+  });
+
+  it("has a third copy outside a cluster of two", async () => {
+    const outsider = await mesh.start(sampleNodeId(3));
+    await upload("one");
+    await statesBecome("ready", "ready", "stored");
+    expect([outsider.files.list().length, outsider.imported.size]).toEqual([1, 0]);
+  });
+
+  it("is imported once K3s runs again, and again after it was removed by hand", async () => {
+    second.isK3sRunning = false;
+    const image = await upload("one");
+    await statesBecome("failed", "ready");
+    second.isK3sRunning = true;
+    await statesBecome("ready", "ready");
+    second.imported.clear();
+    await eventually(async () => {
+      await mesh.clock.advance(600_000);
+      expect(second.imported.get(TAG)).toBe(image.digest);
+    });
+  });
+
+  it("takes over its tag, while the earlier upload stays available by digest", async () => {
+    const earlier = await upload("one");
+    const later = await upload("two");
+    await eventually(() => expect(second.imported.size).toBe(3));
+    expect(second.imported.get(TAG)).toBe(later.digest);
+    expect(await second.library.find(pinned(earlier))).toMatchObject({ digest: earlier.digest });
+  });
+
+  it("is not imported for another architecture, and its tag does not stay on an earlier upload", async () => {
+    const earlier = await upload("one");
+    await statesBecome("ready", "ready");
+    await upload("two", "amd64");
+    await statesBecome("unsupported", "unsupported");
+    expect([...second.imported.keys()]).toEqual([pinned(earlier)]);
+  });
+
+  it("replaces the oldest of three uploads, unless a deployment uses that", async () => {
+    const used = await upload("one");
+    mesh.imageUsers = [{ deployment: "shop", image: pinned(used) }];
+    const later = [await upload("two"), await upload("three"), await upload("four"), await upload("five")];
+    const kept = (await first.library.list()).items.map(({ digest }) => digest);
+    expect(kept).toEqual([used, ...later.slice(1)].map(({ digest }) => digest).toReversed());
+  });
+
+  it("is refused with its whole archive if it would replace one of K3s' own", async () => {
+    const system = { names: ["rancher/mirrored-pause:3.6"], layer: "other" };
+    await expect(first.upload([{ names: ["app:1"] }, system])).rejects.toThrow("is part of K3s");
+    expect([mesh.records.all(), first.files.list()]).toEqual([[], []]);
+  });
+
+  it("is found without the prefix that Podman adds", async () => {
+    const { items } = await first.upload([{ names: ["localhost/app:1"] }]);
+    expect(await first.library.find("app:1")).toMatchObject({
+      pinnedReference: `localhost/app@${items[0]?.digest}`,
+    });
+  });
+
+  it("is not stored for a login that cannot sign", async () => {
+    const caller = { ...admin, signIntent: () => Promise.reject(new Error("cannot sign")) };
+    await expect(first.upload([{ names: ["app:1"] }], caller)).rejects.toThrow("cannot sign");
+    expect(first.files.list()).toEqual([]);
+  });
+
+  it("reaches a new node after a change of password, once it is renewed at a node that has it", async () => {
+    await upload("one");
+    await statesBecome("ready", "ready");
+    mesh.validSignature = "new";
+    const caller = { ...admin, signIntent: async (digest: string) => `new ${digest}` };
+    const late = await startInCluster(3);
+    await statesBecome("failed", "ready", "ready");
+    await expect(late.library.renew(caller)).rejects.toThrow(`never accepted ${TAG}`);
+    expect(await late.library.find("app:1")).toBeUndefined();
+    await second.library.renew(caller);
+    await statesBecome("ready", "ready", "ready");
+  });
+
+  it("counts only with its user's signature", async () => {
+    await first.upload([{ names: ["app:1"] }], unsigned);
+    await statesBecome("failed", "failed");
+    expect(await second.library.find("app:1")).toBeUndefined();
+    expect(second.imported.size).toBe(0);
+  });
+});
+
+describe("deleting an image", () => {
+  let image: Image;
+  beforeEach(async () => {
+    image = await upload("one");
+    await statesBecome("ready", "ready");
+  });
+
+  it("removes it from K3s and from the disks", async () => {
+    await second.library.delete("app:1", false, admin);
+    await eventually(() => {
+      for (const node of [first, second]) expect([node.imported.size, node.files.list()]).toEqual([0, []]);
+    });
+    await expect(first.library.delete("app:1", false, admin)).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("reaches a node that was off", async () => {
+    await second.stop();
+    await first.library.delete("app:1", false, admin);
+    expect([second.imported.size, second.files.list().length]).toEqual([2, 1]);
+    await second.restart();
+    await eventually(() => expect([second.imported.size, second.files.list()]).toEqual([0, []]));
+  });
+
+  it("needs force while a deployment uses it", async () => {
+    mesh.imageUsers = [{ deployment: "shop", image: pinned(image) }];
+    await expect(first.library.delete("app:1", false, admin)).rejects.toThrow(/shop.*--force/);
+    await first.library.delete("app:1", true, admin);
+    expect((await first.library.list()).items).toEqual([]);
+  });
+
+  it("removes nothing without a user's signature", async () => {
+    await first.library.delete("app:1", false, unsigned);
+    // Removals come before imports, so this one shows that the deletion has been seen.
+    await first.upload([{ names: ["other:1"], layer: "two" }]);
+    await statesBecome("ready", "ready");
+    expect(second.imported.get(TAG)).toBe(image.digest);
+  });
+});

@@ -1,0 +1,73 @@
+import type { Feature } from "@pi-controller/feature";
+import type { UploadedImages } from "@pi-controller/kube/images";
+import { implement } from "@pi-controller/procedures";
+import { implementUpload } from "@pi-controller/procedures/upload";
+import { backgroundService, type Service } from "@pi-controller/runtime";
+import { deleteImage, listImages, renewImages, uploadImages } from "./contract/index.ts";
+import type { ImageLibrary } from "./library.ts";
+import type { NodeImages } from "./node-images.ts";
+import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
+import { imagesCollection, statusCollection } from "./records.ts";
+
+export interface ImagesFeature extends Required<Pick<Feature, "procedures" | "services" | "uploads">> {
+  readonly images: UploadedImages;
+}
+
+/** Container images that users upload once, and that nodes fetch from each other. Its parts are loaded on first use. */
+export function imagesFeature(
+  context: Omit<ImagesComponents, keyof ImagesPorts>,
+  ports: ImagesPorts,
+  options: ImagesOptions,
+): ImagesFeature {
+  const components = { ...context, ...ports };
+  let loaded: Promise<ImageLibrary> | undefined;
+  function library(): Promise<ImageLibrary> {
+    loaded ??= import("./library.ts").then(({ ImageLibrary }) => new ImageLibrary(components, options));
+    return loaded;
+  }
+  return {
+    procedures: [
+      implement(listImages, async () => (await library()).list()),
+      implement(renewImages, async (_input, call) => (await library()).renew(call)),
+      implement(deleteImage, async ({ force, name }, call) => (await library()).delete(name, force, call)),
+    ],
+    uploads: [
+      implementUpload(uploadImages, async ({ name }, { content }, call) =>
+        (await library()).upload(content, name, call),
+      ),
+    ],
+    services: [nodeImagesService(components)],
+    images: { find: async (reference) => (await library()).find(reference) },
+  };
+}
+
+/** Protects the images' files from being trimmed, and starts `NodeImages` once this node has or should have an image. */
+function nodeImagesService(components: ImagesComponents): Service {
+  const { documents, files, logger, nodes, ownNode } = components;
+  return backgroundService("container images", (subscriptions) => {
+    const records = documents.mesh.collection(imagesCollection);
+    let loaded: Promise<NodeImages> | undefined;
+    let wasInCluster = ownNode.get() !== undefined;
+    function update(): void {
+      wasInCluster = ownNode.get() !== undefined;
+      const isNeeded =
+        records.all().some(({ upload }) => wasInCluster || upload?.keepers.includes(nodes.self)) ||
+        documents.own.collection(statusCollection).all().length > 0;
+      if (isNeeded)
+        loaded ??= import("./node-images.ts").then(({ NodeImages }) => new NodeImages(components));
+      withLoaded((images) => images.trigger());
+    }
+    function withLoaded(use: (images: NodeImages) => void): void {
+      loaded?.then(use).catch((error: unknown) => logger.error({ error }, "Could not load container images"));
+    }
+    subscriptions.add(
+      files.keep(({ sha256 }) => records.all().some(({ upload }) => upload?.file.sha256 === sha256)),
+      records.observe(update),
+      ownNode.observe(() => {
+        if (wasInCluster !== (ownNode.get() !== undefined)) update();
+      }),
+      () => withLoaded((images) => images.stop()),
+    );
+    update();
+  });
+}

@@ -1,0 +1,183 @@
+import type { StoredFile } from "@pi-controller/files";
+import {
+  type ImageReference,
+  parseImageReference,
+  type UploadedImage,
+  type UploadedImages,
+} from "@pi-controller/kube/images";
+import type { CallContext } from "@pi-controller/procedures";
+import { SerialQueue } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { decompressed } from "./archive/compression.ts";
+import { type RepackedImage, repackImages } from "./archive/repack.ts";
+import { invalidArchive } from "./archive/tar.ts";
+import { type CatalogImage, ImageCatalog, resolveImage } from "./catalog.ts";
+import { type ImageList, MAX_IMAGE_BYTES } from "./contract/index.ts";
+import type { ImagesComponents, ImagesOptions } from "./ports.ts";
+import { affectedDeployments, chooseKeepers, expiredUploads } from "./retention.ts";
+import { isSystemImage } from "./root/index.ts";
+import { spool } from "./spool.ts";
+import { imageView } from "./view.ts";
+
+/** Counts each upload of each tag. */
+const MAX_IMAGES = 300;
+const MAX_WAITING_UPLOADS = 8;
+
+export type ImageCaller = Pick<CallContext, "signal" | "signIntent"> & {
+  readonly requester: Pick<CallContext["requester"], "userName">;
+};
+
+/** What users do with images: upload, list, renew and delete them. */
+export class ImageLibrary implements UploadedImages {
+  readonly #components: ImagesComponents;
+  readonly #options: ImagesOptions;
+  readonly #catalog: ImageCatalog;
+  /** One at a time, so that each sees the disk space and the sequence numbers that the one before has left. */
+  readonly #uploads = new SerialQueue({
+    maxWaiting: MAX_WAITING_UPLOADS,
+    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many images are being uploaded to this node"),
+  });
+
+  constructor(components: ImagesComponents, options: ImagesOptions) {
+    this.#components = components;
+    this.#options = options;
+    this.#catalog = new ImageCatalog(components);
+  }
+
+  async find(text: string): Promise<UploadedImage | undefined> {
+    const { images } = await this.#catalog.read();
+    // Podman names the images that it builds `localhost/NAME`, and lets its users leave that out.
+    const [image] = [text, `localhost/${text}`].flatMap((name) => {
+      const reference = parseImageReference(name);
+      return (reference && resolveImage(images, reference)) ?? [];
+    });
+    if (image === undefined) return undefined;
+    const { architectures, digest, pinnedReference } = image;
+    return { architectures, digest, pinnedReference };
+  }
+
+  async list(): Promise<ImageList> {
+    const { images } = await this.#catalog.read();
+    return { items: images.map((image) => imageView(image, this.#components)) };
+  }
+
+  /**
+   * Verifies a whole archive, and then stores and records its images.
+   *
+   * @param name replaces the names in the archive
+   * @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED, PERMISSION_DENIED (the login cannot sign)
+   */
+  async upload(
+    content: AsyncIterable<Uint8Array>,
+    name: string | undefined,
+    caller: ImageCaller,
+  ): Promise<ImageList> {
+    const reference = name === undefined ? undefined : parseName(name);
+    if (reference?.digest !== undefined) throw invalidName("must have a tag, not a digest");
+    await this.#catalog.requireSigner(caller);
+    const uploaded = await this.#uploads.run(async () => {
+      await using file = await spool(
+        decompressed(content),
+        this.#options.spoolDirectory,
+        this.#components.files,
+      );
+      const images = await repackImages(file, reference?.name);
+      checkUpload(images, (await this.#catalog.read()).images);
+      await this.#store(images, caller);
+      return images.flatMap(({ names }) => names);
+    });
+    const { items } = await this.list();
+    return { items: items.filter((image) => image.current && uploaded.includes(image.name)) };
+  }
+
+  /** Signs the images in the caller's name, for nodes that came after an uploader's signature became invalid. */
+  async renew(caller: ImageCaller): Promise<void> {
+    await this.#catalog.renew(caller);
+    const { images } = await this.#catalog.read();
+    const refused = [...new Set(images.filter(({ isConfirmed }) => !isConfirmed).map(({ name }) => name))];
+    if (refused.length === 0) return;
+    const message = `This node has never accepted ${refused.slice(0, 10).join(", ")}. Renew at a node where they are ready, or delete them`;
+    throw new MeshError("FAILED_PRECONDITION", message);
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION (a deployment uses it) */
+  async delete(text: string, force: boolean, caller: ImageCaller): Promise<void> {
+    const { name } = parseName(text);
+    const { images } = await this.#catalog.read();
+    const doomed = images.filter((image) => image.name === name || image.pinnedReference === name);
+    if (doomed.length === 0) throw new MeshError("NOT_FOUND", `No image ${name} has been uploaded`);
+    const affected = force ? [] : affectedDeployments(doomed, images, await this.#components.imageUsers());
+    if (affected.length > 0) {
+      const message = `These deployments run ${name} or can go back to it: ${affected.join(", ")}. Use --force to delete it anyway`;
+      throw new MeshError("FAILED_PRECONDITION", message);
+    }
+    // Oldest first, so that the tag does not fall back to an earlier upload in between.
+    for (const image of doomed.toReversed()) await this.#catalog.put(image, null, caller);
+  }
+
+  /** Stores all files before it records any, so that a full disk changes no tag. */
+  async #store(images: readonly RepackedImage[], caller: ImageCaller): Promise<void> {
+    const { files } = this.#components;
+    const stored = new Map<RepackedImage, StoredFile>();
+    const isStored = ({ sha256 }: StoredFile) => [...stored.values()].some((file) => file.sha256 === sha256);
+    const release = files.keep(isStored);
+    const { signal = new AbortController().signal } = caller;
+    try {
+      for (const image of images) {
+        const expected = { bytes: image.archive.bytes, maxBytes: MAX_IMAGE_BYTES };
+        stored.set(image, await files.add(image.archive.read(), expected, { signal }));
+      }
+      for (const [image, file] of stored) {
+        for (const name of image.names) await this.#record(name, { ...image, file }, caller);
+      }
+    } finally {
+      release();
+    }
+  }
+
+  async #record(
+    name: string,
+    { architectures, digest, file }: RepackedImage & { readonly file: StoredFile },
+    caller: ImageCaller,
+  ): Promise<void> {
+    const earlier = (await this.#catalog.read()).images.filter((image) => image.name === name);
+    const upload = {
+      // Unconfirmed uploads count too, because other nodes may have accepted them. The cap defeats a forged number.
+      sequence:
+        1 + Math.max(0, ...earlier.map(({ sequence }) => sequence).filter((value) => value < 2 ** 48)),
+      file: { sha256: file.sha256, bytes: file.bytes },
+      architectures: [...architectures],
+      by: caller.requester.userName,
+      keepers: chooseKeepers(this.#components, digest),
+    };
+    await this.#catalog.put({ name, digest }, upload, caller);
+    const { images } = await this.#catalog.read();
+    for (const old of expiredUploads(name, images, await this.#components.imageUsers()))
+      await this.#catalog.put(old, null, caller);
+  }
+}
+
+function checkUpload(images: readonly RepackedImage[], existing: readonly CatalogImage[]): void {
+  let count = existing.filter(({ isConfirmed }) => isConfirmed).length;
+  for (const { archive, digest, names } of images) {
+    for (const name of names) {
+      if (isSystemImage(name)) throw invalidArchive(`${name} is part of K3s, and cannot be replaced`);
+      if (archive.bytes > MAX_IMAGE_BYTES) throw invalidArchive(`${name} is larger than 2 GiB`);
+      if (!existing.some((image) => image.name === name && image.digest === digest)) count++;
+    }
+  }
+  if (count > MAX_IMAGES)
+    throw new MeshError("RESOURCE_EXHAUSTED", `A mesh holds at most ${MAX_IMAGES} images: delete some first`);
+}
+
+function parseName(text: string): ImageReference {
+  const reference = parseImageReference(text);
+  if (reference === undefined) throw invalidName("must be an image name in lower case, such as my-app:1.0");
+  return reference;
+}
+
+function invalidName(message: string): MeshError {
+  return new MeshError("INVALID_ARGUMENT", `Invalid name: ${message}`, {
+    fields: [{ field: "name", message }],
+  });
+}

@@ -1,0 +1,28 @@
+import type { FeatureContext } from "@pi-controller/feature";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+
+/** A deployment, and an image that it runs or can go back to. */
+export interface ImageUser {
+  readonly image: string;
+  readonly deployment: string;
+}
+
+/** What this feature needs from others. */
+export interface ImagesPorts {
+  readonly isInCluster: (node: NodeId) => boolean;
+  /** This node's membership: defined from when its K3s has first been ready. */
+  readonly ownNode: { get(): object | undefined; observe(listener: () => void): Unsubscribe };
+  readonly imageUsers: () => Promise<readonly ImageUser[]>;
+}
+
+export interface ImagesOptions {
+  /** Where an upload is held while it is verified. It should be on the disk of the file store. */
+  readonly spoolDirectory: string;
+}
+
+export type ImagesComponents = ImagesPorts &
+  Pick<
+    FeatureContext,
+    "boardOf" | "clock" | "documents" | "files" | "logger" | "nodes" | "now" | "rootClient" | "signatures"
+  >;

@@ -1,0 +1,46 @@
+import { defineCollection } from "@pi-controller/document";
+import { imageArchitectures } from "@pi-controller/kube/images";
+import { nodeIdSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { imageStates } from "./contract/index.ts";
+
+const uploadSchema = z.object({
+  /** Counts the uploads of the tag; the highest one is current. Clocks play no part. */
+  sequence: z.int().min(1),
+  file: z.object({ sha256: sha256Schema, bytes: z.int().positive() }),
+  architectures: z.array(z.enum(imageArchitectures)).max(imageArchitectures.length),
+  by: z.string().max(256),
+  /** The nodes that keep a copy even if they are in no cluster. */
+  keepers: z.array(nodeIdSchema).max(8),
+});
+export type Upload = z.infer<typeof uploadSchema>;
+
+const recordSchema = z.object({
+  /** Normalized, with its tag. */
+  name: z.string().max(512),
+  digest: z.string().regex(/^sha256:[0-9a-f]{64}$/),
+  changedAt: timestampSchema,
+  /** Null once a user has deleted the image. */
+  upload: uploadSchema.nullable(),
+  /** The user's signature over all other fields. */
+  signature: z.string().max(8_192),
+});
+export type ImageRecord = z.infer<typeof recordSchema>;
+
+/** In the mesh document, one record for each tag and digest, so that concurrent uploads never overwrite each other. */
+export const imagesCollection = defineCollection({ name: "images", schema: recordSchema });
+
+const statusSchema = z.object({
+  /** The key of the image's record. */
+  id: z.string().max(64),
+  /** The upload that the state refers to. */
+  sequence: z.int(),
+  /** The SHA-256 of the archive, so that it can be removed if the image is deleted while this node is off. */
+  file: sha256Schema.optional(),
+  state: z.enum(imageStates),
+  reason: z.string().max(500).nullable(),
+});
+export type ImageStatus = z.infer<typeof statusSchema>;
+
+/** In each node's own document, by `id`. */
+export const statusCollection = defineCollection({ name: "image-status", schema: statusSchema });

@@ -1,0 +1,3 @@
+export * from "./logs.ts";
+export * from "./quotas.ts";
+export * from "./workloads.ts";

@@ -1,0 +1,1 @@
+export { workloadsFeature } from "./feature.ts";

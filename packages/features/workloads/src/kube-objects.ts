@@ -1,0 +1,109 @@
+// The fields that this feature reads from Kubernetes objects.
+import type { Condition, ContainerStatus } from "@pi-controller/kube/pod-status";
+
+export interface Metadata {
+  readonly name: string;
+  readonly namespace: string;
+  readonly uid: string;
+  readonly generation?: number;
+  readonly creationTimestamp: string;
+  readonly deletionTimestamp?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly {
+    readonly kind: string;
+    readonly name: string;
+    readonly controller?: boolean;
+  }[];
+}
+
+export interface KubeList<Item> {
+  readonly items: readonly Item[];
+  /** `continue` is set if there are more items. */
+  readonly metadata: { readonly continue?: string };
+}
+
+export interface KubePod {
+  readonly metadata: Metadata;
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly priorityClassName?: string;
+    readonly containers: readonly {
+      readonly name: string;
+      readonly readinessProbe?: { readonly initialDelaySeconds?: number };
+    }[];
+    readonly initContainers?: readonly { readonly name: string }[];
+  };
+  readonly status: {
+    readonly phase?: string;
+    readonly reason?: string;
+    readonly message?: string;
+    readonly conditions?: readonly Condition[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+/** A Deployment, StatefulSet, DaemonSet or Job. Each has only some of these fields. */
+export interface KubeController {
+  readonly metadata: Metadata;
+  readonly spec: {
+    readonly replicas?: number;
+    readonly completions?: number;
+    readonly suspend?: boolean;
+    readonly template: { readonly spec: { readonly priorityClassName?: string } };
+  };
+  readonly status: {
+    readonly observedGeneration?: number;
+    readonly readyReplicas?: number;
+    readonly desiredNumberScheduled?: number;
+    readonly numberReady?: number;
+    readonly succeeded?: number;
+    readonly conditions?: readonly Condition[];
+  };
+}
+
+export interface KubeWarning {
+  readonly involvedObject: { readonly uid?: string };
+  readonly reason?: string;
+  readonly message?: string;
+  readonly lastTimestamp?: string | null;
+}
+
+export interface Identity {
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace: string;
+}
+
+/** For each list. It bounds a server's memory, and keeps the answer within the size of a message between nodes. */
+export const MAX_OBJECTS = 1_000;
+
+/** The path of a list, in one namespace or in all. @param api such as `/apis/apps/v1` */
+export function listPath(api: string, plural: string, namespace: string | undefined): string {
+  return namespace === undefined ? `${api}/${plural}` : `${api}/namespaces/${namespace}/${plural}`;
+}
+
+/** Finds a condition that has the given status. */
+export function findCondition(
+  conditions: readonly Condition[] | undefined,
+  type: string,
+  status: "True" | "False",
+): Condition | undefined {
+  return conditions?.find((condition) => condition.type === type && condition.status === status);
+}
+
+/** The workload of a pod. A Deployment names its ReplicaSets `NAME-HASH`, which saves listing them. A static pod's owner is its node. */
+export function ownerOf({ metadata: { labels, name, namespace, ownerReferences } }: KubePod): Identity {
+  const owner = ownerReferences?.find(({ controller }) => controller);
+  if (owner === undefined || owner.kind === "Node") return { kind: "Pod", name, namespace };
+  const suffix = `-${labels?.["pod-template-hash"]}`;
+  return owner.kind === "ReplicaSet" && owner.name.endsWith(suffix)
+    ? { kind: "Deployment", name: owner.name.slice(0, -suffix.length), namespace }
+    : { kind: owner.kind, name: owner.name, namespace };
+}
+
+/** The names of a pod's containers, with init containers last. */
+export function containerNames({ spec }: KubePod): string[] {
+  return [...spec.containers, ...(spec.initContainers ?? [])].map(({ name }) => name);
+}

@@ -1,0 +1,44 @@
+import { parseQuantity } from "@pi-controller/kube";
+import { describe, expect, it } from "vitest";
+import { setQuota } from "../contract/index.ts";
+import { planQuota } from "./plan-quota.ts";
+
+const target = { cluster: "home", namespace: "shop" };
+const plan = (request: object) => planQuota(setQuota.input.parse({ ...target, ...request }));
+
+describe("a quota", () => {
+  it("brings a default for each resource that containers then have to name", () => {
+    expect(plan({ cpu: "2", pods: 0 })).toEqual({
+      hard: { "requests.cpu": "2", pods: "0" },
+      defaults: { "requests.cpu": "50m" },
+    });
+    expect(plan({ memoryLimit: "1Gi" }).defaults).toEqual({
+      "requests.memory": "32Mi",
+      "limits.memory": "256Mi",
+    });
+    expect(plan({ storage: "10Gi" })).toEqual({ hard: { "requests.storage": "10Gi" }, defaults: {} });
+  });
+
+  it.each([
+    [{}, "at least one of"],
+    [{ pods: 1, namespace: "kube-system" }, "namespace: must not be"],
+    [{ cpu: "10m" }, "cpu: must be at least 50m"],
+    [{ memoryLimit: "1Gi", defaultMemory: "512Mi" }, "defaultMemoryLimit: must be at least"],
+    [{ memory: "512" }, "must be a size with a unit"],
+    [{ memory: "512m" }, "must be a size with a unit"],
+  ])("is refused for %j", (request, message) => {
+    expect(() => plan(request)).toThrow(message);
+  });
+});
+
+it("parses Kubernetes quantities", () => {
+  expect(["700m", "0.7", "1Ki", "1k", "1e3", "1E", "1X"].map(parseQuantity)).toEqual([
+    0.7,
+    0.7,
+    1024,
+    1000,
+    1000,
+    1e18,
+    Number.NaN,
+  ]);
+});

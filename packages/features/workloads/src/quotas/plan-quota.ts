@@ -1,0 +1,65 @@
+import { parseQuantity } from "@pi-controller/kube";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import type { QuotaRequest } from "../contract/index.ts";
+
+/** Kubernetes quantities by resource name, such as `requests.cpu`. */
+export type Amounts = Readonly<Record<string, string>>;
+
+export interface QuotaPlan {
+  readonly hard: Amounts;
+  /** What a container gets if it names no amount. Without it, Kubernetes would refuse the container's pod. */
+  readonly defaults: Amounts;
+}
+
+/** The resources that every container must name once a quota covers them. */
+const CONTAINER_RESOURCES = [
+  { name: "requests.cpu", total: "cpu", each: "defaultCpu", fallback: "50m" },
+  { name: "requests.memory", total: "memory", each: "defaultMemory", fallback: "32Mi" },
+  { name: "limits.memory", total: "memoryLimit", each: "defaultMemoryLimit", fallback: "256Mi" },
+] as const;
+
+/** Turns a request into the contents of a ResourceQuota and a LimitRange. @throws MeshError INVALID_ARGUMENT */
+export function planQuota(request: QuotaRequest): QuotaPlan {
+  if (request.namespace.startsWith("kube-")) {
+    throw invalid(
+      "namespace",
+      "must not be one of Kubernetes' own, where a quota could stop DNS or networking",
+    );
+  }
+  const hard: Record<string, string> = {};
+  const defaults: Record<string, string> = {};
+  for (const { each, fallback, name, total } of CONTAINER_RESOURCES) {
+    const limit = request[total];
+    const amount = request[each] ?? (limit === undefined ? undefined : fallback);
+    if (amount !== undefined) defaults[name] = amount;
+    if (limit === undefined) continue;
+    hard[name] = limit;
+    if (parseQuantity(amount ?? fallback) > parseQuantity(limit)) {
+      throw invalid(
+        total,
+        `must be at least ${amount}, which each container gets by default; or lower ${each}`,
+      );
+    }
+  }
+  if (request.storage !== undefined) hard["requests.storage"] = request.storage;
+  if (request.pods !== undefined) hard["pods"] = String(request.pods);
+  if (Object.keys(hard).length === 0) {
+    throw new MeshError(
+      "INVALID_ARGUMENT",
+      "A quota needs at least one of cpu, memory, memoryLimit, storage and pods",
+    );
+  }
+  const memoryLimit = defaults["limits.memory"];
+  if (memoryLimit !== undefined) {
+    // Otherwise Kubernetes would use the default limit as the request.
+    const memory = (defaults["requests.memory"] ??= CONTAINER_RESOURCES[1].fallback);
+    if (parseQuantity(memory) > parseQuantity(memoryLimit)) {
+      throw invalid("defaultMemoryLimit", `must be at least the default memory request, ${memory}`);
+    }
+  }
+  return { hard, defaults };
+}
+
+function invalid(field: string, message: string): MeshError {
+  return fieldError(`Invalid request: ${field}`, field, message);
+}

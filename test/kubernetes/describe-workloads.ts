@@ -1,0 +1,104 @@
+import type { Quota, Workload } from "@pi-controller/workloads/contract";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { podSpec, workload } from "../support/machines/pod-manifests.ts";
+import type { TwoClusters } from "../support/machines/two-clusters.ts";
+import { waitFor } from "../support/wait.ts";
+
+const NAMESPACE = "workloads";
+const IN_NAMESPACE = `--namespace=${NAMESPACE}`;
+const PATIENTLY = { withinMs: 120_000, everyMs: 500 };
+const TIMEOUT_MS = 240_000;
+
+/** An agent, so that the server's API stays unaffected. */
+const DRAINED = "pi-c";
+
+/**
+ * Quotas, health, logs and maintenance, with real kubelets. It drains a node of `home`, which is quickest while no apps are
+ * deployed.
+ */
+export function describeWorkloads(clusters: () => TwoClusters): void {
+  describe("the workloads of a cluster", { timeout: TIMEOUT_MS }, () => {
+    const pictl = (...args: readonly string[]) => clusters().pictl(...args);
+    const waitForWorkload = (name: string, matches: (found: Workload) => boolean) =>
+      waitFor(`the expected state of ${name}`, () => findWorkload(clusters(), name, matches), PATIENTLY);
+
+    beforeAll(async () => {
+      await pictl("quotas", "set", "home", NAMESPACE, "--memory=1Gi", "--pods=2", "--create-namespace");
+      await clusters().home.apply([talker(), crasher()], IN_NAMESPACE);
+    }, TIMEOUT_MS);
+    afterAll(async () => {
+      await clusters().home.kubectl("uncordon", DRAINED);
+      await clusters().home.kubectl("delete", "namespace", NAMESPACE, "--wait=false");
+    }, TIMEOUT_MS);
+
+    it("shows their health, why a pod fails, and a pod's log", async () => {
+      await waitForWorkload(
+        "crasher",
+        ({ health, reason }) => health === "failed" && /exited with code 3/.test(reason ?? ""),
+      );
+      const { pods } = await waitForWorkload("talker", ({ health }) => health === "healthy");
+      const printsGreeting = async () =>
+        (await pictl("workloads", "logs", "home", NAMESPACE, pods[0]?.name ?? "")).trim() ===
+        "grüß <b>dich</b>";
+      await waitFor("the pod's log", printsGreeting, PATIENTLY);
+    });
+
+    it("refuses a pod beyond the quota, and says so", async () => {
+      await clusters().home.apply([workload("Deployment", "extra", podSpec())], IN_NAMESPACE);
+      await waitForWorkload(
+        "extra",
+        ({ health, reason }) => health === "failed" && /exceeded quota/.test(reason ?? ""),
+      );
+      const { items } = await clusters().command<{ items: Quota[] }>("GET", `quotas?namespace=${NAMESPACE}`);
+      // The pods name no memory, so they got the default.
+      expect(items.flatMap(({ resources }) => resources)).toMatchObject([
+        { name: "pods", used: "2", ratio: 1 },
+        { name: "requests.memory", used: "64Mi", limit: "1Gi" },
+      ]);
+      await pictl("quotas", "delete", "home", NAMESPACE, "--yes");
+      expect(await clusters().home.kubectl("get", "quota,limits", IN_NAMESPACE, "--output=name")).toBe("");
+    });
+
+    it("drains a node, which stays cordoned until it is uncordoned", async () => {
+      const isCordoned = () =>
+        clusters().home.kubectl("get", "node", DRAINED, "--output=jsonpath={.spec.unschedulable}");
+      await pictl("clusters", "drain", "home", DRAINED);
+      expect(await isCordoned()).toBe("true");
+      await waitForWorkload(
+        "talker",
+        ({ health, reason }) => health === "failed" && /unschedulable/.test(reason ?? ""),
+      );
+
+      expect(await pictl("clusters", "uncordon", "home", DRAINED)).toContain(`${DRAINED} is ready`);
+      await waitForWorkload("talker", ({ health }) => health === "healthy");
+      expect(await pictl("clusters", "cordon", "home", DRAINED)).toContain(`${DRAINED} is cordoned`);
+      expect(await isCordoned()).toBe("true");
+    });
+  });
+}
+
+async function findWorkload(
+  { command }: TwoClusters,
+  name: string,
+  matches: (found: Workload) => boolean,
+): Promise<Workload | undefined> {
+  const { items } = await command<{ items: Workload[] }>(
+    "GET",
+    `workloads?cluster=home&namespace=${NAMESPACE}`,
+  );
+  return items.find((each) => each.name === name && matches(each));
+}
+
+/** Runs only on the node that is drained. */
+function talker(): object {
+  const command = ["sh", "-c", "echo 'grüß <b>dich</b>'; exec sleep 3600"];
+  return workload("Deployment", "talker", podSpec({ node: DRAINED, container: { command } }));
+}
+
+function crasher(): object {
+  return workload(
+    "Deployment",
+    "crasher",
+    podSpec({ node: "pi-b", container: { command: ["sh", "-c", "exit 3"] } }),
+  );
+}

@@ -1,5 +1,11 @@
 import { manifests } from "@pi-controller/catalog/manifests";
-import { type EventText, eventText, eventTypesOf, type MeshEvent } from "@pi-controller/schema";
+import {
+  describeKnownEvent,
+  type EventText,
+  eventText,
+  eventTypesOf,
+  type MeshEvent,
+} from "@pi-controller/schema";
 import { formatCelsius } from "../format/quantity.ts";
 import { formatClockError, formatDuration, formatMoment } from "../format/time.ts";
 
@@ -33,11 +39,8 @@ export function eventTypeChoices(): readonly string[] {
   return areas.flatMap((area) => [area, ...types.filter((type) => type.startsWith(area.slice(0, -1)))]);
 }
 
-function describeKnown({ type, data }: MeshEvent, nodeName: (id: string) => string): EventText | undefined {
-  const definition = eventTypes.get(type);
-  const parsed = definition?.data.safeParse(data);
-  if (definition === undefined || !parsed?.success) return undefined;
-  return definition.describe(parsed.data, {
+function describeKnown(event: MeshEvent, nodeName: (id: string) => string): EventText | undefined {
+  return describeKnownEvent(eventTypes, event, {
     nodeName,
     celsius: formatCelsius,
     duration: formatDuration,

@@ -133,7 +133,7 @@ function TimeFields({ draft, onChange }: Properties) {
     <>
       <SelectField label="When" {...field("when")} choices={times} />
       {draft.when === "schedule" && (
-        <div class="job-fields">
+        <div class="field-grid">
           <Field
             label="Schedule"
             {...field("cron", "schedule.cron")}
@@ -160,7 +160,7 @@ function MoreFields({ draft, onChange }: Properties) {
     <details>
       <summary>More settings</summary>
       <div class="stack">
-        <div class="job-fields">
+        <div class="field-grid">
           <Field
             label="CPU cores"
             {...field("cpuCores", "needs.cpuCores")}

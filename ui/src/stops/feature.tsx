@@ -12,8 +12,8 @@ import { StopPage } from "./stop-page.tsx";
 function StopsProvider({ children }: { readonly children: ComponentChildren }) {
   const { via } = usePrincipal();
   const may = useMay();
-  // An OpenID login is valid on one node only.
-  const pass = useRenewedStopPass(via === "session" && may("create", "gpio-stops"));
+  const getsPass = via !== "api-token" && via !== "jwt";
+  const pass = useRenewedStopPass(getsPass && may("create", "gpio-stops"));
   return (
     <StopPassContext.Provider value={pass}>
       <StopsContext.Provider value={useLoadedStops()}>{children}</StopsContext.Provider>

@@ -114,7 +114,9 @@ export function useRenewedStopPass(isWanted: boolean): string | null {
       let waitMs = RENEW_MS;
       try {
         setPass((await client.call(createStopPass, {})).token);
-      } catch {
+      } catch (error) {
+        // This login is valid on one node only, which retrying will not change.
+        if (error instanceof MeshError && error.code === "PERMISSION_DENIED") return;
         // The connection banner already reports an unreachable peer.
         waitMs = RETRY_MS;
       }

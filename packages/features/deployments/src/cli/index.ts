@@ -1,0 +1,8 @@
+import type { FeatureCli } from "@pi-controller/cli-kit";
+import { callCommands } from "./call-commands.ts";
+import { registryCli } from "./registry-commands.ts";
+
+export const cli: FeatureCli = {
+  ...registryCli,
+  customCommands: { ...registryCli.customCommands, ...callCommands },
+};

@@ -1,0 +1,90 @@
+import { type BackgroundWork, command, type FeatureCli } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import {
+  type DeploymentSummary,
+  deleteDeployment,
+  deletePackage,
+  exportDeployment,
+  getDeployment,
+  getPackage,
+  listDeployments,
+  listPackages,
+  listRevisions,
+} from "../contract/index.ts";
+import { applyFlags, packageFlags, undoFlags } from "./flags.ts";
+import {
+  deploymentColumns,
+  deploymentText,
+  lines,
+  packageColumns,
+  packageText,
+  revisionColumns,
+} from "./texts.ts";
+
+const removal: BackgroundWork<DeploymentSummary> = {
+  what: "the clusters to remove it",
+  async poll(client, started) {
+    try {
+      const { id, revision, status } = await client.call(getDeployment, { id: started.id });
+      return status.isSettled || revision !== null ? { output: { id, revision, status } } : undefined;
+    } catch (error) {
+      if (!(error instanceof MeshError) || error.code !== "NOT_FOUND") throw error;
+      const status = { state: "Deleted", rollout: "complete", isSettled: true, summary: "Deleted." } as const;
+      return { output: { ...started, status: { ...status, units: [] } } };
+    }
+  },
+};
+
+/** `pictl packages` and `pictl deployments`. */
+export const registryCli = {
+  customCommands: {
+    "packages apply": {
+      summary: "Add a version of a package from a file, or replace it",
+      description: "It deploys nothing, and running deployments do not change.",
+      usage: "FILE",
+      flags: packageFlags,
+      example: "shop.yaml",
+      run: async (args, environment) => (await import("./apply.ts")).applyPackageFile(args, environment),
+    },
+    "deployments apply": {
+      summary: "Create or update deployments, and wait until they are available",
+      description:
+        "Stores the file's package too, and prints the plan. Exits with 1 if a rollout fails or is rolled back,\n" +
+        "and with 6 if a plan is refused.",
+      usage: "[FILE]",
+      flags: applyFlags,
+      example: "hello.yaml --dry-run",
+      run: async (args, environment) => (await import("./apply.ts")).applyDeploymentFile(args, environment),
+    },
+    "deployments undo": {
+      summary: "Go back to an earlier revision of a deployment",
+      description: "The earlier revision is planned again, and rolled out as a new one.",
+      usage: "DEPLOYMENT",
+      flags: undoFlags,
+      example: "hello",
+      complete: (values) => values.names("deployment"),
+      run: async (args, environment) => (await import("./apply.ts")).undo(args, environment),
+    },
+  },
+  commonCommands: [
+    { topic: "Apps", rank: 45, usage: "deployments apply FILE", summary: "Run an app on your clusters" },
+  ],
+  catalogs: {
+    "app package": { sample: "shop", list: async (client) => (await client.call(listPackages, {})).items },
+    deployment: { sample: "hello", list: async (client) => (await client.call(listDeployments, {})).items },
+  },
+  references: { "packages id": "app package", "deployments id": "deployment" },
+  commands: [
+    command(listPackages, { rows: ({ items }) => items, columns: packageColumns }),
+    command(getPackage, { text: packageText }),
+    command(deletePackage, { example: "shop --version 1.0" }),
+    command(listDeployments, { rows: ({ items }) => items, columns: deploymentColumns }),
+    command(getDeployment, { text: deploymentText }),
+    command(listRevisions, { rows: ({ items }) => items, columns: revisionColumns }),
+    command(exportDeployment, { text: async ({ source }) => source }),
+    command(deleteDeployment, {
+      waitFor: removal,
+      text: async ({ id, status }) => lines(`${id}: ${status.summary}`),
+    }),
+  ],
+} satisfies FeatureCli;

@@ -1,0 +1,17 @@
+import { backgroundService, type Service, startAll, stopAll } from "@pi-controller/runtime";
+import { electedLeader } from "./operator/elected-leader.ts";
+import type { DeploymentsComponents } from "./ports.ts";
+import { endStaleTerm } from "./rollout/status-publisher.ts";
+
+/** What runs on every node of a cluster, from the cluster's first deployment until the peer stops. */
+export function clusterServices(components: DeploymentsComponents): Service {
+  const services: Service[] = [
+    backgroundService("stale leader term", () => endStaleTerm(components)),
+    electedLeader(components),
+  ];
+  return {
+    name: "deployments in this cluster",
+    start: (signal) => startAll(services, signal),
+    stop: () => stopAll(services),
+  };
+}

@@ -1,0 +1,176 @@
+import { procedure } from "@pi-controller/procedures/contract";
+import { dnsLabelSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import {
+  appliedPackageSchema,
+  changeSchema,
+  classViewSchema,
+  dryRunField,
+  functionViewSchema,
+  sourceField,
+} from "./packages.ts";
+import { planSchema } from "./plan.ts";
+import { deploymentStatusSchema } from "./status.ts";
+
+const revisionViewSchema = z.object({
+  number: z.int(),
+  package: z.string(),
+  version: z.string(),
+  class: z.string(),
+  images: z.array(z.string()),
+  clusters: z.array(z.string()),
+  requirements: z.object({
+    availability: z.number().optional(),
+    minThroughputRps: z.number().optional(),
+    cpuTarget: z.number().optional(),
+    p99LatencyMs: z.number().optional(),
+    isRecommendOnly: z.boolean(),
+  }),
+  /** The earlier revision that an undo brought back. */
+  restores: z.int().nullable(),
+  createdBy: z.string(),
+  createdAt: timestampSchema,
+});
+export type RevisionView = z.infer<typeof revisionViewSchema>;
+
+const historyEntrySchema = revisionViewSchema.extend({
+  /** `failed` if it was rolled back, or was degraded before it ever worked. `waiting` until a cluster runs it. */
+  state: z.enum(["waiting", "running", "failed", "replaced"]),
+  /** The clusters that run it now. */
+  runsIn: z.array(z.string()),
+});
+export type HistoryEntry = z.infer<typeof historyEntrySchema>;
+
+const deploymentSummarySchema = z.object({
+  id: z.string(),
+  /** The latest revision; null while the deployment is being deleted. */
+  revision: revisionViewSchema.nullable(),
+  status: deploymentStatusSchema,
+});
+export type DeploymentSummary = z.infer<typeof deploymentSummarySchema>;
+
+/** The details are those of the latest revision. */
+const deploymentViewSchema = deploymentSummarySchema.extend({
+  class: classViewSchema.nullable(),
+  functions: z.array(functionViewSchema),
+  plan: planSchema.nullable(),
+});
+export type DeploymentView = z.infer<typeof deploymentViewSchema>;
+
+const appliedDeploymentSchema = z.object({
+  id: z.string(),
+  change: changeSchema,
+  revision: z.int(),
+  plan: planSchema,
+});
+export type AppliedDeployment = z.infer<typeof appliedDeploymentSchema>;
+
+const appliedFileSchema = z.object({
+  /** Null if the file defines no package. */
+  package: appliedPackageSchema.nullable(),
+  deployments: z.array(appliedDeploymentSchema),
+  /** About the file. Each plan has its own warnings. */
+  warnings: z.array(z.string()),
+});
+export type AppliedFile = z.infer<typeof appliedFileSchema>;
+
+const id = z.string().min(1).max(128).describe("The deployment's name");
+const path = "/api/v1/deployments";
+const create = { verb: "create", resource: "deployments" } as const;
+
+export const listDeployments = procedure({
+  name: "deployments.list",
+  summary: "List deployments and their states",
+  input: z.strictObject({}),
+  output: z.object({ items: z.array(deploymentSummarySchema) }),
+  right: { verb: "list", resource: "deployments" },
+  http: { method: "GET", path },
+});
+
+export const getDeployment = procedure({
+  name: "deployments.get",
+  summary: "Show a deployment's state in each cluster, and its plan",
+  input: z.strictObject({ id }),
+  output: deploymentViewSchema,
+  right: { verb: "get", resource: "deployments" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{id}` },
+});
+
+export const applyDeployments = procedure({
+  name: "deployments.apply",
+  summary: "Create or update the deployments in a file",
+  description:
+    "A package in the file is stored too, which needs the right to create packages. Nothing changes unless every plan is " +
+    "free of obstacles. The response comes before the rollout ends.",
+  input: z.strictObject({
+    source: sourceField,
+    clusters: z.array(dnsLabelSchema).max(32).optional().describe("Replaces the file's target clusters"),
+    force: z
+      .boolean()
+      .default(false)
+      .describe("Make a revision even if nothing changed, or if the name belongs to another class"),
+    dryRun: dryRunField,
+  }),
+  output: appliedFileSchema,
+  right: create,
+  // The file may contain a secret by mistake, and applying it twice changes nothing.
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  meanings: { FAILED_PRECONDITION: "A plan has obstacles; a dry run returns them with the arithmetic" },
+  http: { method: "POST", path },
+});
+
+export const listRevisions = procedure({
+  name: "deployments.history",
+  summary: "List a deployment's recent revisions, newest first",
+  input: z.strictObject({ id }),
+  output: z.object({ items: z.array(historyEntrySchema) }),
+  right: { verb: "get", resource: "deployments" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{id}/revisions` },
+});
+
+export const exportDeployment = procedure({
+  name: "deployments.export",
+  summary: "Show a deployment's settings as a file that can be edited and applied",
+  input: z.strictObject({ id, revision: z.int().min(1).optional().describe("The latest by default") }),
+  output: z.object({ source: z.string() }),
+  right: { verb: "get", resource: "deployments" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{id}/source` },
+});
+
+export const undoDeployment = procedure({
+  name: "deployments.undo",
+  summary: "Go back to an earlier revision of a deployment",
+  description: "The earlier revision is planned again, and rolled out as a new one.",
+  input: z.strictObject({
+    id,
+    revision: z.int().min(1).optional().describe("By default, the last one that worked"),
+    dryRun: dryRunField,
+  }),
+  output: appliedDeploymentSchema.extend({ restores: z.int() }),
+  right: create,
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: `${path}/{id}/undo` },
+});
+
+export const deleteDeployment = procedure({
+  name: "deployments.delete",
+  summary: "Delete a deployment",
+  description:
+    "Its objects are kept for a later deployment of the same name, unless `deleteObjects` is set. That also works after " +
+    "the deployment has been deleted.",
+  input: z.strictObject({
+    id,
+    deleteObjects: z.boolean().default(false).describe("Also delete its stored objects, for good"),
+  }),
+  output: deploymentSummarySchema,
+  returns: "The deployment, which its clusters are still removing",
+  right: { verb: "delete", resource: "deployments" },
+  errors: ["NOT_FOUND"],
+  http: { method: "DELETE", path: `${path}/{id}`, status: 202 },
+});

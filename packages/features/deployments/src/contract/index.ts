@@ -1,0 +1,4 @@
+export * from "./deployments.ts";
+export * from "./packages.ts";
+export * from "./plan.ts";
+export * from "./status.ts";

@@ -1,0 +1,72 @@
+import type { Feature } from "@pi-controller/feature";
+import { implement } from "@pi-controller/procedures";
+import { gatewayFeature } from "./gateway/gateway-feature.ts";
+import { LazyService } from "./lazy-service.ts";
+import { reportUptime } from "./planning/uptime-procedure.ts";
+import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
+import { type LazyRegistry, registryBackupPart, registryProcedures } from "./registry/entry-points.ts";
+import { type ImageUser, imageUsers } from "./registry/image-users.ts";
+import { RecordWatch } from "./registry/record-watch.ts";
+import { SIGNED_COLLECTIONS } from "./registry/records.ts";
+import type { Registry } from "./registry/registry.ts";
+
+export interface DeploymentsFeature extends Feature {
+  /** The images that deployments run, or may go back to. */
+  readonly imageUsers: () => Promise<ImageUser[]>;
+}
+
+/** Turns packages into services on clusters. Everything but `RecordWatch` is imported on first use. */
+export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
+  const store = new LazyService("deployments", async () => {
+    const { DeploymentStore } = await import("./registry/deployment-store.ts");
+    return new DeploymentStore(context);
+  });
+  const components = async (): Promise<DeploymentsComponents> => ({
+    ...context,
+    ...ports,
+    deployments: await store.load(),
+    ownFigures: gateway.ownFigures,
+  });
+  const gateway = gatewayFeature({ ...context, ...ports }, components);
+  const cluster = new LazyService("deployments in this cluster", async () => {
+    const { clusterServices } = await import("./cluster-services.ts");
+    return clusterServices(await components());
+  });
+  let loadedRegistry: Registry | undefined;
+  const registry: LazyRegistry = {
+    async load() {
+      const [{ createRegistry }, deployments] = await Promise.all([
+        import("./registry/registry.ts"),
+        store.load(),
+      ]);
+      loadedRegistry ??= createRegistry({
+        ...context,
+        ...ports,
+        deployments,
+        ownFigures: gateway.ownFigures,
+      });
+      return loadedRegistry;
+    },
+    isEmpty: () =>
+      store.loaded === undefined &&
+      SIGNED_COLLECTIONS.every(
+        (collection) => context.documents.mesh.collection(collection).all().length === 0,
+      ),
+  };
+  const watch = new RecordWatch({ ...context, ...ports, onClusterUsed: () => cluster.load() });
+
+  return {
+    procedures: [
+      ...registryProcedures(registry),
+      implement(reportUptime, async () => {
+        const { uptimeReport } = await import("./planning/uptime-report.ts");
+        return uptimeReport({ ...context, ...ports });
+      }),
+    ],
+    backupParts: [registryBackupPart(registry)],
+    imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
+    relays: gateway.relays,
+    metrics: gateway.metrics,
+    services: [store, gateway.service, cluster, watch],
+  };
+}

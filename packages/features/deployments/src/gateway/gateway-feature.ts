@@ -1,0 +1,46 @@
+import type { Feature } from "@pi-controller/feature";
+import { encodeJson } from "@pi-controller/mesh";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { LazyService } from "../lazy-service.ts";
+import type { DeploymentsComponents } from "../ports.ts";
+import type { NodeFigures } from "./call-figures.ts";
+import { CALL_METHOD, FIGURES_METHOD } from "./names.ts";
+import { gatewayRelays } from "./relays.ts";
+
+export interface GatewayFeature extends Required<Pick<Feature, "metrics" | "relays">> {
+  readonly service: Service;
+  /** The counters of the calls that this node has delivered. */
+  readonly ownFigures: () => NodeFigures;
+}
+
+/** The part of the gateway that every peer has from its start: routes and handlers that load the rest when they are used. */
+export function gatewayFeature(
+  { bootEpoch, network, ownNode }: Pick<DeploymentsComponents, "bootEpoch" | "network" | "ownNode">,
+  components: () => Promise<DeploymentsComponents>,
+): GatewayFeature {
+  const gateway = new LazyService("call gateway", async () => {
+    const { CallGateway } = await import("./call-gateway.ts");
+    return new CallGateway(await components());
+  });
+  const ownFigures = (): NodeFigures => ({ bootEpoch, functions: gateway.loaded?.meter.figures() ?? [] });
+  const handlers = new Subscriptions();
+  return {
+    relays: gatewayRelays(() => gateway.load()),
+    metrics: () => gateway.loaded?.meter.metrics(ownNode.get()?.cluster.id ?? "") ?? [],
+    ownFigures,
+    service: {
+      name: gateway.name,
+      async start() {
+        await gateway.start();
+        handlers.add(
+          network.handle(CALL_METHOD, async (request) => (await gateway.load()).receive(request)),
+          network.handle(FIGURES_METHOD, async () => encodeJson(ownFigures())),
+        );
+      },
+      async stop() {
+        handlers.end();
+        await gateway.stop();
+      },
+    },
+  };
+}

@@ -1,0 +1,2 @@
+export { type DeploymentsFeature, deploymentsFeature } from "./feature.ts";
+export type { DeploymentsPorts } from "./ports.ts";

@@ -1,0 +1,95 @@
+import { defineManifest, eventText, meshEvent, readableByAll } from "@pi-controller/schema";
+import * as z from "zod";
+
+const unit = { deployment: z.string(), cluster: z.string() };
+const unitRevision = { ...unit, revision: z.int() };
+const scaling = { ...unit, function: z.string(), from: z.int(), to: z.int(), reason: z.string() };
+
+export const manifest = defineManifest({
+  name: "deployments",
+  // A deployment runs any container on the clusters, so only admins and custom roles may change packages and deployments.
+  resources: {
+    packages: readableByAll,
+    deployments: readableByAll,
+    calls: { operator: ["*"] },
+    objects: { operator: ["*"] },
+  },
+  settings: [
+    {
+      key: "prometheus-url",
+      placeholder: "URL",
+      // It may contain a password.
+      secret: true,
+      help: "Prometheus server from which scaling reads its measurements, instead of from the gateway",
+      schema: z.union(
+        [z.literal(""), z.url({ protocol: /^https?$/ })],
+        "must be a URL such as http://prometheus.local:9090",
+      ),
+      defaultValue: "",
+    },
+  ],
+  events: {
+    "deployments.deployment.applied": meshEvent(
+      { deployment: z.string(), revision: z.int(), by: z.string() },
+      ({ by, deployment, revision }) =>
+        eventText.info(`accepted revision ${revision} of ${deployment} from ${by}`),
+    ),
+    "deployments.deployment.deleted": meshEvent(
+      { deployment: z.string(), deletesObjects: z.boolean(), by: z.string() },
+      ({ by, deletesObjects, deployment }) =>
+        eventText.info(`deleted ${deployment}${deletesObjects ? " and its objects" : ""} for ${by}`),
+    ),
+    "deployments.revision.started": meshEvent(unitRevision, ({ cluster, deployment, revision }) =>
+      eventText.info(`started revision ${revision} of ${deployment} in cluster ${cluster}`),
+    ),
+    "deployments.revision.failed": meshEvent(
+      { ...unitRevision, message: z.string() },
+      ({ cluster, deployment, message, revision }) =>
+        eventText.bad(
+          `reports that revision ${revision} of ${deployment} failed in cluster ${cluster}: ${message}`,
+        ),
+    ),
+    "deployments.revision.rolled-back": meshEvent(
+      { ...unitRevision, from: z.int() },
+      ({ cluster, deployment, from, revision }) =>
+        eventText.warning(
+          `rolled ${deployment} back from revision ${from} to ${revision} in cluster ${cluster}`,
+        ),
+    ),
+    "deployments.state.changed": meshEvent(
+      { ...unitRevision, state: z.string(), message: z.string() },
+      ({ cluster, deployment, message, state }) => {
+        const text = `reports that ${deployment} is ${state} in cluster ${cluster}${message && `: ${message}`}`;
+        if (state === "Degraded") return eventText.bad(text);
+        return state === "Available" ? eventText.good(text) : eventText.info(text);
+      },
+    ),
+    "deployments.scaling.decided": meshEvent(
+      scaling,
+      ({ cluster, deployment, from, function: key, reason, to }) =>
+        eventText.info(
+          `scaled ${key} of ${deployment} in cluster ${cluster} from ${from} to ${to}. ${reason}`,
+        ),
+    ),
+    "deployments.scaling.recommended": meshEvent(
+      scaling,
+      ({ cluster, deployment, function: key, reason, to }) =>
+        eventText.info(
+          `recommends scaling ${key} of ${deployment} in cluster ${cluster} to ${to}. ${reason}`,
+        ),
+    ),
+    "deployments.scaling.limited": meshEvent(scaling, ({ cluster, deployment, function: key, reason }) =>
+      eventText.warning(
+        `cannot meet a requirement of ${deployment} by scaling ${key} in cluster ${cluster}. ${reason}`,
+      ),
+    ),
+    "deployments.unit.restored": meshEvent(unit, ({ cluster, deployment }) =>
+      eventText.warning(
+        `restored the changed or deleted ClassRuntime of ${deployment} in cluster ${cluster}`,
+      ),
+    ),
+    "deployments.unit.removed": meshEvent(unit, ({ cluster, deployment }) =>
+      eventText.info(`removed ${deployment} from cluster ${cluster}`),
+    ),
+  },
+});

@@ -1,0 +1,27 @@
+import { GatewayConfig, gatewayExtension } from "../gateway/pod-access.ts";
+import type { DeploymentsComponents } from "../ports.ts";
+import { Rollout } from "../rollout/rollout.ts";
+import { Scaler } from "../scaling/scaler.ts";
+import { deleteStoreData } from "../store/store-data.ts";
+import { storeExtension } from "../store/store-extension.ts";
+import { PrimaryRouting } from "../store/valkey/primary-routing.ts";
+import type { LeaderComponents } from "./leader.ts";
+
+/** What a cluster's leader runs beside the operator, and what extends the operator's templates. */
+export function leaderParts(
+  components: DeploymentsComponents,
+): Pick<LeaderComponents, "extensions" | "tasks"> {
+  return {
+    tasks: [
+      (term) => new GatewayConfig(components, term),
+      (term) => new PrimaryRouting(components, term),
+      (term) => new Scaler(components, term),
+      ({ cluster, kube, runtimes }) =>
+        new Rollout(
+          { ...components, kube, runtimes, deleteObjects: (name) => deleteStoreData(kube, name) },
+          cluster,
+        ),
+    ],
+    extensions: [storeExtension, gatewayExtension],
+  };
+}

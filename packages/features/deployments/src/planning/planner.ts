@@ -1,0 +1,118 @@
+import type { UploadedImage } from "@pi-controller/kube/images";
+import type { CallContext } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import type { Plan } from "../contract/plan.ts";
+import type { DeploymentsComponents, MeshCluster } from "../ports.ts";
+import type { DeploymentRequest } from "../registry/model.ts";
+import type { Revision } from "../registry/revisions.ts";
+import { ENGINES, engineFor } from "../store/engines.ts";
+import { claimsDevices } from "./eligibility.ts";
+import { baseRevision, type NodePins, type PlanCluster } from "./facts.ts";
+import { makePlan } from "./make-plan.ts";
+import { UptimeSurvey, type UptimeSurveyComponents } from "./uptime-survey.ts";
+
+const PINS_WITHIN_MS = 3_000;
+
+export interface PlannerComponents
+  extends UptimeSurveyComponents,
+    Pick<DeploymentsComponents, "boardOf" | "clusters" | "describePins" | "findCluster" | "images"> {}
+
+export interface PlanRequest {
+  readonly request: DeploymentRequest;
+  /** The deployment's revisions, oldest first; empty if it is new. */
+  readonly history: readonly Revision[];
+  /** The numbers of those that a cluster runs. */
+  readonly inUse: readonly number[];
+  /** The revision that an undo brings back. Its images are used, even if their tags have been uploaded again since. */
+  readonly restores?: Revision | undefined;
+}
+
+/** Gathers what the mesh knows about clusters, nodes and images, and plans with it. It changes nothing. */
+export class Planner {
+  readonly #components: PlannerComponents;
+  readonly #uptimes: UptimeSurvey;
+
+  constructor(components: PlannerComponents) {
+    this.#components = components;
+    this.#uptimes = new UptimeSurvey(components);
+  }
+
+  /** @returns a plan, which has `obstacles` if it cannot be carried out */
+  async plan(input: PlanRequest, call: CallContext): Promise<Plan> {
+    const { clusters, findCluster } = this.#components;
+    const { history, request, restores } = input;
+    const previous = baseRevision(history, request);
+    const named = request.targetClusters.length > 0 ? request.targetClusters : request.candidateClusters;
+    const described = clusters.names().map(async (id): Promise<PlanCluster> => {
+      const cluster = named.length === 0 || named.includes(id) ? findCluster(id) : undefined;
+      return cluster === undefined ? { id, nodes: [] } : this.#describe(cluster, input, call);
+    });
+    const [planClusters, images] = await Promise.all([Promise.all(described), this.#images(input)]);
+    return makePlan({ request, previous, images, clusters: planClusters, isUndo: restores !== undefined });
+  }
+
+  async #describe({ id, nodes }: MeshCluster, input: PlanRequest, call: CallContext): Promise<PlanCluster> {
+    const components = this.#components;
+    const uptimeOf = await this.#uptimes.measure(
+      nodes.map(({ node }) => node),
+      call,
+    );
+    const needsPins = input.request.functions.some(({ placement }) => claimsDevices(placement));
+    const described = nodes.map(async ({ kubeName, node }) => ({
+      ...uptimeOf(node),
+      name: kubeName,
+      isAlive: components.nodes.isAlive(node),
+      board: components.boardOf(node),
+      pins: needsPins ? await this.#pinsOf(node, input, call) : undefined,
+    }));
+    return { id, nodes: await Promise.all(described) };
+  }
+
+  async #pinsOf(
+    node: NodeId,
+    { history, inUse }: PlanRequest,
+    call: CallContext,
+  ): Promise<NodePins | undefined> {
+    const { describePins, logger } = this.#components;
+    // The replicas that are running now hold these pins, and will give them up.
+    const own = history
+      .filter((revision) => revision === history.at(-1) || inUse.includes(revision.number))
+      .flatMap(({ request }) => request.functions)
+      .flatMap(({ placement }) => placement.pins.map(({ gpio }) => gpio));
+    try {
+      const { header, i2cBuses, spiDevices } = await describePins(node, {
+        ...call,
+        timeoutMs: PINS_WITHIN_MS,
+      });
+      const free = header.flatMap(({ bus, gpio, reservation, reservedFor }) =>
+        gpio !== null && bus === null && reservedFor === null && (reservation === null || own.includes(gpio))
+          ? [gpio]
+          : [],
+      );
+      return { free, i2cBuses, spiDevices };
+    } catch (error) {
+      logger.info({ error, node }, "Planning without this node's pins");
+      return undefined;
+    }
+  }
+
+  async #images({ request, restores }: PlanRequest): Promise<Map<string, UploadedImage>> {
+    const restored = restores?.plan.units[0]?.functions;
+    const lookups = new Map(
+      request.functions.map(({ image, name }) => [
+        image,
+        restored?.find((each) => each.name === name)?.image ?? image,
+      ]),
+    );
+    if (request.class.state !== null) {
+      const { image } = ENGINES[engineFor(request.class.state.consistency)];
+      lookups.set(image, image);
+    }
+    const images = new Map<string, UploadedImage>();
+    for (const [reference, lookup] of lookups) {
+      const image = await this.#components.images.find(lookup);
+      if (image !== undefined) images.set(reference, image);
+    }
+    return images;
+  }
+}

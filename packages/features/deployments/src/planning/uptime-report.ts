@@ -1,0 +1,25 @@
+import type { DeploymentsContext, DeploymentsPorts } from "../ports.ts";
+import { observe, UPTIME_EVENTS } from "./uptime.ts";
+import type { UptimeReport } from "./uptime-procedure.ts";
+
+/** Bounds the time that a Pi spends on reading its log. A mesh with more events is measured over less than 30 days. */
+const MAX_EVENTS = 3_000;
+
+export type UptimeReportComponents = Pick<DeploymentsContext, "clock" | "nodes" | "roster"> &
+  Pick<DeploymentsPorts, "eventLog">;
+
+/** What this peer's event log says about every peer. @throws MeshError if the log cannot be read */
+export function uptimeReport({ clock, eventLog, nodes, roster }: UptimeReportComponents): UptimeReport {
+  const nowMs = clock.now();
+  const { items, nextCursor } = eventLog.query({ types: UPTIME_EVENTS }, { limit: MAX_EVENTS });
+  const events = items.toReversed();
+  const oldest = nextCursor === null ? eventLog.after(0, {}, 1)[0]?.event : events[0];
+  const log = { observer: nodes.self, events, fromMs: oldest ? Date.parse(oldest.timestamp) : nowMs, nowMs };
+  const peers = roster.all().filter(({ kind }) => kind === "peer");
+  return {
+    items: peers.map(({ createdAt, id, membership }) => ({
+      node: id,
+      ...observe(log, { id, joinedAtMs: Date.parse(createdAt), state: membership.state }),
+    })),
+  };
+}

@@ -1,0 +1,66 @@
+// What deployments need from the peer and from other features. `peer/src/features.ts` connects them.
+import type { FeatureContext } from "@pi-controller/feature";
+import type { NodeGpio } from "@pi-controller/hardware/schemas";
+import type { ClusterAccess } from "@pi-controller/kube";
+import type { UploadedImages } from "@pi-controller/kube/images";
+import type { CallContext } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { EventLog } from "@pi-controller/telemetry";
+import type { NodeFigures } from "./gateway/call-figures.ts";
+import type { manifest } from "./manifest.ts";
+import type { Deployments } from "./registry/revisions.ts";
+
+export type DeploymentsContext = FeatureContext<typeof manifest>;
+
+export interface OwnKubeNode {
+  /** `id` is the cluster's name in the mesh. A later cluster with the same name has another `uid`. */
+  readonly cluster: { readonly id: string; readonly uid: string };
+  readonly kubeName: string;
+  readonly role: "server" | "agent";
+}
+
+export interface MeshCluster {
+  readonly id: string;
+  readonly uid: string;
+  /** The nodes that have been ready at least once, including offline ones. */
+  readonly nodes: readonly {
+    readonly node: NodeId;
+    readonly kubeName: string;
+    readonly role: "server" | "agent";
+  }[];
+}
+
+export interface DeploymentsPorts {
+  /** @returns undefined if there is no such cluster */
+  readonly findCluster: (id: string) => MeshCluster | undefined;
+  readonly clusters: ClusterAccess;
+  /** Reads the kubelet's kubeconfig, which every node of a cluster has. */
+  readonly nodeKubeconfig: () => Promise<string>;
+  readonly images: UploadedImages;
+  /** Asks a node for its pins and buses. @throws MeshError */
+  readonly describePins: (
+    node: NodeId,
+    call: CallContext,
+  ) => Promise<Pick<NodeGpio, "header" | "i2cBuses" | "spiDevices">>;
+  /** This peer's log, from which the nodes' uptime is measured. */
+  readonly eventLog: Pick<EventLog, "after" | "query">;
+  /** When this program was built, in ms since 1970. */
+  readonly buildDateMs: number;
+  /** Reads the admin kubeconfig, which only a server has. */
+  readonly kubeconfig: () => Promise<string>;
+  /** This node's place in its cluster. */
+  readonly ownNode: {
+    /** Undefined while the node is in no cluster. */
+    get(): OwnKubeNode | undefined;
+    /** Calls back when that may have changed. */
+    observe(listener: () => void): Unsubscribe;
+  };
+}
+
+/** What the lazily loaded parts of the feature are built from. Each picks the members that it uses. */
+export interface DeploymentsComponents extends DeploymentsContext, DeploymentsPorts {
+  readonly deployments: Deployments;
+  /** The counters of the calls that this node has delivered. */
+  readonly ownFigures: () => NodeFigures;
+}

@@ -1,0 +1,280 @@
+import { canonicalJson } from "@pi-controller/document";
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import type {
+  AppliedDeployment,
+  AppliedFile,
+  applyDeployments,
+  DeploymentSummary,
+  DeploymentView,
+  deleteDeployment,
+  exportDeployment,
+  HistoryEntry,
+  undoDeployment,
+} from "../contract/deployments.ts";
+import type { DeploymentStatus } from "../contract/status.ts";
+import type { Planner } from "../planning/planner.ts";
+import type { DeploymentsContext } from "../ports.ts";
+import { deploymentStatus } from "../rollout/deployment-status.ts";
+import {
+  failureOf,
+  nextFallback,
+  revisionsInUse,
+  statusesOf,
+  undoTarget,
+} from "../rollout/revision-facts.ts";
+import type { StatusBoard } from "../rollout/status-board.ts";
+import type { DeploymentStore, NewRevision } from "./deployment-store.ts";
+import { exportFile } from "./format/export.ts";
+import { parseFile } from "./format/file.ts";
+import { latestNumber } from "./history.ts";
+import type { DeploymentRequest } from "./model.ts";
+import { nameOf } from "./names.ts";
+import type { PackageApiComponents } from "./package-api.ts";
+import { findPackage } from "./package-rules.ts";
+import { requireRoom } from "./quota.ts";
+import { packagesCollection } from "./records.ts";
+import type { Revision, StoredDeployment } from "./revisions.ts";
+import { deploymentSummary, deploymentView, hasFailed, historyView } from "./views.ts";
+
+export interface DeploymentApiComponents extends PackageApiComponents {
+  readonly deployments: DeploymentStore;
+  readonly planner: Pick<Planner, "plan">;
+  readonly board: Pick<StatusBoard, "reports">;
+  readonly now: DeploymentsContext["now"];
+  readonly events: Pick<DeploymentsContext["events"], "emit">;
+  readonly nodes: Pick<DeploymentsContext["nodes"], "self">;
+}
+
+/** A revision that is planned, but not yet signed. */
+interface Proposal {
+  readonly request: DeploymentRequest;
+  readonly restores: number | undefined;
+  readonly outcome: AppliedDeployment;
+}
+
+interface ProposalOptions {
+  /** Proposes a revision even if the latest one is the same. */
+  readonly force?: boolean;
+  readonly restores?: Revision;
+}
+
+/** The procedures of deployments. `contract/deployments.ts` describes their inputs and errors. */
+export class DeploymentApi {
+  readonly #components: DeploymentApiComponents;
+
+  constructor(components: DeploymentApiComponents) {
+    this.#components = components;
+  }
+
+  list(): DeploymentSummary[] {
+    return this.#components.deployments
+      .all()
+      .map((deployment) => deploymentSummary(deployment, this.#statusOf(deployment)))
+      .filter(({ status }) => status.state !== "Deleted");
+  }
+
+  get(id: string): DeploymentView {
+    const deployment = this.#find(id);
+    const status = this.#statusOf(deployment);
+    if (status.state === "Deleted") throw notFound(id);
+    return deploymentView(deployment, status);
+  }
+
+  history(id: string): HistoryEntry[] {
+    const deployment = this.#findLive(id);
+    return historyView(deployment, this.#components.board.reports(deployment.name));
+  }
+
+  async export({ id, revision }: z.output<typeof exportDeployment.input>): Promise<{ source: string }> {
+    const deployment = this.#findLive(id);
+    const { request } = numbered(deployment, revision ?? latestNumber(deployment));
+    const stored = (await this.#components.packageStore.all()).find(
+      ({ name, version }) => name === request.package.name && version === request.package.version,
+    );
+    return { source: exportFile(request, stored) };
+  }
+
+  apply(input: z.output<typeof applyDeployments.input>, call: CallContext): Promise<AppliedFile> {
+    const { clusters = [], dryRun, force, source } = input;
+    const { changes, packageStore } = this.#components;
+    return changes.run(async () => {
+      const packages = await packageStore.all();
+      const file = parseFile(source, (name, version) => findPackage(packages, name, version));
+      if (file.deployments.length === 0)
+        throw new MeshError("INVALID_ARGUMENT", "The file has no deployments. Apply it as a package");
+      const applied = file.package ? await packageStore.check(file.package) : null;
+      const added = applied?.change === "unchanged" && !force ? undefined : file.package;
+      const refusal = added && call.requester.refusal(packagesCollection.right);
+      if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+
+      const proposals: Proposal[] = [];
+      for (const request of file.deployments) {
+        if (!force) this.#requireReplaceable(request);
+        const targetClusters = clusters.length > 0 ? [...new Set(clusters)] : request.targetClusters;
+        proposals.push(await this.#propose({ ...request, targetClusters }, call, { force }));
+      }
+      this.#requireRoom(proposals, added ? [[`The package ${added.name}`, added]] : []);
+      if (!dryRun) {
+        requireNoObstacles(proposals);
+        if (added) await packageStore.put(added, call);
+        for (const proposal of proposals) await this.#commit(proposal, call);
+      }
+      const outcomes = proposals.map(({ outcome }) => outcome);
+      return { package: applied, deployments: outcomes, warnings: [...file.warnings] };
+    });
+  }
+
+  undo(
+    { dryRun, id, revision }: z.output<typeof undoDeployment.input>,
+    call: CallContext,
+  ): Promise<AppliedDeployment & { restores: number }> {
+    return this.#components.changes.run(async () => {
+      const restores = revisionToRestore(this.#findLive(id), revision);
+      const proposal = await this.#propose(restores.request, call, { force: true, restores });
+      await this.#carryOut(proposal, call, dryRun);
+      return { ...proposal.outcome, restores: restores.number };
+    });
+  }
+
+  /** Deploys a request from a backup. */
+  restore(request: DeploymentRequest, call: CallContext): Promise<void> {
+    return this.#components.changes.run(async () =>
+      this.#carryOut(await this.#propose(request, call, {}), call, false),
+    );
+  }
+
+  delete(
+    { deleteObjects, id }: z.output<typeof deleteDeployment.input>,
+    call: CallContext,
+  ): Promise<DeploymentSummary> {
+    const { changes, deployments, events, nodes } = this.#components;
+    return changes.run(async () => {
+      const { deletion, name, revisions } = this.#find(id);
+      const hasObjectsToDelete = deleteObjects && deletion?.deletesObjects === false;
+      if (revisions.length === 0 && !hasObjectsToDelete) throw notFound(id);
+      await deployments.delete(name, deleteObjects, call);
+      const data = { deployment: name, by: call.requester.userName, deletesObjects: deleteObjects };
+      events.emit("deployments.deployment.deleted", { node: nodes.self, data });
+      const deleted = this.#find(id);
+      return deploymentSummary(deleted, this.#statusOf(deleted));
+    });
+  }
+
+  async #propose(
+    request: DeploymentRequest,
+    call: CallContext,
+    { force, restores }: ProposalOptions,
+  ): Promise<Proposal> {
+    const { board, deployments, planner } = this.#components;
+    const id = request.name;
+    const history = deployments.get(id)?.revisions ?? [];
+    const previous = history.at(-1);
+    const inUse = revisionsInUse(board.reports(id));
+    const plan = await planner.plan({ request, history, inUse, restores }, call);
+    // Applying a revision that was rolled back tries it again.
+    const isUnchanged =
+      !force &&
+      previous !== undefined &&
+      canonicalJson([previous.request, previous.plan.units]) === canonicalJson([request, plan.units]) &&
+      failureOf(previous, statusesOf(board.reports(id))) === undefined;
+    const outcome: AppliedDeployment = isUnchanged
+      ? { id, change: "unchanged", revision: previous.number, plan }
+      : { id, change: previous ? "updated" : "created", revision: deployments.nextNumber(id), plan };
+    return { request, restores: restores?.number, outcome };
+  }
+
+  async #carryOut(proposal: Proposal, call: CallContext, dryRun: boolean): Promise<void> {
+    this.#requireRoom([proposal]);
+    if (dryRun) return;
+    requireNoObstacles([proposal]);
+    await this.#commit(proposal, call);
+  }
+
+  #requireRoom(proposals: readonly Proposal[], packages: readonly [string, object][] = []): void {
+    const revisions = proposals
+      .filter(({ outcome }) => outcome.change !== "unchanged")
+      .map((proposal): [string, object] => [`The deployment ${proposal.outcome.id}`, proposal]);
+    requireRoom(this.#components, new Map([...packages, ...revisions]));
+  }
+
+  async #commit({ outcome, request, restores }: Proposal, call: CallContext): Promise<void> {
+    const { board, deployments, events, nodes, now } = this.#components;
+    const { change, id, plan } = outcome;
+    if (change === "unchanged") return;
+    const reports = board.reports(id);
+    const inUse = revisionsInUse(reports);
+    const previous = deployments.get(id)?.revisions.at(-1);
+    const fallback = nextFallback(previous, reports, now());
+    const followsFailure = (previous && hasFailed(previous, reports)) || undefined;
+    const revision: NewRevision = { request, plan, restores, fallback, followsFailure, inUse };
+    const { number } = await deployments.addRevision(revision, call);
+    const data = { deployment: id, revision: number, by: call.requester.userName };
+    events.emit("deployments.deployment.applied", { node: nodes.self, data });
+  }
+
+  #requireReplaceable(request: DeploymentRequest): void {
+    const { deployments } = this.#components;
+    requireSameClass(request, deployments.get(request.name));
+    // Without the latest plan, the new one might put objects into other clusters than those that have them.
+    const unverified = deployments.unverifiedNumber(request.name);
+    if (unverified === undefined) return;
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `This node cannot verify revision ${unverified} of ${request.name}. Apply it at another node, or replace it by force`,
+    );
+  }
+
+  #statusOf(deployment: StoredDeployment): DeploymentStatus {
+    return deploymentStatus(deployment, this.#components.board.reports(deployment.name));
+  }
+
+  /** @param id a deployment's name or key */
+  #find(id: string): StoredDeployment {
+    const deployment = this.#components.deployments.get(nameOf(id));
+    if (deployment === undefined) throw notFound(id);
+    return deployment;
+  }
+
+  #findLive(id: string): StoredDeployment {
+    const deployment = this.#find(id);
+    if (deployment.revisions.length === 0) throw notFound(id);
+    return deployment;
+  }
+}
+
+function notFound(id: string): MeshError {
+  return new MeshError("NOT_FOUND", `There is no deployment called ${id}`);
+}
+
+function numbered({ name, revisions }: StoredDeployment, number: number): Revision {
+  const chosen = revisions.find((revision) => revision.number === number);
+  if (chosen !== undefined) return chosen;
+  const kept = revisions.map((revision) => revision.number).join(", ");
+  throw new MeshError("NOT_FOUND", `${name} has no revision ${number}. Its history has: ${kept}`);
+}
+
+function revisionToRestore(deployment: StoredDeployment, number: number | undefined): Revision {
+  const target = number === undefined ? undoTarget(deployment) : numbered(deployment, number);
+  if (target !== undefined) return target;
+  throw new MeshError("FAILED_PRECONDITION", `${deployment.name} has no earlier revision`);
+}
+
+/** Two packages may use the same key by chance, and the second would then replace the first and inherit its objects. */
+function requireSameClass(request: DeploymentRequest, stored: StoredDeployment | undefined): void {
+  const current = stored?.revisions.at(-1)?.request ?? request;
+  if (current.package.name === request.package.name && current.class.key === request.class.key) return;
+  throw new MeshError(
+    "ALREADY_EXISTS",
+    `The deployment ${request.name} runs the class ${current.class.key} of the package ${current.package.name}. ` +
+      "Choose another key, or replace it by force",
+  );
+}
+
+function requireNoObstacles(proposals: readonly Proposal[]): void {
+  const refusals = proposals
+    .filter(({ outcome }) => outcome.plan.obstacles.length > 0)
+    .map(({ outcome }) => `${outcome.id} cannot be deployed. ${outcome.plan.obstacles.join(" ")}`);
+  if (refusals.length > 0) throw new MeshError("FAILED_PRECONDITION", refusals.join(" "));
+}

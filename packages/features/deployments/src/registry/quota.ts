@@ -1,0 +1,39 @@
+import { MeshError } from "@pi-controller/schema";
+import { SIGNED_COLLECTIONS } from "./records.ts";
+import type { SignedRecordsComponents } from "./signed-records.ts";
+
+/** A record of the mesh document holds 64 Ki characters, including the signature. */
+const MAX_DEFINITION_LENGTH = 56 * 1024;
+/** Half of the mesh document, so that the roster and the other features always have room. */
+const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
+
+/**
+ * Checks that new packages or revisions can be stored.
+ *
+ * @param added by the name to use in an error
+ * @throws MeshError INVALID_ARGUMENT if one is too large; RESOURCE_EXHAUSTED if the registry is full
+ */
+export function requireRoom(
+  { documents }: Pick<SignedRecordsComponents, "documents">,
+  added: ReadonlyMap<string, object>,
+): void {
+  if (added.size === 0) return;
+  let total = SIGNED_COLLECTIONS.flatMap((collection) => documents.mesh.collection(collection).all()).reduce(
+    (sum, { signature, text }) => sum + signature.length + text.length,
+    0,
+  );
+  for (const [name, value] of added) {
+    // The record holds the JSON text as a string, which escapes it once more.
+    const { length } = JSON.stringify(JSON.stringify(value));
+    if (length > MAX_DEFINITION_LENGTH) {
+      const problem = `it takes ${length} characters, and the limit is ${MAX_DEFINITION_LENGTH}`;
+      throw new MeshError("INVALID_ARGUMENT", `${name} is too large to store: ${problem}`);
+    }
+    total += length;
+  }
+  if (total > MAX_TOTAL_LENGTH)
+    throw new MeshError(
+      "RESOURCE_EXHAUSTED",
+      "The registry is full. Delete packages or deployments that you no longer need",
+    );
+}

@@ -1,0 +1,372 @@
+// Packages and deployments through their APIs, on a mesh document in memory.
+import type { Collection } from "@pi-controller/document";
+import { memoryCollection } from "@pi-controller/document/simulated";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { CallContext } from "@pi-controller/procedures";
+import { SerialQueue, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import type { Plan } from "../contract/plan.ts";
+import type { ClusterReport } from "../rollout/unit-status.ts";
+import { Backup } from "./backup.ts";
+import { restorePackage, savedSchema } from "./backup-format.ts";
+import { DeploymentApi } from "./deployment-api.ts";
+import { DeploymentStore } from "./deployment-store.ts";
+import { revisionsToKeep } from "./history.ts";
+import type { DeploymentRequest } from "./model.ts";
+import { nameOf } from "./names.ts";
+import { PackageApi } from "./package-api.ts";
+import { compareVersions } from "./package-rules.ts";
+import { PackageStore } from "./package-store.ts";
+import { RecordWatch } from "./record-watch.ts";
+import {
+  deletionsCollection,
+  packagesCollection,
+  revisionsCollection,
+  type SignedRecord,
+} from "./records.ts";
+import type { Revision } from "./revisions.ts";
+
+/** A signature names its user's rights, and what was signed. */
+function userWith(...rights: string[]): CallContext {
+  const refusal = ({ resource, verb }: { resource: string; verb: string }) =>
+    rights.includes(`${verb} ${resource}`) ? undefined : `Cannot ${verb} ${resource}`;
+  return {
+    requester: { userName: "ada", userId: null, refusal },
+    correlationId: "test",
+    idempotencyKey: undefined,
+    timeoutMs: 1_000,
+    evidence: async () => "",
+    signIntent: async (digest) => [...rights, digest].join(),
+  };
+}
+
+const admin = userWith("create packages", "create deployments", "delete deployments");
+const app = (version: number, more = "") =>
+  `name: hello\nversion: ${version}\nimage: hello:${version}\n${more}`;
+
+function planOf({ requirements, targetClusters }: DeploymentRequest): Plan {
+  const units = targetClusters.map((cluster) => ({ cluster, functions: [], store: null }));
+  const obstacles = requirements.availability === 1 ? ["No node is always up."] : [];
+  return { units, availability: 0.99, summary: "", calculations: [], nodes: [], warnings: [], obstacles };
+}
+
+/** @param collections those of another node, for one that joins its mesh */
+async function startNode(collections = new Map<string, Collection<object>>()) {
+  const collection = <T extends object>({ name }: { name: string }): Collection<T> => {
+    if (!collections.has(name)) collections.set(name, memoryCollection());
+    return collections.get(name) as Collection<T>;
+  };
+  let ids = 0;
+  const reports: ClusterReport[] = [];
+  const context = {
+    clock: new VirtualClock(),
+    logger: silentLogger,
+    now: () => 0,
+    newId: () => String(++ids).padStart(4, "0"),
+    documents: { mesh: { collection } },
+    trust: { observe: () => () => {} },
+    signatures: {
+      accepted:
+        ({ resource, verb }: { resource: string; verb: string }) =>
+        async (signature: string, digest: string) =>
+          signature.includes(`${verb} ${resource}`) && signature.endsWith(digest),
+    },
+  };
+  const store = new DeploymentStore(context);
+  await store.start();
+  onTestFinished(() => store.stop());
+  const components = {
+    ...context,
+    deployments: store,
+    packageStore: new PackageStore(context),
+    changes: new SerialQueue(),
+    planner: { plan: async ({ request }: { request: DeploymentRequest }) => planOf(request) },
+    board: { reports: () => reports },
+    events: { emit: vi.fn() },
+    nodes: { self: "node-a-0000" },
+  };
+  const apis = { packages: new PackageApi(components), deployments: new DeploymentApi(components) };
+  return {
+    ...apis,
+    collections,
+    context,
+    reports,
+    store,
+    backup: new Backup(components, apis),
+    records: collection<SignedRecord>,
+    upload: (source: string) => apis.packages.apply({ source, dryRun: false }, admin),
+    apply: (source: string, options = {}, user = admin) =>
+      apis.deployments.apply({ source, dryRun: false, force: false, ...options }, user),
+  };
+}
+
+describe("packages", () => {
+  it("are created, replaced and deleted by version", async () => {
+    const { packages, upload } = await startNode();
+    const changes = [];
+    for (const source of [app(10), app(9), app(9), app(9, "port: 81")])
+      changes.push((await upload(source)).change);
+    expect(changes).toEqual(["created", "created", "unchanged", "updated"]);
+    expect(await packages.list()).toMatchObject([{ id: "hello", version: "10", versions: ["9", "10"] }]);
+    await packages.delete({ id: "hello", version: "10" });
+    expect(await packages.get({ id: "hello" })).toMatchObject({ version: "9", functions: [{ port: 81 }] });
+    await packages.delete({ id: "hello" });
+    await expect(packages.get({ id: "hello" })).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("need their dependencies, which then cannot be deleted or depend on them", async () => {
+    const { packages, upload } = await startNode();
+    const shop = "name: shop\nimage: shop\ndependencies: [hello]";
+    await expect(upload(shop)).rejects.toThrow("not stored yet: hello");
+    for (const source of [app(1), app(2), shop]) await upload(source);
+    await expect(upload(app(3, "dependencies: [shop]"))).rejects.toThrow("lead back to it");
+    await packages.delete({ id: "hello", version: "1" });
+    await expect(packages.delete({ id: "hello", version: "2" })).rejects.toThrow("depend on it: shop@latest");
+  });
+
+  it("cannot be deleted while deployed, and change no deployment when replaced", async () => {
+    const { apply, deployments, packages, upload } = await startNode();
+    await apply(app(1));
+    await expect(packages.delete({ id: "hello" })).rejects.toThrow(
+      "These deployments use the package: hello",
+    );
+    expect((await upload(app(1, "port: 81"))).warnings).toEqual([expect.stringContaining("earlier content")]);
+    expect(deployments.get("hello").functions).toMatchObject([{ port: 80 }]);
+  });
+
+  it("are refused when the registry is full, but can still be deleted", async () => {
+    const { packages, records, upload } = await startNode();
+    await upload(app(1));
+    await records(packagesCollection).put("filler", { text: "x".repeat(4 * 2 ** 20), signature: "" });
+    await expect(upload(app(2))).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
+    await packages.delete({ id: "hello" });
+  });
+});
+
+describe("deployments", () => {
+  it("get a revision only when something changes, or by force", async () => {
+    const { apply } = await startNode();
+    const outcomes = [];
+    for (const options of [{}, {}, { clusters: ["edge"] }, { clusters: ["edge"], force: true }])
+      outcomes.push(...(await apply(app(1), options)).deployments);
+    expect(outcomes.map(({ change, revision }) => `${change} ${revision}`)).toEqual([
+      "created 1",
+      "unchanged 1",
+      "updated 2",
+      "updated 3",
+    ]);
+  });
+
+  it("store nothing in a dry run, with an obstacle, or without the right to the package", async () => {
+    const { apply, deployments, packages } = await startNode();
+    const impossible = app(1, "availability: 100%");
+    expect((await apply(impossible, { dryRun: true })).deployments[0]?.plan.obstacles).toHaveLength(1);
+    await expect(apply(impossible)).rejects.toThrow("hello cannot be deployed. No node is always up.");
+    await expect(apply(app(1), {}, userWith("create deployments"))).rejects.toThrow("Cannot create packages");
+    expect([await packages.list(), deployments.list()]).toEqual([[], []]);
+  });
+
+  it("do not take over the name of another class by accident", async () => {
+    const { apply, upload } = await startNode();
+    await apply(app(1));
+    await upload("name: shop\nimage: shop");
+    const source = "{key: Hello, package_name: shop}";
+    await expect(apply(source)).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+    expect((await apply(source, { force: true })).deployments).toMatchObject([{ change: "updated" }]);
+  });
+
+  it("keep five revisions and those in use, and undo with a new one", async () => {
+    const { apply, deployments, store } = await startNode();
+    for (let version = 1; version <= 6; version++) await apply(app(version));
+    await deployments.undo({ id: "Hello", dryRun: false }, admin);
+    const history = deployments.history("hello");
+    expect(history.map(({ number }) => number)).toEqual([7, 6, 5, 4, 3]);
+    expect(history[0]).toMatchObject({ version: "5", restores: 5 });
+    expect(revisionsToKeep(store.get("hello")?.revisions ?? [], [3])).toHaveLength(5);
+    await expect(deployments.undo({ id: "hello", revision: 1, dryRun: false }, admin)).rejects.toThrow(
+      "3, 4, 5",
+    );
+  });
+
+  it("show in their history which revision runs, and remember which failed", async () => {
+    const { apply, deployments, reports, store } = await startNode();
+    for (const version of [1, 2, 3]) await apply(app(version));
+    const [, second, third] = (store.get("hello")?.revisions ?? []) as [Revision, Revision, Revision];
+    const health = { state: "Available", reason: "", message: "", store: null } as const;
+    const status = { ...health, deployment: "hello", functions: [], revision: second, hasPassed: true };
+    const failure = { revision: third, cluster: "home", message: "It crashed" };
+    const states = () =>
+      deployments.history("hello").map(({ runsIn, state }) => [state, ...runsIn].join(" "));
+    reports[0] = { cluster: "home", isReachable: true, status: { ...status, failure } };
+    expect(states()).toEqual(["failed", "running home", "replaced"]);
+    await apply(app(4));
+    reports[0] = { cluster: "home", isReachable: true, status: { ...status, failure: null } };
+    expect(states()).toEqual(["waiting", "failed", "running home", "replaced"]);
+  });
+
+  it("are exported as a file that changes nothing", async () => {
+    const { apply, deployments } = await startNode();
+    for (const version of [1, 2]) await apply(app(version), { clusters: ["edge"] });
+    expect(await apply((await deployments.export({ id: "hello" })).source)).toMatchObject({
+      package: { change: "unchanged" },
+      deployments: [{ change: "unchanged" }],
+    });
+    expect((await deployments.export({ id: "hello", revision: 1 })).source).toContain("hello:1");
+  });
+
+  it("keep the last revision that worked, however many unfinished ones follow it", async () => {
+    const { apply, deployments, reports, store } = await startNode();
+    await apply(app(1, "clusters: [home]"));
+    reports.push({ cluster: "home", isReachable: false, status: undefined });
+    for (let version = 2; version <= 7; version++) await apply(app(version, "clusters: [home]"));
+    expect(store.get("hello")?.revisions.at(-1)).toMatchObject({ number: 7, fallback: 1 });
+    expect(await deployments.undo({ id: "hello", dryRun: false }, admin)).toMatchObject({ restores: 1 });
+  });
+
+  it("keep their objects until asked, and continue their numbers after a deletion", async () => {
+    const { apply, deployments, store } = await startNode();
+    const remove = (deleteObjects: boolean) => deployments.delete({ id: "hello", deleteObjects }, admin);
+    await apply(app(1));
+    await remove(false);
+    expect(store.get("hello")).toMatchObject({ revisions: [], deletion: { deletesObjects: false } });
+    expect(deployments.list()).toEqual([]);
+    await expect(remove(false)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await remove(true);
+    await apply(app(1));
+    expect(store.get("hello")).toMatchObject({
+      revisions: [{ number: 4 }],
+      deletion: { number: 3, deletesObjects: true, createdAtMs: 2 },
+    });
+  });
+});
+
+describe("records that a member writes by itself", () => {
+  it("count for nothing if altered, or signed for something else", async () => {
+    const { apply, collections, records } = await startNode();
+    await apply(app(1));
+    const [record] = records(revisionsCollection).all() as [SignedRecord];
+    await records(revisionsCollection).put("hello/2/0001", {
+      ...record,
+      text: record.text.replace('"number":1', '"number":2'),
+    });
+    const deletion = {
+      kind: "deletion",
+      name: "hello",
+      number: 3,
+      id: "9",
+      createdBy: "",
+      createdAtMs: 0,
+      deletesObjects: true,
+    };
+    await records(deletionsCollection).put("hello", { ...record, text: JSON.stringify(deletion) });
+    expect((await startNode(collections)).store.all()).toMatchObject([
+      { revisions: [{ number: 1 }], deletion: undefined },
+    ]);
+  });
+
+  it("are only replaced by force, with a higher number, in case other nodes have accepted them", async () => {
+    const { apply, records } = await startNode();
+    await records(revisionsCollection).put("hello/7/0", {
+      text: '{"name":"hello","number":7}',
+      signature: "",
+    });
+    await records(revisionsCollection).put("garbage", { text: "{", signature: "" });
+    await apply("name: other\nimage: other");
+    await expect(apply(app(1))).rejects.toThrow("cannot verify revision 7 of hello");
+    expect((await apply(app(1), { force: true })).deployments).toMatchObject([{ revision: 8 }]);
+  });
+
+  it("take nothing back when they are removed or replayed", async () => {
+    const { apply, deployments, records, store } = await startNode();
+    for (const source of [app(1), app(2)]) await apply(source);
+    const [first] = records(revisionsCollection).all() as [SignedRecord];
+    await records(revisionsCollection).delete("hello/2/0002");
+    await apply("name: other\nimage: other");
+    expect(deployments.get("hello").revision?.number).toBe(2);
+
+    await deployments.delete({ id: "hello", deleteObjects: false }, admin);
+    await records(revisionsCollection).put("hello/1/0001", first);
+    await apply("name: other\nimage: other:2");
+    expect(store.get("hello")?.revisions).toEqual([]);
+  });
+});
+
+it("agrees on one of two revisions that both sides of a partition gave the same number", async () => {
+  const [left, right] = [await startNode(), await startNode()];
+  await left.apply(app(1));
+  await right.apply("name: other\nimage: other");
+  await right.apply(app(2));
+  const [ofLeft, ofRight] = [left.records(revisionsCollection), right.records(revisionsCollection)];
+  await ofLeft.put("hello/1/0002", ofRight.get("hello/1/0002") as SignedRecord);
+  await ofRight.put("hello/1/0001", ofLeft.get("hello/1/0001") as SignedRecord);
+  for (const { context, deployments } of [left, right]) {
+    await context.clock.advance(1);
+    expect(deployments.history("hello")).toMatchObject([{ number: 1, version: "2" }]);
+  }
+  await left.apply(app(3));
+  expect(ofLeft.get("hello/1/0001")).toBeUndefined();
+});
+
+it("tells observers only about the deployments that changed", async () => {
+  const { apply, store } = await startNode();
+  await apply("name: other\nimage: other");
+  const other = store.get("other");
+  const listener = vi.fn();
+  store.observe(listener);
+  await apply(app(1));
+  expect(listener.mock.calls).toEqual([[["hello"]]]);
+  expect(store.get("other")).toBe(other);
+});
+
+it("loads a cluster's services only once a deployment has used that cluster", async () => {
+  const { apply, context } = await startNode();
+  const loadsIn = async (id: string): Promise<boolean> => {
+    const onClusterUsed = vi.fn(async () => {});
+    const own = { cluster: { id, uid: "" }, kubeName: "a", role: "server" } as const;
+    const watch = new RecordWatch({
+      ...context,
+      ownNode: { get: () => own, observe: () => () => {} },
+      onClusterUsed,
+    });
+    await watch.start();
+    await context.clock.advance(1);
+    await watch.stop();
+    return onClusterUsed.mock.calls.length > 0;
+  };
+  await apply(app(1), { clusters: ["edge"] });
+  for (let version = 2; version < 9; version++) await apply(app(version), { clusters: ["home"] });
+  expect([await loadsIn("home"), await loadsIn("edge"), await loadsIn("other")]).toEqual([true, true, false]);
+});
+
+it("restores a backup into an empty mesh, dependencies first", async () => {
+  const old = await startNode();
+  await old.upload("name: base\nimage: base");
+  await old.upload(app(1));
+  await old.upload("name: base\nimage: base\ndependencies: [hello]");
+  await old.apply(app(1, "clusters: home"));
+  const saved = savedSchema.parse(JSON.parse(JSON.stringify(await old.backup.save())));
+
+  const { backup } = await startNode();
+  const call = (procedure: unknown, { definition }: { definition: unknown }) =>
+    procedure === restorePackage
+      ? backup.restorePackage(definition, admin)
+      : backup.restoreDeployment(definition, admin);
+  const request = { calls: { call }, context: admin } as unknown as PartRestoreRequest;
+  const { differences, names } = await backup.compare(saved, request);
+  expect(names).toEqual(["hello@1", "base@latest", "hello"]);
+  for (const difference of differences) if ("apply" in difference) await difference.apply();
+  expect(await backup.save()).toEqual(saved);
+  expect((await backup.compare(saved, request)).differences).toEqual([]);
+});
+
+it("orders versions as people expect", () => {
+  const versions = ["1.2", "v1.9", "1.10-beta.2", "1.10-beta.10", "1.10", "1.10.1", "2", "latest"];
+  expect(versions.toReversed().sort(compareVersions)).toEqual(versions);
+});
+
+it("shortens long keys to distinct, stable names", () => {
+  const names = ["A", "B"].map((end) => nameOf(`${"Long_Key.".repeat(8)}${end}`));
+  expect(new Set(names).size).toBe(2);
+  for (const name of names) expect([name.length <= 30, nameOf(name)]).toEqual([true, name]);
+});

@@ -1,0 +1,37 @@
+import { SerialQueue } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { Planner } from "../planning/planner.ts";
+import type { DeploymentsComponents } from "../ports.ts";
+import { StatusBoard } from "../rollout/status-board.ts";
+import { Backup } from "./backup.ts";
+import { DeploymentApi } from "./deployment-api.ts";
+import type { DeploymentStore } from "./deployment-store.ts";
+import { PackageApi } from "./package-api.ts";
+import { PackageStore } from "./package-store.ts";
+
+const MAX_WAITING_CHANGES = 256;
+
+/** What the procedures and the backup part call. */
+export interface Registry {
+  readonly packages: PackageApi;
+  readonly deployments: DeploymentApi;
+  readonly backup: Backup;
+}
+
+export function createRegistry(
+  shared: DeploymentsComponents & { readonly deployments: DeploymentStore },
+): Registry {
+  const components = {
+    ...shared,
+    packageStore: new PackageStore(shared),
+    planner: new Planner(shared),
+    board: new StatusBoard(shared),
+    changes: new SerialQueue({
+      maxWaiting: MAX_WAITING_CHANGES,
+      refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes are waiting. Try again shortly"),
+    }),
+  };
+  const packages = new PackageApi(components);
+  const deployments = new DeploymentApi(components);
+  return { packages, deployments, backup: new Backup(components, { packages, deployments }) };
+}

@@ -1,0 +1,38 @@
+// A signed request to delete objects stays valid for ever: a member can replay it, and a leader can be behind. So a store that
+// outlives its ClassRuntime records when it was left, and only a later request deletes it. Times are those of signed entries.
+import { type KubeApi, unlessNotFound } from "@pi-controller/kube";
+import type { LiveChild } from "../runtime/children.ts";
+import { GROUP, NAMESPACE } from "../runtime/names.ts";
+import { storeName } from "../store/location.ts";
+
+/** On the store's Secret, which lives as long as its volumes. Unix time in ms. */
+const RETAINED_AT_ANNOTATION = `${GROUP}/retained-at`;
+
+export type SecretApi = Pick<KubeApi, "get" | "merge">;
+
+/** Protects a deployment's objects, if it has any, from deletions that were signed before `atMs`. @throws KubeError */
+export async function retainObjects(kube: SecretApi, deployment: string, atMs: number): Promise<void> {
+  const secret = await findSecret(kube, deployment);
+  if (secret === undefined || retainedAtMs(secret) >= atMs) return;
+  const { resourceVersion } = secret.metadata;
+  const annotations = { [RETAINED_AT_ANNOTATION]: String(atMs) };
+  await kube.merge(secretPath(deployment), { metadata: { resourceVersion, annotations } });
+}
+
+/** Whether the objects were retained after `atMs`. @throws KubeError */
+export async function isRetainedAfter(kube: SecretApi, deployment: string, atMs: number): Promise<boolean> {
+  const secret = await findSecret(kube, deployment);
+  return secret !== undefined && retainedAtMs(secret) > atMs;
+}
+
+function findSecret(kube: SecretApi, deployment: string): Promise<LiveChild | undefined> {
+  return kube.get<LiveChild>(secretPath(deployment)).catch(unlessNotFound);
+}
+
+function secretPath(deployment: string): string {
+  return `/api/v1/namespaces/${NAMESPACE}/secrets/${storeName(deployment)}`;
+}
+
+function retainedAtMs({ metadata }: LiveChild): number {
+  return Number(metadata.annotations?.[RETAINED_AT_ANNOTATION]) || 0;
+}

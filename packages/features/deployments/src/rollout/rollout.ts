@@ -1,0 +1,207 @@
+import { KubeError, WorkQueue } from "@pi-controller/kube";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import type { DeploymentsComponents } from "../ports.ts";
+import type { Deletion, StoredDeployment } from "../registry/revisions.ts";
+import type { ClassRuntime } from "../runtime/class-runtime.ts";
+import type { ClassRuntimes, LeaderTerm, RuntimeName } from "../runtime/leader-term.ts";
+import { NAMESPACE } from "../runtime/names.ts";
+import { Absences, RECHECK_MS } from "./absences.ts";
+import { judge, recordHealth, type Trial } from "./health-gate.ts";
+import { isWaiting, NO_PROGRESS, nextStep, type RemoveStep, type RunStep } from "./next-step.ts";
+import { isRetainedAfter, retainObjects, type SecretApi } from "./retained-objects.ts";
+import { healthOf, isAsWanted, progressOf, shortened, wantedRuntime } from "./runtime-record.ts";
+import { StatusBoard, type StatusBoardComponents } from "./status-board.ts";
+import { emitChanges, type StatusEventsComponents } from "./status-events.ts";
+import { StatusPublisher, type StatusPublisherComponents } from "./status-publisher.ts";
+import { type Health, isSameRevision, keyOf, type Progress } from "./unit-status.ts";
+
+/** Kubernetes finds the object invalid, or forbids it. Other errors say nothing about the revision. */
+const REFUSALS: ReadonlySet<number> = new Set([400, 403, 413, 422]);
+const NO_HEALTH: Health = { state: "Pending", reason: "", message: "", functions: [], store: null };
+
+export interface RolloutComponents
+  extends StatusBoardComponents,
+    StatusEventsComponents,
+    Omit<StatusPublisherComponents, "board">,
+    Pick<DeploymentsComponents, "deployments" | "random"> {
+  readonly documents: Pick<DeploymentsComponents["documents"], "node" | "own">;
+  readonly runtimes: Pick<ClassRuntimes, "delete" | "get" | "observe" | "put">;
+  readonly kube: SecretApi;
+  /** Deletes a ClassRuntime's stored objects. Must be safe to repeat. */
+  readonly deleteObjects: (runtime: RuntimeName) => Promise<void>;
+}
+
+/** Keeps one cluster's ClassRuntimes at the revisions that `nextStep` chooses, and publishes their statuses. Runs on the leader. */
+export class Rollout implements Service {
+  readonly name = "rollout";
+  readonly #components: RolloutComponents;
+  readonly #cluster: string;
+  readonly #board: StatusBoard;
+  readonly #statuses: StatusPublisher;
+  readonly #queue: WorkQueue;
+  readonly #absences = new Absences();
+  readonly #trials = new Map<string, Trial>();
+  /** By id. Each leader deletes a deletion's objects once, since no status says that it was done. */
+  readonly #handledDeletions = new Set<string>();
+  readonly #subscriptions = new Subscriptions();
+
+  constructor(components: RolloutComponents, cluster: LeaderTerm["cluster"]) {
+    this.#components = components;
+    this.#cluster = cluster.id;
+    this.#board = new StatusBoard(components);
+    this.#statuses = new StatusPublisher({ ...components, board: this.#board }, cluster);
+    this.#queue = new WorkQueue({ ...components, work: (name) => this.#reconcile(name) });
+  }
+
+  async start(): Promise<void> {
+    const { deployments, runtimes } = this.#components;
+    const everyName = (): string[] => [
+      ...deployments.all().map(({ name }) => name),
+      ...this.#statuses.deployments(),
+    ];
+    const add = (names: readonly string[]): void => {
+      for (const name of names) this.#queue.add(name);
+    };
+    this.#statuses.start();
+    this.#subscriptions.add(
+      deployments.observe(add),
+      runtimes.observe(({ metadata }) => add(metadata.namespace === NAMESPACE ? [metadata.name] : [])),
+      this.#board.observe((names) => {
+        if (names === undefined) this.#statuses.reclaim();
+        add(names ?? everyName());
+      }),
+    );
+    add(everyName());
+    this.#queue.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    await this.#queue.stop();
+    await this.#statuses.stop();
+  }
+
+  /** @returns whether to try again */
+  async #reconcile(name: string): Promise<boolean> {
+    const { clock, deployments, runtimes } = this.#components;
+    const cluster = this.#cluster;
+    const deployment = deployments.get(name) ?? { name, revisions: [], deletion: undefined };
+    const runtime = runtimes.get({ namespace: NAMESPACE, name });
+    const progress = progressOf(runtime, this.#statuses.get(name));
+    const others = this.#board.reports(name).filter((report) => report.cluster !== cluster);
+    const absent = this.#absences.update(others, clock.monotonic());
+    const situation = { deployment, cluster, progress, others, absent };
+    const step = nextStep(situation);
+    const isForeign = runtime !== undefined && progress.revision === null;
+
+    if (isWaiting(situation)) this.#queue.addLater(name, RECHECK_MS);
+    if (step.kind === "hold") this.#hold(deployment, runtime);
+    else if (isForeign) this.#publish(name, step.kind === "run" ? progress : undefined, nameTaken(name));
+    else if (step.kind === "remove") await this.#remove(name, runtime, step);
+    else return this.#run(deployment, runtime, step, isSameRevision(progress.revision, step.revision));
+    return false;
+  }
+
+  /** @param isCurrent whether the cluster already runs the step's revision */
+  async #run(
+    deployment: StoredDeployment,
+    found: ClassRuntime | undefined,
+    step: RunStep,
+    isCurrent: boolean,
+  ): Promise<boolean> {
+    const { events, nodes, runtimes } = this.#components;
+    const wanted = wantedRuntime(step);
+    if (found !== undefined && isAsWanted(found, wanted)) {
+      this.#judge(step, healthOf(found, deployment));
+      return false;
+    }
+    try {
+      const runtime = await runtimes.put(wanted);
+      const hasDrifted =
+        isCurrent && step.progress.hasPassed && runtime.metadata.generation !== found?.metadata.generation;
+      const data = { deployment: deployment.name, cluster: this.#cluster };
+      if (hasDrifted) events.emit("deployments.unit.restored", { node: nodes.self, data });
+      this.#judge(step, healthOf(runtime, deployment));
+      return false;
+    } catch (error) {
+      if (!(error instanceof KubeError && REFUSALS.has(error.status))) throw error;
+      const message = shortened(`Kubernetes refused the ClassRuntime: ${error.message}`);
+      const health = found === undefined ? NO_HEALTH : healthOf(found, deployment);
+      this.#judge(step, { ...health, state: "Degraded", reason: "Refused", message });
+      return true;
+    }
+  }
+
+  /** Publishes the unit's health, with the gate's verdict if there is one. */
+  #judge(step: RunStep, health: Health): void {
+    const { progress, revision } = step;
+    const { name } = revision;
+    const before = this.#trials.get(name);
+    this.#trials.delete(name);
+    if (progress.hasPassed) {
+      this.#publish(name, progress, health);
+      return;
+    }
+    const nowMs = this.#components.clock.monotonic();
+    const trial = recordHealth(before, revision.id, health, nowMs);
+    const verdict = judge(trial, step, health, nowMs);
+    if (verdict.kind === "failed") {
+      const failure = {
+        revision: keyOf(revision),
+        cluster: this.#cluster,
+        message: shortened(verdict.message),
+      };
+      this.#publish(name, { ...progress, failure }, health);
+      this.#queue.add(name);
+      return;
+    }
+    this.#publish(name, { ...progress, hasPassed: verdict.kind === "passed" }, health);
+    if (verdict.kind === "passed") return;
+    this.#trials.set(name, trial);
+    if (verdict.againInMs !== undefined) this.#queue.addLater(name, verdict.againInMs);
+  }
+
+  /** The status goes last: until then it tells the next leader that there is something left to remove. */
+  async #remove(
+    name: string,
+    runtime: ClassRuntime | undefined,
+    { cause, failure }: RemoveStep,
+  ): Promise<void> {
+    const { kube, runtimes } = this.#components;
+    const status = this.#statuses.get(name);
+    if (runtime !== undefined || status?.revision) await retainObjects(kube, name, cause.createdAtMs);
+    if (runtime !== undefined) await runtimes.delete(runtime);
+    if (cause.kind === "deletion" && cause.deletesObjects) await this.#deleteObjects(cause);
+    this.#trials.delete(name);
+    this.#publish(name, failure === null ? undefined : { ...NO_PROGRESS, failure }, NO_HEALTH);
+    // The name may have been used again since the deletion.
+    if (status !== undefined && failure === null) this.#queue.add(name);
+  }
+
+  async #deleteObjects({ createdAtMs, id, name }: Deletion): Promise<void> {
+    const { deleteObjects, kube, logger } = this.#components;
+    if (this.#handledDeletions.has(id)) return;
+    if (await isRetainedAfter(kube, name, createdAtMs))
+      logger.warn({ deployment: name }, "Keeping objects that are newer than the request to delete them");
+    else await deleteObjects({ namespace: NAMESPACE, name });
+    this.#handledDeletions.add(id);
+  }
+
+  #hold(deployment: StoredDeployment, runtime: ClassRuntime | undefined): void {
+    const status = this.#statuses.get(deployment.name);
+    if (!status?.revision) return;
+    this.#publish(deployment.name, status, runtime === undefined ? NO_HEALTH : healthOf(runtime, deployment));
+  }
+
+  #publish(deployment: string, progress: Progress | undefined, health: Health): void {
+    const before = this.#statuses.get(deployment);
+    const after = progress && { ...progress, ...health, deployment };
+    this.#statuses.set(deployment, after);
+    emitChanges(this.#components, { deployment, cluster: this.#cluster }, before, after);
+  }
+}
+
+function nameTaken(name: string): Health {
+  const message = `The ClassRuntime ${NAMESPACE}/${name} was not made by this deployment. Delete it, or use another name.`;
+  return { ...NO_HEALTH, state: "Degraded", reason: "NameTaken", message };
+}

@@ -1,0 +1,99 @@
+// What a rollout writes into a ClassRuntime, and reads from it.
+import { isDeepStrictEqual } from "node:util";
+import { parseJson } from "@pi-controller/schema";
+import type { StoredDeployment } from "../registry/revisions.ts";
+import { type ClassRuntime, currentStatus } from "../runtime/class-runtime.ts";
+import type { WantedRuntime } from "../runtime/leader-term.ts";
+import { GROUP, NAMESPACE } from "../runtime/names.ts";
+import { MAX_SCALING_STEPS, type WorkloadStatus } from "../runtime/status.ts";
+import { NO_PROGRESS, newestKnown, type RunStep } from "./next-step.ts";
+import { runtimeSpec } from "./runtime-spec.ts";
+import {
+  compareRevisions,
+  type Health,
+  isSameRevision,
+  MAX_MESSAGE_LENGTH,
+  MAX_REASON_LENGTH,
+  type Progress,
+  progressSchema,
+} from "./unit-status.ts";
+
+/**
+ * The cluster's progress, written together with the spec. It tells a new leader of a rollback that the previous one had no
+ * time to publish. It leaves out `hasPassed`, which would cost every deployment another request.
+ */
+const PROGRESS_ANNOTATION = `${GROUP}/rollout`;
+const annotationSchema = progressSchema.omit({ hasPassed: true });
+
+export function wantedRuntime({ progress, revision, unit }: RunStep): WantedRuntime {
+  return {
+    namespace: NAMESPACE,
+    name: revision.name,
+    annotations: { [PROGRESS_ANNOTATION]: JSON.stringify(annotationSchema.parse(progress)) },
+    spec: runtimeSpec(revision, unit),
+  };
+}
+
+export function isAsWanted(runtime: ClassRuntime, { annotations, spec }: WantedRuntime): boolean {
+  const annotation = runtime.metadata.annotations?.[PROGRESS_ANNOTATION];
+  return annotation === annotations?.[PROGRESS_ANNOTATION] && isDeepStrictEqual(runtime.spec, spec);
+}
+
+/** Combines the annotation with the published status. The one that has come further counts. */
+export function progressOf(runtime: ClassRuntime | undefined, published: Progress | undefined): Progress {
+  const { failure, hasPassed, revision } = published ?? NO_PROGRESS;
+  const fromStatus = { revision, hasPassed, failure };
+  const annotated = annotationSchema.safeParse(
+    parseJson(runtime?.metadata.annotations?.[PROGRESS_ANNOTATION] ?? ""),
+  ).data;
+  const fromRuntime = annotated && { ...annotated, hasPassed: false };
+  return fromRuntime !== undefined && isFurther(fromRuntime, fromStatus) ? fromRuntime : fromStatus;
+}
+
+function isFurther(a: Progress, b: Progress): boolean {
+  const [newestOfA, newestOfB] = [newestKnown(a), newestKnown(b)];
+  if (newestOfA === null || newestOfB === null) return newestOfA !== null;
+  const hasFailed = ({ failure }: Progress): number => Number(isSameRevision(failure?.revision, newestOfA));
+  return (compareRevisions(newestOfA, newestOfB) || hasFailed(a) - hasFailed(b)) > 0;
+}
+
+export function healthOf(runtime: ClassRuntime, { revisions }: StoredDeployment): Health {
+  const { functions = [], message = "", reason = "", state, store } = currentStatus(runtime);
+  const declared = revisions.toReversed().flatMap(({ request }) => request.functions);
+  const counts = ({ readyReplicas, replicas }: WorkloadStatus) => ({
+    // During an update, old and new pods are ready at the same time.
+    ready: Math.min(readyReplicas, replicas),
+    desired: replicas,
+  });
+  return {
+    state,
+    reason: reason.slice(0, MAX_REASON_LENGTH),
+    message: shortened(message),
+    functions: functions.flatMap((status) => {
+      const name = declared.find(({ key }) => key === status.key)?.name;
+      return name === undefined ? [] : [{ name, ...counts(status) }];
+    }),
+    store: store === undefined ? null : counts(store),
+    ...scalingOf(runtime),
+  };
+}
+
+function scalingOf({ status }: ClassRuntime): Pick<Health, "scaling"> {
+  const steps = Object.entries(status?.scaling ?? {}).flatMap(([key, { history = [] }]) =>
+    history.map(({ decidedAt, from, isApplied, reason, to }) => ({
+      function: key,
+      decidedAt,
+      from,
+      to,
+      isApplied,
+      reason: shortened(reason),
+    })),
+  );
+  const newestFirst = steps.toSorted((a, b) => Date.parse(b.decidedAt) - Date.parse(a.decidedAt));
+  return steps.length === 0 ? {} : { scaling: newestFirst.slice(0, MAX_SCALING_STEPS) };
+}
+
+/** Cuts a message to the length that a status allows. */
+export function shortened(message: string): string {
+  return message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH - 1)}…` : message;
+}

@@ -1,0 +1,77 @@
+// What the leader of a cluster publishes in its node document. Other peers read it as untrusted input.
+import { defineCollection } from "@pi-controller/document";
+import * as z from "zod";
+import { replicaCountsSchema, runtimeStates, scalingViewSchema } from "../contract/status.ts";
+
+export const MAX_REASON_LENGTH = 100;
+export const MAX_MESSAGE_LENGTH = 500;
+
+const name = z.string().max(63);
+const message = z.string().max(MAX_MESSAGE_LENGTH);
+
+const revisionKeySchema = z.object({ number: z.int().min(1), id: z.string().max(64) });
+/** Identifies a revision or a deletion. The number alone does not, because both sides of a partition can use it. */
+export type RevisionKey = z.infer<typeof revisionKeySchema>;
+
+const failureSchema = z.object({ revision: revisionKeySchema, cluster: name, message });
+/** A revision that failed the health gate in `cluster`. */
+export type Failure = z.infer<typeof failureSchema>;
+
+export const progressSchema = z.object({
+  /** The revision that the cluster runs; null if none. */
+  revision: revisionKeySchema.nullable(),
+  /** Whether that revision has passed the health gate here. Later trouble does not reset it. */
+  hasPassed: z.boolean(),
+  /** Every cluster repeats a failure that it hears of, so that the rollback outlives the cluster that caused it. */
+  failure: failureSchema.nullable(),
+});
+/** How far one cluster has come with a deployment's revisions. */
+export type Progress = z.infer<typeof progressSchema>;
+
+const healthSchema = z.object({
+  state: z.enum(runtimeStates),
+  reason: z.string().max(MAX_REASON_LENGTH),
+  message,
+  functions: z.array(replicaCountsSchema.extend({ name })).max(100),
+  store: replicaCountsSchema.nullable(),
+  scaling: z.array(scalingViewSchema).max(100).optional(),
+});
+/** A summary of a ClassRuntime's status. */
+export type Health = z.infer<typeof healthSchema>;
+
+const unitStatusSchema = z.object({ deployment: name, ...progressSchema.shape, ...healthSchema.shape });
+export type UnitStatus = z.infer<typeof unitStatusSchema>;
+
+/** By deployment name. */
+export const unitStatusesCollection = defineCollection({
+  name: "deployment-units",
+  schema: unitStatusSchema,
+});
+
+/** Each new leader takes a higher term. Among a cluster's servers, only the statuses of the highest term count. */
+export const termsCollection = defineCollection({
+  name: "deployment-terms",
+  schema: z.object({ clusterUid: z.string().max(64), term: z.int().min(1), isLeading: z.boolean() }),
+});
+export const TERM_ID = "term";
+
+/** What the mesh knows of one deployment in one cluster. */
+export interface ClusterReport {
+  readonly cluster: string;
+  /** False while the cluster has no live leader. Its pods may well be running, but `status` may be out of date. */
+  readonly isReachable: boolean;
+  readonly status: UnitStatus | undefined;
+}
+
+/** Orders revisions, oldest first. */
+export function compareRevisions(a: RevisionKey, b: RevisionKey): number {
+  return a.number - b.number || Number(a.id > b.id) - Number(a.id < b.id);
+}
+
+export function isSameRevision(a: RevisionKey | null | undefined, b: RevisionKey): boolean {
+  return a?.number === b.number && a.id === b.id;
+}
+
+export function keyOf({ number, id }: RevisionKey): RevisionKey {
+  return { number, id };
+}

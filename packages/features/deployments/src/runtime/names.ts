@@ -1,0 +1,44 @@
+import { createHash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
+
+/**
+ * Not the original system's `oaas.io`: our schema differs, and a cluster that runs both must not have one operator's definition
+ * replaced by the other's.
+ */
+export const GROUP = "apps.pi-controller.io";
+export const VERSION = "v1";
+export const API_VERSION = `${GROUP}/${VERSION}`;
+
+/** Holds the ClassRuntimes of all deployments, each under its deployment's name. */
+export const NAMESPACE = "apps";
+
+/** On every child and pod: the name of its ClassRuntime. */
+export const RUNTIME_LABEL = `${GROUP}/runtime`;
+/** On the children and pods of one workload, such as a function or the store: that workload's name. */
+export const WORKLOAD_LABEL = `${GROUP}/workload`;
+/** On pods: the hash of their template, which tells new pods from old ones during a rolling update. */
+export const TEMPLATE_ANNOTATION = `${GROUP}/template`;
+
+/** Leaves room for the suffixes that Kubernetes and Knative add within the 63 characters of a DNS label. */
+const MAX_NAME_LENGTH = 45;
+
+/** Sixteen hexadecimal digits that do not depend on the order of keys. */
+export function contentHash(value: object): string {
+  return createHash("sha256").update(canonicalJson(value)).digest("hex").slice(0, 16);
+}
+
+/**
+ * A DNS label for a Kubernetes object, such as `shop-record-echo-1a2b3c` for `("shop", "Record.echo")`. The hash keeps names
+ * apart that differ only in case, punctuation or length.
+ */
+export function objectName(...parts: readonly string[]): string {
+  const hash = contentHash(parts).slice(0, 6);
+  const readable = parts
+    .join("-")
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .replace(/^[^a-z]+/, "")
+    .slice(0, MAX_NAME_LENGTH - hash.length - 1)
+    .replace(/-$/, "");
+  return `${readable || "app"}-${hash}`;
+}

@@ -1,0 +1,139 @@
+import { X509Certificate } from "node:crypto";
+import { describe, expect, it } from "vitest";
+import type { Child, LiveChild, Pod } from "../runtime/children.ts";
+import type { RuntimeView } from "../runtime/extension.ts";
+import type { StoreSpec } from "../runtime/spec.ts";
+import { classRuntime, metadataOf, viewOf } from "../runtime/view.fixture.ts";
+import { locateStore, secretValue, storeName } from "./location.ts";
+import { storeExtension } from "./store-extension.ts";
+import { POD_NAME_LABEL } from "./valkey/primary-routing.ts";
+
+const NAME = storeName("shop");
+const VALKEY: StoreSpec = { engine: "valkey", replicas: 3 };
+const ETCD: StoreSpec = { engine: "etcd", replicas: 3 };
+
+type Live = Map<string, LiveChild>;
+
+function view(store: StoreSpec, live: Live, pods: readonly Pod[] = []): RuntimeView {
+  return { ...viewOf(classRuntime({ store }), { pods }), child: (kind, name) => live.get(`${kind}/${name}`) };
+}
+
+/** Records the missing children as existing, each Service with a new address, until none is missing. */
+function settle(store: StoreSpec, live: Live = new Map(), network = "10.43.0"): Live {
+  for (;;) {
+    const children = storeExtension.children(view(store, live));
+    const missing = children.filter(({ kind, name }) => !live.has(`${kind}/${name}`));
+    if (missing.length === 0) return live;
+    for (const { kind, name, body } of missing) {
+      const allocated = kind === "Service" && { spec: { clusterIP: `${network}.${live.size}` } };
+      live.set(`${kind}/${name}`, { metadata: metadataOf(name), ...body, ...allocated });
+    }
+  }
+}
+
+function retained(live: Live): Live {
+  return new Map([...live].filter(([key]) => key === `Secret/${NAME}`));
+}
+
+const kinds = (children: readonly Child[]) => children.map(({ kind }) => kind);
+
+describe("the store's children", () => {
+  it("are named the same in every version, because volumes are found by that name", () => {
+    expect(NAME).toBe("shop-object-store-633279");
+  });
+
+  it("are absent for a class without objects", () => {
+    const stateless = viewOf(classRuntime());
+    expect(storeExtension.children(stateless)).toEqual([]);
+    expect(storeExtension.podAdditions(stateless, "web")).toEqual({});
+    expect(storeExtension.storeStatus(stateless)).toBeUndefined();
+  });
+
+  it("are three for a single Valkey", () => {
+    const single = { ...VALKEY, replicas: 1 };
+    expect(kinds(storeExtension.children(view(single, settle(single))))).toEqual([
+      "Secret",
+      "Service",
+      "StatefulSet",
+    ]);
+  });
+
+  it("include no pods while the Services are those of a deleted namesake", () => {
+    const live = settle(VALKEY);
+    const ownerReferences = [{ kind: "ClassRuntime", name: "shop", uid: "earlier" }];
+    live.set(`Service/${NAME}-1`, {
+      metadata: { ...metadataOf(`${NAME}-1`), ownerReferences },
+      spec: { clusterIP: "10.43.9.9" },
+    });
+    expect(kinds(storeExtension.children(view(VALKEY, live)))).not.toContain("StatefulSet");
+  });
+
+  it.each([VALKEY, ETCD])(
+    "of $engine are the same for every leader, and only the Secrets hold credentials",
+    (store) => {
+      const live = settle(store);
+      const render = () => [
+        storeExtension.children(view(store, live)),
+        storeExtension.podAdditions(view(store, live), "web"),
+      ];
+      expect(render()).toEqual(render());
+      const location = locateStore((kind, name) => live.get(`${kind}/${name}`), NAME);
+      const credential = location?.engine === "etcd" ? location.tls.key.split("\n")[1] : location?.password;
+      expect(credential?.length).toBeGreaterThan(40);
+      expect(JSON.stringify(render())).not.toContain(credential);
+      expect(JSON.stringify(render())).not.toContain("ca.key");
+    },
+  );
+
+  it.each<Partial<StoreSpec>>([
+    { engine: "etcd" },
+    { replicas: 1 },
+    { size: "2Gi" },
+    { storageClassName: "ssd" },
+  ])("are refused if %o does not match the retained volumes", (change) => {
+    const live = retained(settle(VALKEY));
+    expect(() => storeExtension.children(view({ ...VALKEY, ...change }, live))).toThrow(
+      "The object store exists as valkey with 3 replicas of 1024 MiB",
+    );
+  });
+
+  it("are not refused for another image, or another spelling of the size", () => {
+    const live = settle({ ...VALKEY, image: "valkey:10", size: "1073741824" }, retained(settle(VALKEY)));
+    expect(live.has(`StatefulSet/${NAME}`)).toBe(true);
+  });
+
+  it("include a certificate from the retained CA for etcd's new address", () => {
+    const live = settle(ETCD, retained(settle(ETCD)), "10.43.7");
+    const [authority, server] = [...live]
+      .filter(([key]) => key.startsWith("Secret/"))
+      .map(([, secret]) => secret);
+    const certificate = new X509Certificate(secretValue(server as LiveChild, "server.crt"));
+    expect(
+      certificate.verify(new X509Certificate(secretValue(authority as LiveChild, "ca.crt")).publicKey),
+    ).toBe(true);
+    expect(certificate.checkIP("10.43.7.1")).toBeDefined();
+    expect(certificate.checkHost(`${NAME}-2`)).toBeDefined();
+  });
+});
+
+describe("the status of a replicated Valkey", () => {
+  it("is Available only once its Service leads to the primary", () => {
+    const live = settle(VALKEY);
+    const conditions = [{ type: "Ready", status: "True" }];
+    const pods = [0, 1, 2].map((ordinal) => ({
+      metadata: metadataOf(`${NAME}-${ordinal}`),
+      spec: {},
+      status: { conditions },
+    }));
+    const status = () => storeExtension.storeStatus(view(VALKEY, live, pods));
+    expect(status()).toMatchObject({ state: "Progressing", reason: "FindingPrimary" });
+    const spec = { clusterIP: "10.43.0.1", selector: { [POD_NAME_LABEL]: `${NAME}-0` } };
+    live.set(`Service/${NAME}`, { metadata: metadataOf(NAME), spec });
+    expect(status()).toEqual({
+      state: "Available",
+      replicas: 3,
+      readyReplicas: 3,
+      address: "10.43.0.1:6379",
+    });
+  });
+});

@@ -20,6 +20,8 @@ allowBuilds:
   spi-device: false
   # Only warns of how its version is asked for.
   protobufjs: false
+  # Only checks that the platform's binary, a package of its own, is there.
+  "@bufbuild/buf": false
   # Only asks for money.
   core-js: false
   # Of ssh2, for faster ciphers; it has others in JavaScript.

@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from "vitest/config";
 import { type Project, projectPatterns } from "./scripts/testing/test-files.ts";
 
-const SETUP_FILES = ["test/support/wait-defaults.ts"];
+const SETUP_FILES = ["test/support/own-compile-cache.ts", "test/support/wait-defaults.ts"];
 
 function project(name: Project, options: TestUserConfig): TestProjectInlineConfiguration {
   const shared = {

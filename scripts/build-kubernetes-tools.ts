@@ -1,12 +1,14 @@
 // `npm run kubernetes-tools`: collects what Kubernetes needs around it in the build cache, unless it is there: etcd, kine,
-// containerd, runc, CNI plugins, and the image that test containers run. Installs nothing.
+// containerd, runc, CNI plugins, the image that test containers run, and Knative's CRD. Installs nothing.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import {
   CNI_PLUGINS,
   KINE_MODULE,
+  KNATIVE_MODULE,
   KUBERNETES_TOOLS,
+  knativeServiceCrd,
   kubernetesTools,
   TEST_IMAGE,
   TOOLS_RELEASE,
@@ -29,6 +31,28 @@ await buildOnce({
     await buildKine(bin, folder(directory, "kine"), succeed);
     await buildTestImage(join(tools, "test-image.tar"), folder(directory, "image"), succeed);
     return tools;
+  },
+});
+
+await buildOnce({
+  what: "CRD of Knative Services",
+  directory: dirname(knativeServiceCrd),
+  result: knativeServiceCrd,
+  programs: {},
+  build: async (directory, succeed) => {
+    const go = await provideGo(directory, succeed);
+    const modules = folder(directory, "modules");
+    // Go makes its modules read-only by default, and the directory could then not be removed.
+    await succeed(directory, [
+      "env",
+      `GOMODCACHE=${modules}`,
+      go,
+      "mod",
+      "download",
+      "-modcacherw",
+      KNATIVE_MODULE,
+    ]);
+    return join(modules, KNATIVE_MODULE, "config/core/300-resources/service.yaml");
   },
 });
 

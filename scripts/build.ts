@@ -21,7 +21,7 @@ import {
   fewMediaTypes,
   levelAddonBesideBundle,
   locksOfOneProcess,
-  oneErrorOfNoise,
+  readsWithoutThrowing,
   sha256OfNode,
   systemOfSystemInformation,
 } from "./bundle-plugins.ts";
@@ -122,8 +122,8 @@ export async function buildPeer(): Promise<void> {
     minifySyntax: true,
     minifyWhitespace: true,
     platform: "node",
-    // An optional dependency of ssh2, used only to choose a cipher.
-    external: ["cpu-features"],
+    // ssh2 uses the first only to choose a cipher, and grpc-js the second only for services that we do not offer.
+    external: ["cpu-features", "@grpc/proto-loader"],
     format: "esm",
     target: "node24",
     plugins: [
@@ -132,7 +132,7 @@ export async function buildPeer(): Promise<void> {
       fewMediaTypes,
       locksOfOneProcess,
       sha256OfNode,
-      oneErrorOfNoise,
+      readsWithoutThrowing,
       systemOfSystemInformation,
     ],
     define: {

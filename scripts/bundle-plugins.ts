@@ -112,15 +112,15 @@ export const sha256OfNode: Plugin = {
   },
 };
 
-/** Noise ends every read by throwing and catching an error. Reusing one spares each packet a stack trace. */
-export const oneErrorOfNoise: Plugin = {
-  name: "one-error-of-noise",
+/** Noise ends every read by decoding an empty buffer and catching the error. Stopping earlier spares each packet an exception. */
+export const readsWithoutThrowing: Plugin = {
+  name: "reads-without-throwing",
   setup(build) {
-    build.onLoad({ filter: /@libp2p\/noise\/dist\/src\/encoder\.js$/ }, ({ path }) => {
+    build.onLoad({ filter: /@libp2p\/utils\/dist\/src\/length-prefixed-decoder\.js$/ }, ({ path }) => {
       const source = readFileSync(path, "utf8");
-      const error = "RangeError('Could not decode int16BE')";
-      if (!source.includes(error)) throw new Error(`${path} no longer throws ${error}`);
-      return { contents: `const tooShort = ${error};\n${source.replace(error, "tooShort")}`, loader: "js" };
+      const loop = "while (true)";
+      if (source.split(loop).length !== 2) throw new Error(`${path} no longer has exactly one ${loop}`);
+      return { contents: source.replace(loop, "while (this.buffer.byteLength > 0)"), loader: "js" };
     });
   },
 };

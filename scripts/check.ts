@@ -10,12 +10,15 @@ const checks = [
   { name: "format", command: [installedProgram("biome"), "check", "."] },
 ];
 
-/** @returns the names of the checks that failed */
-export async function check(): Promise<string[]> {
+/**
+ * @param wrapper put before each command, such as `["nice"]`
+ * @returns the names of the checks that failed
+ */
+export async function check(wrapper: readonly string[] = []): Promise<string[]> {
   const failed: string[] = [];
   for (const { name, command } of checks) {
     const startedMs = performance.now();
-    const code = await run(command);
+    const code = await run([...wrapper, ...command]);
     console.log(`${code === 0 ? "ok" : "FAILED"}: ${name} (${secondsSince(startedMs)})`);
     if (code !== 0) failed.push(name);
   }

@@ -23,11 +23,14 @@ export interface MeshAccess {
   readonly apiToken: string;
 }
 
+/** The admin of a mesh that `claimMesh` has made. */
+export const FIRST_USER = "admin";
 const TOKEN_DAYS = 30;
 const JOIN_TOKEN_HOURS = 24 * 30;
 const JOIN_TOKEN_USES = 1_000;
 const CLAIMED_WITHIN_MS = 90_000;
-const POLL_MS = 25;
+/** A poll takes up to two requests, and an unclaimed peer allows 20 a second. */
+const POLL_MS = 100;
 
 /** A password that nobody guesses and a person can type. */
 export function randomPassword(): string {
@@ -61,10 +64,18 @@ export async function claimMesh(
   ask: AskApi,
   options: { readonly code: string; readonly meshName: string; readonly password?: string },
 ): Promise<MeshAccess> {
-  const userName = "admin";
+  const userName = FIRST_USER;
   const password = options.password ?? randomPassword();
   await until("the peer answers", async () => (await ask("/api/v1/session")).status === 200);
   await send(ask, "/api/v1/setup", { code: options.code, meshName: options.meshName, userName, password });
+  return createAccess(ask, { userName, password });
+}
+
+/** Waits until a peer is a member, and creates a token for programs on it. */
+export async function createAccess(
+  ask: AskApi,
+  { userName, password }: Pick<MeshAccess, "userName" | "password">,
+): Promise<MeshAccess> {
   await becomesMember(ask);
   const login = await send(ask, "/api/v1/session", { userName, password });
   const cookie = login.headers["set-cookie"]?.split(";")[0] ?? "";

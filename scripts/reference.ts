@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { builtInNames } from "../packages/cli/src/built-in.ts";
 import { nouns, verbsOf } from "../packages/cli/src/commands.ts";
+import { classRuntimeDefinition } from "../packages/features/deployments/src/runtime/definition.ts";
 import { definitionFiles } from "../packages/features/kubernetes/src/definitions/index.ts";
 import { repositoryRoot } from "./processes.ts";
 import { routeTables } from "./route-reference.ts";
@@ -32,9 +33,12 @@ function madePage({ file, make, part }: (typeof pages)[number]): string {
   return `${before}\n${make()}\n\n${after}`;
 }
 
+/** The Helm chart installs the files directly in `crds`. Deployments need a cluster that the mesh created, so theirs is apart. */
+const crdFiles = { ...definitionFiles, "apps/classruntimes.yaml": [classRuntimeDefinition] };
+
 const files = [
   ...pages.map((page) => ({ file: page.file, made: madePage(page) })),
-  ...Object.entries(definitionFiles).map(([name, objects]) => ({
+  ...Object.entries(crdFiles).map(([name, objects]) => ({
     file: `crds/${name}`,
     made: `# Made by npm run reference\n${objects.map((object) => stringify(object, { lineWidth: 110, aliasDuplicateObjects: false })).join("---\n")}`,
   })),

@@ -1,6 +1,6 @@
 // `npm start`: a mesh of several peers on this machine, with simulated hardware.
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, watchFile, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, watchFile, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -11,9 +11,12 @@ import { startDemoClusters } from "./demo-clusters.ts";
 import {
   askAt,
   claimMesh,
+  createAccess,
   createJoinToken,
+  FIRST_USER,
   joinByToken,
   type MeshAccess,
+  randomPassword,
   setupCodeIn,
 } from "./mesh-setup.ts";
 import { nodeCommand, repositoryRoot, secondsSince } from "./processes.ts";
@@ -204,23 +207,40 @@ async function answers(peer: Peer): Promise<"member" | "unclaimed" | undefined> 
   return undefined;
 }
 
-/** Starts the first peer and, when it belongs to no mesh yet, makes one of it. */
+/**
+ * Starts the first peer and, when it belongs to no mesh yet, makes one of it.
+ *
+ * @returns the admin's access if the mesh is new, or its first start was interrupted
+ */
 async function startFirst(ports: {
   readonly api: number;
   readonly mesh: number;
 }): Promise<MeshAccess | undefined> {
   const first = startPeer(0, ports);
-  if ((await answers(first)) !== "unclaimed") {
-    state.isMeshMade = true;
-    return undefined;
-  }
-  const ask = askAt(first.url);
-  const access = await claimMesh(ask, { code: await setupCodeIn(first.dataDirectory), meshName: "home" });
+  const standing = await answers(first);
+  if (standing === undefined) return undefined;
+  const access = standing === "unclaimed" ? await makeMesh(first) : await resumeFirstStart(first);
   state.isMeshMade = true;
-  writeFileSync(join(dataDirectory, "api-token"), access.apiToken, { mode: 0o600 });
-  const login: Login = { userName: access.userName, password: access.password };
-  writeFileSync(loginFile, JSON.stringify(login), { mode: 0o600 });
+  if (access !== undefined) writeFileSync(join(dataDirectory, "api-token"), access.apiToken, { mode: 0o600 });
   return access;
+}
+
+async function makeMesh(first: Peer): Promise<MeshAccess> {
+  const login: Login = { userName: FIRST_USER, password: randomPassword() };
+  // Before the mesh exists, so that an interruption cannot lose its password.
+  writeFileSync(loginFile, JSON.stringify(login), { mode: 0o600 });
+  writeFileSync(unfinishedFile, "");
+  const code = await setupCodeIn(first.dataDirectory);
+  return claimMesh(askAt(first.url), { code, meshName: "home", password: login.password });
+}
+
+async function resumeFirstStart(first: Peer): Promise<MeshAccess | undefined> {
+  const login = existsSync(unfinishedFile) ? storedLogin() : undefined;
+  if (login === undefined) return undefined;
+  return createAccess(askAt(first.url), login).catch((error: unknown) => {
+    if (!state.stopping) console.error(`Cannot finish the interrupted first start: ${String(error)}`);
+    return undefined;
+  });
 }
 
 /** Starts another peer; while the mesh is new, with a token that lets it join by itself. */
@@ -284,6 +304,8 @@ const dataDirectory =
 makeDirectory(dataDirectory, 0o700);
 /** The login of the mesh, for the next start with the same `--data-dir`. */
 const loginFile = join(dataDirectory, "login.json");
+/** Exists until all peers of a new mesh have joined. Later, a peer that is no member has left or was added, and needs approval. */
+const unfinishedFile = join(dataDirectory, "first-start-unfinished");
 const clusters = await startDemoClusters(dataDirectory).catch((error: unknown) => {
   console.error(error instanceof Error ? error.message : String(error));
   return process.exit(1);
@@ -314,10 +336,13 @@ async function run(first: (typeof ports)[number], others: typeof ports): Promise
   const [leader] = peers;
   if (leader === undefined || leader.exited) return;
   const joinToken = access === undefined ? undefined : await createJoinToken(askAt(leader.url), access);
+  // A peer that started now would miss the signal, and keep this program running.
+  if (state.stopping) return;
   const standings = await Promise.all(
     others.map((its, index) => startOther(index + 1, its, access, joinToken)),
   );
   if (state.stopping) return;
+  if (standings.every((standing) => standing === "member")) rmSync(unfinishedFile, { force: true });
   const rows = peers.map((peer, index) => {
     const standing = index === 0 ? "member" : (standings[index - 1] ?? "member");
     return `  ${peer.name}  ${standing === "member" ? peer.url : `${peer.url}  ${standing}`}`;

@@ -6,6 +6,7 @@ import { check } from "./check.ts";
 import { ownArchitecture } from "./package/architecture.ts";
 import { makePackages } from "./package.ts";
 import { affectedTests, changesSince } from "./testing/affected.ts";
+import { cpuStaysIdle } from "./testing/idle-cpu.ts";
 import type { Job } from "./testing/jobs.ts";
 import { parseRequest, planJobs, SUITES } from "./testing/plan.ts";
 import { type JobResult, runJob } from "./testing/run-job.ts";
@@ -26,7 +27,7 @@ Suites: ${SUITES.join(", ")}.
   timed        how soon a new Pi serves its page; runs with nothing beside it
   year-ahead   the tests about time, with the clock a year ahead
 `;
-/** How many test files run at once. Each starts several processes, so more would make deadlines unreliable. */
+/** How many test files run at once on a busy CPU. Each starts several processes, so more would make deadlines unreliable. */
 const SLOTS = 2;
 
 const commandLine = process.argv.slice(2);
@@ -47,10 +48,16 @@ async function main(args: readonly string[]): Promise<number> {
     return 0;
   }
   const isDefault = args.length === 0;
-  const failedChecks = isDefault ? await check() : [];
   await buildFor(jobs);
+  // The checks use the CPU time that the unit tests leave idle.
+  const checking = isDefault ? check(["nice"]) : Promise.resolve([]);
   const results: JobResult[] = [];
-  await runJobs(jobs, SLOTS, async (job) => void results.push(await runJob(job)));
+  await runJobs(jobs, { slots: SLOTS, staysIdle: cpuStaysIdle }, async (job) => {
+    // Some of these tests run tsc too, on the same output folders.
+    if (job.projects.some(usesBuild)) await checking;
+    results.push(await runJob(job));
+  });
+  const failedChecks = await checking;
 
   if (results.some(({ files }) => files.some(({ skipped }) => skipped > 0))) printMissingCapabilities();
   if (isDefault) console.log("`npm test -- system` runs the remaining tests.\n");

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RecentLines } from "@pi-controller/logs";
+import { RecentLines } from "@pi-controller/logs/recent-lines";
 import { silentLogger } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { loadConfig } from "./config/config.ts";

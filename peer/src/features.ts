@@ -3,12 +3,14 @@ import { join } from "node:path";
 import { securityProcedures, usersBackupPart } from "@pi-controller/access";
 import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
+import { type Clusters, clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
+import { type DeploymentsFeature, deploymentsFeature } from "@pi-controller/deployments";
 import { firewallFeature, peerPorts } from "@pi-controller/firewall";
 import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
+import { imagesFeature } from "@pi-controller/images";
 import { type JobsPorts, jobsFeature } from "@pi-controller/jobs";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
@@ -21,9 +23,10 @@ import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { powerFeature } from "@pi-controller/power";
 import { provisioningFeature } from "@pi-controller/provisioning";
-import { topologyFeature } from "@pi-controller/topology";
+import { linksFeature, topologyFeature } from "@pi-controller/topology";
 import { trustIntroduction } from "@pi-controller/trust";
 import { upgradesFeature } from "@pi-controller/upgrades";
+import { workloadsFeature } from "@pi-controller/workloads";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { peerSetup } from "./doctor/peer-setup.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
@@ -32,18 +35,23 @@ import type { MemberFeature } from "./member/member-feature.ts";
 import { ownVault, sealOf } from "./member/own-seal.ts";
 import { AcceptedSignatures, userSignatures } from "./member/user-signatures.ts";
 import {
+  ACCEPTED_DEPLOYMENTS,
   ACCEPTED_FLAGS,
   CLUSTER_DATA,
   CLUSTER_KEYS,
   IDENTITY_CONTEST,
   JOBS,
   LOCK_VOTER,
+  LOG_FORWARDING,
   RESTORED,
   SCHEDULE,
   TARGETS,
   TRIAL,
 } from "./storage/data-directory.ts";
 import { buildDateMs, productVersion } from "./version.ts";
+
+/** More than the number of signed records that fit into the mesh document. */
+const MAX_ACCEPTED_DEPLOYMENTS = 8_192;
 
 type Context = ReturnType<typeof openShared>["context"];
 
@@ -85,12 +93,13 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     { earlyServices: [files], services: [packages] },
     createIdentity(member, context, pins),
     { procedures: operationProcedures(member.operations) },
-    logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
+    createLogs(member, context),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
     interfacesFeature(context(manifests.machine), pins.local),
     createDoctor(member, context),
     releases,
     clusters,
+    workloadsFeature(context(manifests.workloads), clusters.access),
     createKubernetes(member, context, { clusters, meshPins: pins.remote, ownPins: pins.local }),
     backups,
     provisioningFeature(context(manifests.provisioning), {
@@ -112,12 +121,14 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       locks: locks.locks,
       pins: jobPinsPorts(member, pins.local),
     }),
+    ...createApps(member, context, { clusters, pins }),
     address,
     flags,
     topologyFeature(context(manifests.topology), {
       flags,
       locks: locks.locks,
     }),
+    linksFeature(context(manifests.topology), { network: member.network, connector: member.connector }),
     firewallFeature(context(manifests.firewall), {
       ownPorts: () => peerPorts(config, member.ports()),
       clusterPlace: () => clusters.place(),
@@ -154,10 +165,56 @@ function createIdentity(member: Member, context: Context, pins: PinsFeature): Me
   );
 }
 
+function createLogs({ config, node, recentLog }: Member, context: Context): MemberFeature {
+  return logsFeature(
+    { ...context(manifests.logs), lines: recentLog, run: String(node.bootEpoch) },
+    { checkpointPath: join(config.dataDir, LOG_FORWARDING) },
+  );
+}
+
 function createFlags({ config, security }: Member, context: Context): FlagsFeature {
   const flags = context(manifests.flags);
   const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED_FLAGS), flags.logger);
   return flagsFeature({ ...flags, signatures: userSignatures(security.useCases, accepted) });
+}
+
+/** Container images and deployments, which depend on each other. */
+function createApps(
+  member: Member,
+  context: Context,
+  { clusters, pins }: { readonly clusters: Clusters; readonly pins: PinsFeature },
+): readonly MemberFeature[] {
+  const deploymentsContext = context(manifests.deployments);
+  const accepted = new AcceptedSignatures(
+    join(member.config.dataDir, ACCEPTED_DEPLOYMENTS),
+    deploymentsContext.logger,
+    MAX_ACCEPTED_DEPLOYMENTS,
+  );
+  const signatures = userSignatures(member.security.useCases, accepted);
+  const images = imagesFeature(
+    { ...context(manifests.images), signatures },
+    {
+      isInCluster: (node) => clusters.maintenance.clusterOf(node) !== undefined,
+      ownNode: clusters.ownNode,
+      imageUsers: () => deployments.imageUsers(),
+    },
+    { spoolDirectory: member.config.dataDir },
+  );
+  const deployments: DeploymentsFeature = deploymentsFeature(
+    { ...deploymentsContext, signatures },
+    {
+      findCluster: clusters.find,
+      images: images.images,
+      describePins: (node, call) => pins.remote.describe(node, call),
+      eventLog: member.eventLog,
+      buildDateMs: buildDateMs(),
+      kubeconfig: () => member.host.k3s.kubeconfig(),
+      nodeKubeconfig: () => member.host.k3s.nodeKubeconfig(),
+      clusters: clusters.access,
+      ownNode: clusters.ownNode,
+    },
+  );
+  return [images, deployments];
 }
 
 function createJobs(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createLog, parseLevels } from "./log.ts";
+import { createLog, parseLevels, withJournalPriority } from "./log.ts";
 
 describe("parseLevels", () => {
   it("takes one level for all, and others by component", () => {
@@ -13,6 +13,14 @@ describe("parseLevels", () => {
 });
 
 describe("createLog", () => {
+  it("writes lines whose level becomes the journal's priority", async () => {
+    const written: string[] = [];
+    const lines = { write: (line: string) => written.push(withJournalPriority(line)) };
+    const logger = (await createLog({ logLevel: "info", logFormat: "json" }, {}, lines)).component("peer");
+    for (const level of ["info", "warn", "error"] as const) logger[level]({}, "text");
+    expect(written.map((line) => line.slice(0, line.indexOf("{")))).toEqual(["", "<4>", "<3>"]);
+  });
+
   it.each(["error", "err"])("writes what an error says that stands in the field %s", async (field) => {
     const written: string[] = [];
     const lines = { write: (line: string) => written.push(line) };

@@ -1,6 +1,6 @@
-import { writeSync } from "node:fs";
+import { fstatSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
-import { RecentLines } from "@pi-controller/logs";
+import { RecentLines } from "@pi-controller/logs/recent-lines";
 import type { Logger } from "@pi-controller/runtime";
 import { type DestinationStream, type Level, pino } from "pino";
 import type { Config } from "./config/config.ts";
@@ -29,9 +29,7 @@ export async function createLog(
   const levels = parseLevels(options.logLevel);
   const pretty = options.logFormat === "pretty" || (options.logFormat === "auto" && isatty(1));
   // Synchronous, because the last lines before a crash matter most, and a peer logs little.
-  const destination: DestinationStream = pretty
-    ? await prettyDestination()
-    : (lines ?? pino.destination({ dest: 1, sync: true }));
+  const destination: DestinationStream = pretty ? await prettyDestination() : (lines ?? standardOutput());
   const recent = new RecentLines();
   const kept: DestinationStream = {
     write(line) {
@@ -62,6 +60,27 @@ export async function createLog(
       else rootOf(destination).child({ component: "peer" }).info(fields, "This node is ready to be set up");
     },
   };
+}
+
+const JOURNAL_PREFIXES: Readonly<Record<string, string>> = {
+  debug: "<7>",
+  warn: "<4>",
+  error: "<3>",
+  fatal: "<2>",
+};
+
+/** journald takes a line's priority from a prefix, which it removes. Without one, a filter for warnings would miss ours. */
+export function withJournalPriority(line: string): string {
+  const [, level = ""] = /^\{"level":"(\w+)"/.exec(line) ?? [];
+  return (JOURNAL_PREFIXES[level] ?? "") + line;
+}
+
+function standardOutput(): DestinationStream {
+  const output = pino.destination({ dest: 1, sync: true });
+  // The variable is inherited, so it only counts if it names this very stream.
+  const { dev, ino } = fstatSync(1);
+  if (process.env.JOURNAL_STREAM !== `${dev}:${ino}`) return output;
+  return { write: (line) => void output.write(withJournalPriority(line)) };
 }
 
 async function prettyDestination(): Promise<DestinationStream> {

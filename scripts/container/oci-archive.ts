@@ -55,6 +55,7 @@ export async function packLayer(from: string, into: string): Promise<Layer> {
 }
 
 export interface ArchiveOptions {
+  /** Without a slash, a name in Docker Hub's library; otherwise a full one, such as `quay.io/coreos/etcd`. */
   readonly name: string;
   readonly version: string;
   readonly architecture: Architecture;
@@ -90,7 +91,7 @@ export async function writeArchive(to: string, options: ArchiveOptions): Promise
     const mediaType = "application/vnd.oci.image.manifest.v1+json";
     const manifest = blob(mediaType, { schemaVersion: 2, mediaType, config: configuration, layers: packed });
     const annotations = {
-      "io.containerd.image.name": `docker.io/library/${name}:${version}`,
+      "io.containerd.image.name": `${name.includes("/") ? "" : "docker.io/library/"}${name}:${version}`,
       "org.opencontainers.image.ref.name": version,
     };
     const pathOf = ({ digest }: { readonly digest: string }) => `${BLOBS}/${digest.replace("sha256:", "")}`;

@@ -17,23 +17,31 @@ export interface Job {
 /**
  * Quick unit tests share one process, because they share loaded modules. Every other file is a job of its own, so that a core
  * never idles while files are waiting.
+ *
+ * @param longJobs other jobs that take minutes; they start before the short files, so that the run does not end with one of them
  */
-export function jobsFor(files: readonly TestFile[]): Job[] {
+export function jobsFor(files: readonly TestFile[], longJobs: readonly Job[]): Job[] {
   const unit = files.filter(isQuickUnitTest).map(({ path }) => path);
   const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing: "alone" };
   const others = files
     .filter((file) => !isQuickUnitTest(file))
-    .toSorted((one, other) => urgency(other) - urgency(one) || other.size - one.size)
-    .map((file): Job => {
-      return { name: file.path, projects: [file.project], args: [file.path], sharing: sharingOf(file) };
-    });
-  return unit.length > 0 ? [unitJob, ...others] : others;
+    .toSorted((one, other) => urgency(other) - urgency(one) || other.size - one.size);
+  return [
+    ...(unit.length > 0 ? [unitJob] : []),
+    ...others.filter((file) => urgency(file) > 0).map(jobOf),
+    ...longJobs,
+    ...others.filter((file) => urgency(file) === 0).map(jobOf),
+  ];
 }
 
 /** @param vitestArgs more file filters and flags */
 export function yearAheadJob(vitestArgs: readonly string[]): Job {
   const args = [...datedTests, ...vitestArgs];
   return { name: "year-ahead", projects: ["unit", "integration"], args, sharing: "any", yearAhead: true };
+}
+
+function jobOf(file: TestFile): Job {
+  return { name: file.path, projects: [file.project], args: [file.path], sharing: sharingOf(file) };
 }
 
 function isQuickUnitTest(file: TestFile): boolean {

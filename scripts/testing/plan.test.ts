@@ -30,8 +30,8 @@ describe("npm test", () => {
       ["pods", "cluster"],
       ["on-machines", "any"],
       ["test/integration/damaged-files.test.ts", "any"],
-      ["as-root", "any"],
       ["year-ahead", "any"],
+      ["as-root", "any"],
     ]);
   });
 

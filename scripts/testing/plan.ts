@@ -32,8 +32,10 @@ export function planJobs({ suites, changedSince, vitestArgs }: Request, tests: r
     suites.length > 0 ? suites.some((suite) => belongsTo(suite, test)) : isFiltered || isQuick(test),
   );
   const isYearAhead = suites.includes("year-ahead") || (suites.includes("system") && !isFiltered);
-  const jobs = vitestArgs.length > 0 ? filteredJobs(chosen, vitestArgs) : jobsFor(chosen);
-  return isYearAhead ? [...jobs, yearAheadJob(vitestArgs)] : jobs;
+  const yearAhead = isYearAhead ? [yearAheadJob(vitestArgs)] : [];
+  return vitestArgs.length > 0
+    ? [...filteredJobs(chosen, vitestArgs), ...yearAhead]
+    : jobsFor(chosen, yearAhead);
 }
 
 function belongsTo(suite: Suite, test: TestFile): boolean {

@@ -7,6 +7,8 @@ import type { Job } from "./jobs.ts";
 import { type FileResult, REPORT_VARIABLE } from "./reporter.ts";
 
 const YEAR_SECONDS = 365 * 86_400;
+/** Spares each vitest process compiling vitest, Playwright and other libraries again. */
+const COMPILE_CACHE = join(repositoryRoot, "node_modules/.cache/test-compile-cache");
 
 export interface JobResult {
   readonly name: string;
@@ -23,7 +25,7 @@ export async function runJob(job: Job): Promise<JobResult> {
   try {
     const report = join(directory, "report.json");
     const clock = job.yearAhead ? testsAhead(YEAR_SECONDS, join(directory, "clock")) : {};
-    const env = { ...process.env, ...clock, [REPORT_VARIABLE]: report };
+    const env = { ...process.env, ...clock, NODE_COMPILE_CACHE: COMPILE_CACHE, [REPORT_VARIABLE]: report };
     const code =
       job.sharing === "alone"
         ? await run(commandOf(job), { env })

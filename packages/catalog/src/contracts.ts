@@ -2,9 +2,11 @@
 import * as access from "@pi-controller/access/contract";
 import * as backups from "@pi-controller/backups/contract";
 import * as clusters from "@pi-controller/clusters/contract";
+import * as deployments from "@pi-controller/deployments/contract";
 import * as firewall from "@pi-controller/firewall/contract";
 import * as flags from "@pi-controller/flags/contract";
 import * as identity from "@pi-controller/identity/contract";
+import * as images from "@pi-controller/images/contract";
 import * as jobs from "@pi-controller/jobs/contract";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
 import * as locks from "@pi-controller/locks/contract";
@@ -18,14 +20,17 @@ import * as power from "@pi-controller/power/contract";
 import * as provisioning from "@pi-controller/provisioning/contract";
 import * as topology from "@pi-controller/topology/contract";
 import * as upgrades from "@pi-controller/upgrades/contract";
+import * as workloads from "@pi-controller/workloads/contract";
 
 export const contracts = {
   access,
   backups,
   clusters,
+  deployments,
   firewall,
   flags,
   identity,
+  images,
   jobs,
   kubernetes,
   locks,
@@ -39,4 +44,5 @@ export const contracts = {
   provisioning,
   topology,
   upgrades,
+  workloads,
 } as const;

@@ -9,6 +9,8 @@ import { cli as firewallCli } from "@pi-controller/firewall/cli";
 import * as firewall from "@pi-controller/firewall/contract";
 import { cli as identityCli } from "@pi-controller/identity/cli";
 import * as identity from "@pi-controller/identity/contract";
+import { cli as imagesCli } from "@pi-controller/images/cli";
+import * as images from "@pi-controller/images/contract";
 import { cli as kubernetesCli } from "@pi-controller/kubernetes/cli";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
 import { cli as logsCli } from "@pi-controller/logs/cli";
@@ -36,6 +38,7 @@ export const contracts = {
   clusters,
   firewall,
   identity,
+  images,
   kubernetes,
   logs,
   machine,
@@ -54,6 +57,7 @@ export const cli = {
   clusters: clustersCli,
   firewall: firewallCli,
   identity: identityCli,
+  images: imagesCli,
   kubernetes: kubernetesCli,
   logs: logsCli,
   machine: machineCli,

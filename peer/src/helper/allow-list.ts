@@ -1,6 +1,7 @@
 import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallActions } from "@pi-controller/firewall/root";
 import { hostActions, type RootActionSet } from "@pi-controller/hosts";
+import { imageActions } from "@pi-controller/images/root";
 import { jobActions } from "@pi-controller/jobs/root";
 import { machineActions } from "@pi-controller/machine/root";
 import { addressActions } from "@pi-controller/mesh-address/root";
@@ -17,6 +18,7 @@ export const allowList: readonly RootActionSet[] = [
   machineActions,
   upgradeActions,
   k3sActions,
+  imageActions,
   powerActions,
   jobActions,
 ];

@@ -29,25 +29,39 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
   const { component, env, log, version } = components.context;
   const { documents, features, security, trust } = core;
   const health = { documents, trust, host, disk, features };
+  const shared = {
+    gateway,
+    procedures: core.procedures,
+    events: eventLog,
+    health: () => healthOf(health, phase()),
+    onTrustChange: (listener: () => void) => trust.observe(listener),
+  };
   return createApi(
     {
       ...component("api"),
+      ...shared,
       identity: providedBy(features, "identity"),
       installation: providedBy(features, "installation"),
-      gateway,
-      procedures: core.procedures,
-      events: eventLog,
-      health: () => healthOf(health, phase()),
       security: {
         ...security.useCases,
         status: (principal) => ({ ...security.useCases.status(principal), storage: storageProblem(health) }),
       },
       downloads: features.flatMap(({ downloads = [] }) => downloads),
       uploads: features.flatMap(({ uploads = [] }) => uploads),
+      relays: features.flatMap(({ relays = [] }) => relays),
       metrics: features.flatMap(({ metrics = [] }) => metrics),
       peerProtocols,
-      onTrustChange: (listener) => trust.observe(listener),
       tls: security.certificates,
+      async loadGrpc(port) {
+        const { GrpcEdge } = await import("@pi-controller/grpc");
+        return new GrpcEdge({
+          ...component("api"),
+          ...shared,
+          port,
+          self: security.useCases.status(undefined).node,
+        });
+      },
+      protoFiles: async () => (await import("@pi-controller/grpc/proto-files")).protoFiles,
     },
     {
       ...apiOptions(config, { version, hostNames: () => security.hostNames() }),

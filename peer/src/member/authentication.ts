@@ -13,6 +13,7 @@ import {
   SessionStore,
   Sessions,
   TerminalLogins,
+  TrustedProviders,
   Users,
 } from "@pi-controller/access";
 import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
@@ -47,7 +48,15 @@ export interface AuthenticationComponents {
 export interface Authentication {
   readonly useCases: Pick<
     SecurityUseCases,
-    "apiTokens" | "authenticator" | "evidence" | "intents" | "oidc" | "sessions" | "terminalLogins" | "users"
+    | "apiTokens"
+    | "authenticator"
+    | "evidence"
+    | "intents"
+    | "oidc"
+    | "oidcProviders"
+    | "sessions"
+    | "terminalLogins"
+    | "users"
   >;
   /** Checks passwords, with a limit on wrong attempts. */
   readonly keyring: Keyring;
@@ -92,6 +101,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
       evidence: createEvidence({ ...common, store, nodeKey, authenticator }),
       intents: new Intents({ trust, store, nodeKey }),
       oidc: createOidcLogins({ ...common, store }, { node, provider }),
+      oidcProviders: new TrustedProviders({ ...common, keyring, store }, { provider }),
       users: new Users({
         trust,
         keyring,

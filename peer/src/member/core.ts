@@ -60,6 +60,7 @@ export interface CoreSecurity {
 /** The parts of a member that features depend on. */
 export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
   extends CoreParts,
+    Pick<MeshState, "connector">,
     Pick<
       MemberCoreComponents<Security, Feature>,
       "component" | "eventLog" | "gossip" | "network" | "privateKey" | "signer" | "trust"
@@ -140,6 +141,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const shared = { ...components, ...parts, operations: operations.useCases, procedures, security };
   const features = components.features({
     ...shared,
+    connector,
     meshContext: meshContextFactory({ ...shared, meshNodes, evidence }, options.bootEpoch),
   });
   const actions = new Map(features.flatMap(({ actions = [] }) => actions.map((each) => [each.name, each])));

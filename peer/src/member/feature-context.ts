@@ -5,7 +5,7 @@ import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
-import type { RecentLines } from "@pi-controller/logs";
+import type { RecentLines } from "@pi-controller/logs/recent-lines";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
 import { isSimulated } from "../machine/board.ts";

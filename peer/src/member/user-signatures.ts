@@ -40,9 +40,12 @@ function signedBy(
 export class AcceptedSignatures {
   readonly #path: string;
   readonly #logger: Logger;
+  readonly #capacity: number;
   #accepted: Promise<RecentMap<string, true>> | undefined;
 
-  constructor(path: string, logger: Logger) {
+  /** @param capacity how many decisions it remembers */
+  constructor(path: string, logger: Logger, capacity = MAX_ACCEPTED) {
+    this.#capacity = capacity;
     this.#path = path;
     this.#logger = logger;
   }
@@ -70,7 +73,7 @@ export class AcceptedSignatures {
   }
 
   async #read(): Promise<RecentMap<string, true>> {
-    const accepted = new RecentMap<string, true>(MAX_ACCEPTED);
+    const accepted = new RecentMap<string, true>(this.#capacity);
     const text = await ifThere(readFile(this.#path, "utf8")).catch((error: unknown) => {
       this.#logger.warn({ error }, "Could not read what users have decided: it is checked again");
       return undefined;

@@ -43,6 +43,10 @@ export const CLUSTER_DATA = "cluster-data";
 export const ACCEPTED = "accepted-signatures";
 /** The same for flags, which can change often enough to push the other decisions out of that file. */
 export const ACCEPTED_FLAGS = "accepted-flag-signatures";
+/** The same for packages, deployments and container images. */
+export const ACCEPTED_DEPLOYMENTS = "accepted-deployment-signatures";
+/** How far the journal was forwarded to syslog. */
+export const LOG_FORWARDING = "log-forwarding";
 /** The data directory of the temporary peer that test-restores a backup. */
 export const TRIAL = "backup-trial";
 /** Files that users put there by hand. The peer does not own them. */
@@ -76,6 +80,8 @@ export const KEPT = [
   CLUSTER_DATA,
   ACCEPTED,
   ACCEPTED_FLAGS,
+  ACCEPTED_DEPLOYMENTS,
+  LOG_FORWARDING,
   TRIAL,
 ];
 /**

@@ -16,6 +16,7 @@ import {
   GPIO_LEASES,
   IDENTITY_CONTEST,
   KEPT,
+  LOG_FORWARDING,
   RESTORED,
   SCHEDULE,
   TARGETS,
@@ -41,6 +42,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   [TARGETS]: "this node's backup targets have to be added again",
   [CLUSTER_KEYS]: "a cluster that was being restored has to be restored again",
   [ACCEPTED]: "users' signatures are checked again",
+  [LOG_FORWARDING]: "log forwarding continues with new lines",
 };
 const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
 /** LevelDB's subdirectory in the documents' directory. */

@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { helperClient } from "@pi-controller/hosts/helper";
-import { createSetupApi } from "@pi-controller/http";
+import { createSetupApi } from "@pi-controller/http/setup";
 import {
   AddressBook,
   hostAnnouncer,
@@ -95,14 +95,16 @@ class UnclaimedStage implements Stage {
     this.#services = [
       this.#machineNames,
       this.#network,
-      ...[multicast, announcer].filter((service) => service !== undefined),
+      multicast,
       this.#certificates,
       node,
       this.#api,
+      // After the API: members connect as soon as they hear of this node, which would delay its page on a slow board.
+      announcer,
       ...(isSimulated(config) ? [] : [this.#createCleanup()]),
       ...this.#createPageAnnouncers(multicast),
       ...this.#createSetupFiles(),
-    ];
+    ].filter((service) => service !== undefined);
     this.ended = node.enrolled.then(({ nodeName }) => ({ kind: "enrolled", nodeName }));
   }
 

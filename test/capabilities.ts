@@ -1,10 +1,11 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { latestRelease } from "./compatibility/releases.ts";
 import { fakeTimeLibrary } from "./support/fake-time.ts";
 import { findProgram } from "./support/find-program.ts";
+import { gpiozeroMissing } from "./support/gpiozero-build.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
-import { kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
+import { knativeCrdMissing, kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
 import { porcupineMissing } from "./support/porcupine-build.ts";
 
@@ -121,6 +122,23 @@ function sshServerMissing(): string | undefined {
   return mountsMissing() ?? missing.find((reason) => reason !== undefined);
 }
 
+function grpcClientsMissing(): string | undefined {
+  const hasPython = () =>
+    spawnSync("python3.12", ["-c", "import importlib.util as u; exit(not u.find_spec('grpc_tools'))"]);
+  if (findProgram("grpcurl") !== undefined && hasPython().status === 0) return undefined;
+  return "needs grpcurl, and python3.12 with grpcio-tools (conda-forge has them)";
+}
+
+function syslogMissing(): string | undefined {
+  const hasTls = globSync("/usr/lib/*/rsyslog/lmnsd_ossl.so").length > 0;
+  return (
+    namespacesMissing() ??
+    programMissing("/lib/systemd/systemd-journal-remote", "systemd-journal-remote") ??
+    programMissing("openssl", "openssl") ??
+    (hasTls ? undefined : "needs rsyslog with TLS (Debian package rsyslog-openssl)")
+  );
+}
+
 function programMissing(program: string, debianPackage: string): string | undefined {
   return findProgram(program) === undefined
     ? `needs ${program} (Debian package ${debianPackage})`
@@ -164,16 +182,29 @@ export const capabilities = {
     missing: programMissing("gpg", "gnupg") ?? programMissing("python3", "python3"),
   },
   kernel: { name: "kernel", missing: kernelMissing() },
+  grpcClients: { name: "gRPC clients", missing: grpcClientsMissing() },
   helm: {
     name: "helm",
     missing: findProgram("helm") ? undefined : "needs helm (conda-forge's kubernetes-helm)",
   },
   kubernetes: { name: "Kubernetes", missing: kubernetesMissing() },
+  knativeCrd: { name: "Knative's CRD", missing: knativeCrdMissing() },
   kubernetesMachines: { name: "Kubernetes on machines", missing: machinesMissing() ?? kubernetesMissing() },
   containers: { name: "containers", missing: containersMissing() },
+  objectStores: {
+    name: "Valkey and etcd",
+    missing: findProgram("valkey-server")
+      ? kubernetesToolsMissing()
+      : "needs valkey-server 8 or later (conda-forge's valkey-server)",
+  },
   s3Servers: { name: "S3 servers", missing: s3ServersMissing() },
   usbFileSystems: { name: "exFAT and NTFS", missing: usbFileSystemsMissing() },
   pigpiod: { name: "pigpiod", missing: pigpiodMissing() },
+  pigpioPrograms: {
+    name: "gpiozero and pigs",
+    missing: gpiozeroMissing() ?? programMissing("pigs", "pigpio-tools") ?? pigpiodMissing(),
+  },
+  syslog: { name: "journald and rsyslog", missing: syslogMissing() },
   porcupine: { name: "Porcupine", missing: porcupineMissing() },
   systemd: {
     name: "systemd",

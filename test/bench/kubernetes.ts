@@ -9,7 +9,7 @@ import { startKubeMesh } from "../support/kube-mesh.ts";
 import { relayedKubeconfig, startMachineCluster } from "../support/machines/machine-cluster.ts";
 import { pinClaimTemplate, pod, podSpec } from "../support/machines/pod-manifests.ts";
 import { freePinsOf, GPIO_PINS, reserveAtOnce } from "../support/many-pins.ts";
-import { Cleanup } from "../support/peer-process.ts";
+import { type Cleanup, withCleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -35,15 +35,6 @@ console.log(
     `claim_ratio=${(pods.claim / pods.plain).toFixed(2)} crd_100_s=${(pinsMs / 1_000).toFixed(1)}`,
 );
 process.exit(0);
-
-async function withCleanup<T>(work: (cleanup: Cleanup) => Promise<T>): Promise<T> {
-  const cleanup = new Cleanup();
-  try {
-    return await work(cleanup);
-  } finally {
-    await cleanup.run();
-  }
-}
 
 /** @returns the median start-up times, in ms */
 async function timePods(cleanup: Cleanup): Promise<{ readonly claim: number; readonly plain: number }> {

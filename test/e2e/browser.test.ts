@@ -1,6 +1,7 @@
-import type { Browser } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
+import { expectAccessible } from "../support/accessibility.ts";
 import { expectFits, launchBrowser, onPhone, openLoggedIn, nodeRow as row } from "../support/browser.ts";
 import { allSee, Cleanup, startMesh } from "../support/peer-process.ts";
 
@@ -25,6 +26,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
 
     await victim.kill("SIGKILL");
     await row(page, "pi-c").getByText("dead").waitFor();
+    await exploreTopology(page);
     await row(page, "pi-c").getByText("unknown").first().waitFor();
     cleanup.peer(await victim.again());
     await row(page, "pi-c").getByText("alive").waitFor();
@@ -114,7 +116,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     const { node } = await peer.mesh();
     for (const colorScheme of ["light", "dark"] as const) {
       await page.emulateMedia({ colorScheme });
-      for (const path of ["", `nodes/${node}`, "events", "mesh", "security", "security/audit"]) {
+      for (const path of ["", `nodes/${node}`, "events", "logs", "mesh", "security", "security/audit"]) {
         await page.goto(`${peer.url}/${path}`);
         await page.getByRole("heading", { level: 1 }).waitFor();
         await expectFits(page, `${colorScheme}-${path.replace(`/${node}`, "").replace("/", "-") || "all"}`);
@@ -123,3 +125,24 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     expect(complaints).toEqual([]);
   });
 });
+
+/** Uses the graph of a mesh in which pi-a and pi-b are alive and pi-c is dead, and returns to the list of nodes. */
+async function exploreTopology(page: Page): Promise<void> {
+  const pages = page.getByRole("navigation", { name: "Pages" });
+  await pages.getByRole("link", { name: "Mesh", exact: true }).click();
+  const topology = page.getByRole("region", { name: "Topology" });
+  const graph = topology.getByRole("listbox");
+  await graph.getByRole("option", { name: "pi-c is not responding" }).waitFor();
+  await graph.getByRole("option", { name: "pi-b: 1 link up" }).waitFor();
+  await graph.press("ArrowRight");
+  await topology.getByRole("list", { name: "Links of pi-a" }).getByText(/\d ms/).waitFor();
+  await topology.getByRole("button", { name: "Probe" }).click();
+  await topology.getByRole("status").getByText("pi-a reaches pi-b").waitFor();
+  await topology.getByRole("button", { name: "Test bandwidth" }).click();
+  await topology.getByRole("status").getByText("pi-b to pi-a").waitFor();
+  await expectAccessible(page, "topology");
+  await expectFits(page, "topology");
+  await topology.getByRole("button", { name: "Table" }).click();
+  await topology.getByRole("row", { name: /pi-a pi-c node down/ }).waitFor();
+  await pages.getByRole("link", { name: "Nodes", exact: true }).click();
+}

@@ -179,6 +179,14 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
     expect(await nodesFor("nemo")).toMatchObject({ code: 2, stderr: expect.stringContaining("pictl login") });
   });
 
+  it("reads the journal without set-up codes, by a group that only its service has", async () => {
+    const command = commandOver(askOver(laptop, one), access);
+    const { items } = await command<NodePage>("GET", "nodes?name=pi-a");
+    const page = await command("GET", `nodes/${items[0]?.id}/journal?unit=pi-controller&search=setupCode`);
+    expect(page).toHaveProperty("items.0.message", expect.stringContaining('"setupCode":"(secret)"'));
+    expect(await one.run(["id", "pi-controller"])).not.toContain("systemd-journal");
+  });
+
   it("serves its page to another machine within 2 s of being started", async () => {
     const url = `https://${one.host.address}:${PORT}/`;
     const times: number[] = [];

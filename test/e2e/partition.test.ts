@@ -1,4 +1,5 @@
 import type { NodeView } from "@pi-controller/schema";
+import type { LinkMap } from "@pi-controller/topology/contract";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { revoke } from "../support/acts.ts";
@@ -40,6 +41,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a cable that is out for 7
     // Several lost at once look like a partition; one lost does not.
     expect((await lonely.mesh()).partition?.unreachable).toHaveLength(4);
     expect((await majority[0]?.mesh())?.partition).toBeNull();
+    await Promise.all(majority.map((peer) => expectLinksWithout(peer, "pi-d")));
 
     // Both sides take writes, to the same record too.
     const idOf = async (name: string) =>
@@ -90,6 +92,19 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a cable that is out for 7
     for (const peer of peers) await hasSecretAlone(cleanup, peer, 2);
   });
 });
+
+/** Waits until the link map of five nodes has the reports and links of all but the one that is cut off. */
+async function expectLinksWithout(peer: PeerProcess, name: string): Promise<void> {
+  async function summary() {
+    const { links, nodes } = (await peer.request("/api/v1/topology/links")).body as LinkMap;
+    const count = (state: string) => links.filter((link) => link.state === state).length;
+    const silent = nodes.filter(({ report }) => report !== "answered").map((node) => node.name);
+    return { silent, up: count("up"), offline: count("offline") };
+  }
+  await expect
+    .poll(summary, { timeout: 30_000, interval: 1_000 })
+    .toEqual({ silent: [name], up: 6, offline: 4 });
+}
 
 /** What is agreed of a node, without what each peer measures or believes of it. */
 function recordOf({ id, name, labels, kind, createdAt, updatedAt }: NodeView) {

@@ -68,6 +68,10 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
       const ada = await addUser(peer, "ada", ["operator"]);
       const link = { oidcSubject: "ada", password: peer.access.password };
       expect(await peer.send("PUT", `/api/v1/users/${ada.id}`, link)).toMatchObject({ status: 200 });
+      const confirmation = { password: peer.access.password };
+      expect(await peer.send("POST", "/api/v1/oidc-providers/trust", confirmation)).toMatchObject({
+        status: 200,
+      });
       for (const path of ["/", "/pi/"]) {
         const { page, complaints } = await openPage(cleanup, browser, "about:blank");
         // The provider's page wants a font from the internet.

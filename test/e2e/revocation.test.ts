@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFailed } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf, revoke } from "../support/acts.ts";
 import { startMeshOn } from "../support/hosts.ts";
@@ -15,8 +15,12 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a node that is revoked wh
     const ethernet = new Ethernet();
     cleanup.add(() => ethernet.remove());
     const hosts = new Map(["pi-a", "pi-b", "pi-c", "pi-d"].map((name) => [name, ethernet.addHost(name)]));
-    const peers = await startMeshOn(cleanup, hosts, { meshName: "revoked" });
+    const peers = await startMeshOn(cleanup, hosts, {
+      meshName: "revoked",
+      flags: ["--log-level", "info,enrolment=debug"],
+    });
     const [first, second, revoked, away] = peers as [PeerProcess, PeerProcess, PeerProcess, PeerProcess];
+    onTestFailed(() => console.error(revoked.log, away.log));
     const hostOf = (peer: PeerProcess) => hosts.get(peer.name) as Host;
     const node = await nodeOf(revoked);
     const hasIt = async (peer: PeerProcess) => (await peer.nodes()).some(({ id }) => id === node);

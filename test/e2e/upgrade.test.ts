@@ -145,7 +145,7 @@ describe.skipIf(skipWithout(capabilities.machines))("an upgrade of five machines
         // Not before it is begun: a test's machine loses its power one program after the other.
         async () =>
           (await third.attempt(["systemctl", "is-active", "pi-controller-upgrade.service"])).code === 0,
-        { withinMs: 180_000 },
+        { withinMs: 180_000, everyMs: 50 },
       );
       await third.pullPlug();
       await third.powerOn();

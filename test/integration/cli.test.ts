@@ -75,6 +75,14 @@ describe("pictl", () => {
       stderr: expect.stringContaining("another fingerprint"),
     });
     const root = new X509Certificate(await (await fetch(`${first().url}/root.pem`)).text());
+    // pi-b joined by token, and no admin has logged in since.
+    const uncertified = peers.at(-1)?.url.replace("http:", "https:") ?? "";
+    expect(
+      await pictl("login", uncertified, "--user", "admin", "--fingerprint", root.fingerprint256),
+    ).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining("has no certificate from its mesh yet"),
+    });
     expect(await login(root.fingerprint256)).toMatchObject({ code: 0, stderr: "Logged in to home\n" });
     const file = join(cleanup.temporaryDirectory(), "root.pem");
     writeFileSync(file, root.toString());
@@ -306,7 +314,16 @@ describe("pictl", () => {
     const offered = Object.entries(paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
     );
-    const known = new Set(commands.map(({ http }) => `${http?.method} ${http?.path}`));
+    const known = new Set([
+      ...commands.map(({ http }) => `${http?.method} ${http?.path}`),
+      // `pictl call` and `pictl objects` are written by hand.
+      "POST /api/class/{class}/{partition}/invokes/{function}",
+      "POST /api/class/{class}/{partition}/objects/{id}/invokes/{function}",
+      "GET /api/class/{class}/{partition}/objects",
+      "GET /api/class/{class}/{partition}/objects/{id}",
+      "PUT /api/class/{class}/{partition}/objects/{id}",
+      "DELETE /api/class/{class}/{partition}/objects/{id}",
+    ]);
     expect(offered.filter((operation) => !known.has(operation)).toSorted()).toEqual([
       // Cookies, and callers without a login.
       "DELETE /api/v1/session",
@@ -316,6 +333,8 @@ describe("pictl", () => {
       "GET /api/v1/oidc/callback",
       "GET /api/v1/oidc/login",
       "GET /api/v1/openapi.json",
+      "GET /api/v1/protos",
+      "GET /api/v1/protos/{fileName}",
       "GET /api/v1/session",
       "GET /api/v1/terminal-logins/{id}",
       "GET /healthz",

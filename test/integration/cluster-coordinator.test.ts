@@ -106,7 +106,7 @@ it("is made whole though its coordinator is killed, or cut off, in each phase", 
         const { coordinator, state } = await view();
         return state !== "running" || (coordinator !== null && nameOf(coordinator) !== leader);
       },
-      { withinMs: 60_000 },
+      { withinMs: 60_000, everyMs: 50 },
     );
     if (fate === "is killed") returns.push(bringBack(leader));
     else {

@@ -39,6 +39,31 @@ async function shows(client: Client, sensor: GpioView, level: Level): Promise<vo
   });
 }
 
+/** Drives a pin and changes its mode over a channel, with more requests than the rate limit of REST allows. */
+async function useChannel(client: Client, output: GpioView, wired: GpioView): Promise<void> {
+  const pins = client.gpio.connect(output.node);
+  cleanup.add(() => pins.close());
+  const levels = Array.from({ length: 500 }, (_, index): Level => (index % 3 === 0 ? "high" : "low"));
+  const seen = await Promise.all(
+    levels.map(async (level) => {
+      const [, state] = await Promise.all([pins.write(output, { level }), pins.read(wired)]);
+      return state.level;
+    }),
+  );
+  expect(seen).toEqual(levels);
+  expect(await codeOf(pins.write({ ...output, token: "0.0" }, { level: "high" }))).toBe("ABORTED");
+
+  await pins.setMode(output, { kind: "input" });
+  expect(await codeOf(pins.write(output, { level: "high" }))).toBe("INVALID_ARGUMENT");
+  const mode = { kind: "output", initial: "high" } as const;
+  expect(await client.gpio.setMode(output.id, { token: tokenOf(output), mode })).toMatchObject({
+    token: output.token,
+    mode,
+  });
+  expect((await pins.read(wired)).level).toBe("high");
+  pins.close();
+}
+
 describe("a pin of another node", () => {
   it("is reserved, driven, watched and released through any peer, and has one holder", async () => {
     const [first, second] = await peersOf("pins", 2);
@@ -72,6 +97,8 @@ describe("a pin of another node", () => {
     const [rise, fall] = changes.filter(({ gpio, cause }) => gpio === 27 && cause === "edge");
     expect([rise?.level, fall?.level]).toEqual(["high", "low"]);
     expect(BigInt(fall?.kernelTimestampNs ?? 0)).toBeGreaterThan(BigInt(rise?.kernelTimestampNs ?? 0));
+
+    await useChannel(far, pump, sensor);
 
     await far.gpio.release(pump.id, { token: tokenOf(pump) });
     expect(await codeOf(drive(far, pump, "high"))).toBe("ABORTED");

@@ -36,6 +36,8 @@ const OWN = [
   "GET /api/v1/api-tokens",
   "GET /api/v1/client-certificates",
   "GET /api/v1/openapi.json",
+  "GET /api/v1/protos",
+  "GET /api/v1/protos/{fileName}",
   "GET /api/v1/sessions",
   "POST /api/v1/api-tokens",
   "POST /api/v1/api-tokens/{id}/revoke",
@@ -43,6 +45,7 @@ const OWN = [
   "POST /api/v1/session/stop-pass",
   "POST /api/v1/terminal-logins/approve",
   "POST /api/v1/terminal-logins/find",
+  "POST /mcp",
   "PUT /api/v1/session/password",
 ];
 
@@ -151,6 +154,8 @@ describe("the WebSockets of a member", () => {
       "/api/v1/events",
       "/api/v1/flag-values/changes",
       "/api/v1/gpio/changes",
+      "/api/v1/gpio/channel",
+      "/api/v1/journal/changes",
       "/api/v1/topology/changes",
     ]);
     const { cookie } = await logIn(member, nemo);

@@ -1,8 +1,12 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { TEST_CLIENT, testProvider } from "@pi-controller/access/oidc-testing";
+import type { Run } from "@pi-controller/jobs/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
+import { addUser, bearerOf, json, nodeOf } from "../support/acts.ts";
+import { logInWithCertificate, logInWithOidc } from "../support/logins.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 
 const PATIENTLY = { timeout: 45_000 };
@@ -47,7 +51,11 @@ const pidIn = (line: string): number => Number(line.split("|")[1]);
 const sortedLines = (text: string): string[] => text.trimEnd().split("\n").toSorted();
 
 beforeAll(async () => {
-  peers = await startMesh(cleanup, 3, { meshName: "home" });
+  const provider = await testProvider();
+  cleanup.add(() => provider.stop());
+  // Only the first peer is told of the provider.
+  const oidc = { PI_CONTROLLER_OIDC_ISSUER: provider.issuer, PI_CONTROLLER_OIDC_CLIENT_ID: TEST_CLIENT };
+  peers = await startMesh(cleanup, 3, { meshName: "home", env: [oidc] });
   const [first] = peers;
   if (first === undefined) throw new Error("Three peers were started");
   directory = cleanup.temporaryDirectory();
@@ -60,6 +68,44 @@ beforeAll(async () => {
   };
   expect(await pictl(`login ${first.url} --user ${first.access.userName}`)).toMatchObject({ code: 0 });
 }, 120_000);
+
+describe.each([
+  { name: "certificate", logIn: logInWithCertificate },
+  { name: "openid", logIn: logInWithOidc },
+])("a login by $name", ({ logIn, name }) => {
+  it("runs a job on another node and reads its output, until it is revoked", async () => {
+    const [first, second] = peers;
+    if (first === undefined || second === undefined) throw new Error("Three peers were started");
+    const login = await logIn(first, (await addUser(first, name, ["admin"])).id);
+    const node = await nodeOf(second);
+    const statusOfAudit = async () => (await login.ask(`/api/v1/audit?node=${node}&limit=1`)).status;
+    await expect.poll(statusOfAudit, { ...PATIENTLY, interval: 500 }).toBe(200);
+
+    const job = { name, command: ["echo", "it ran"], placement: { kind: "nodes", nodes: [node] } };
+    expect(await login.ask("/api/v1/jobs", json("POST", job))).toMatchObject({ status: 202 });
+    const runs = async () => (await login.ask(`/api/v1/jobs/${name}/runs`)).body as { readonly items: Run[] };
+    await expect
+      .poll(runs, { ...PATIENTLY, interval: 500 })
+      .toMatchObject({ items: [{ node, state: "succeeded" }] });
+    const output = async () => {
+      const [run] = (await runs()).items;
+      return (await login.ask(`/api/v1/jobs/${name}/runs/${run?.id}/output?node=${node}`)).body;
+    };
+    await expect
+      .poll(output, { ...PATIENTLY, interval: 500 })
+      .toMatchObject({ chunks: [{ base64: btoa("it ran\n") }] });
+
+    const { token } = (await login.ask("/api/v1/session/jwt", { method: "POST" })).body as {
+      readonly token: string;
+    };
+    const statusOfJwt = async () =>
+      (await second.request("/api/v1/nodes", { headers: bearerOf(token) })).status;
+    expect(await statusOfJwt()).toBe(200);
+    await login.revoke();
+    expect(await statusOfAudit()).toBe(401);
+    await expect.poll(statusOfJwt, { ...PATIENTLY, interval: 200 }).toBe(401);
+  });
+});
 
 describe("pictl run", () => {
   it("passes arguments unchanged to all nodes, and prefixes every line", async () => {

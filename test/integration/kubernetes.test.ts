@@ -72,7 +72,7 @@ it("nodes make a cluster of themselves, though the one that was asked dies, and 
       const { steps } = (await third.request(path)).body as OperationView;
       return steps.some(({ id, state }) => id.startsWith("join.") && state === "running");
     },
-    { withinMs: 60_000 },
+    { withinMs: 60_000, everyMs: 50 },
   );
   expect(await third.request(`${path}/cancel`, { method: "POST" })).toMatchObject({ status: 202 });
   expect(await ended(first, begun.operation.id)).toMatchObject({ state: "cancelled", problem: null });

@@ -170,6 +170,8 @@ export async function sayItLeft(card: StolenCard, { stranger }: Rogue, node: Nod
         start: async () => undefined,
         stop: async () => undefined,
         dial: (to, timeoutMs) => network.dial(to, timeoutMs),
+        checkPort: (peer, timeoutMs) => network.checkPort(peer, timeoutMs),
+        isSilent: (peer) => network.isSilent(peer),
         disconnect: (peer) => network.disconnect(peer),
         request: (peer, method, payload, options) => network.request(peer, method, payload, options),
         handle: (method, handler) => network.handle(method, handler),

@@ -31,6 +31,7 @@ export interface KubeMesh {
 
 /**
  * @param options.servers how many of them serve Kubernetes' API; all when left out
+ * @param options.env environment variables for each peer, in peer order
  * @param options.variablesOf more variables of the stand-in for K3s on a peer's machine
  */
 export async function startKubeMesh(
@@ -38,16 +39,18 @@ export async function startKubeMesh(
   count: number,
   {
     servers = count,
+    env = [],
     variablesOf = async () => ({}),
   }: {
     readonly servers?: number;
+    readonly env?: readonly Readonly<Record<string, string>>[];
     readonly variablesOf?: (peer: PeerProcess) => Promise<Readonly<Record<string, string>>>;
   } = {},
 ): Promise<KubeMesh> {
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), [VERSION]);
   cleanup.add(() => mirror.stop());
   const flags = [...mirror.flags, "--log-level", "debug"];
-  const peers = await startMesh(cleanup, count, { meshName: "pis", flags });
+  const peers = await startMesh(cleanup, count, { meshName: "pis", flags, env });
   const [first] = peers;
   if (first === undefined) throw new Error("A mesh has at least one peer");
   for (const peer of peers) {

@@ -38,6 +38,19 @@ const source = JSON.stringify([
 /** Where `npm run kubernetes-tools` puts everything. */
 export const kubernetesTools = join(buildCache("kubernetes-tools", source, []), "tools");
 
+/** The Go module of Knative Serving, which contains its CRDs. */
+export const KNATIVE_MODULE = "knative.dev/serving@v0.48.2";
+
+/** Knative's own definition of its Services. It has a separate cache, because the other tools take minutes to build. */
+export const knativeServiceCrd = join(buildCache("knative", KNATIVE_MODULE, []), "service.yaml");
+
+/** Returns how to get Knative's CRD, or undefined if it is there. */
+export function knativeCrdMissing(): string | undefined {
+  return existsSync(knativeServiceCrd)
+    ? undefined
+    : "needs Knative's CRD: run `npm run kubernetes-tools` once";
+}
+
 /** The directory with etcd, kine, containerd, runc and the CNI plugins. */
 export const kubernetesToolsDirectory = join(kubernetesTools, "bin");
 

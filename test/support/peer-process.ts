@@ -303,6 +303,16 @@ export class Cleanup {
   }
 }
 
+/** Runs `work`, and then ends what it has started. */
+export async function withCleanup<T>(work: (cleanup: Cleanup) => Promise<T>): Promise<T> {
+  const cleanup = new Cleanup();
+  try {
+    return await work(cleanup);
+  } finally {
+    await cleanup.run();
+  }
+}
+
 /**
  * Starts `count` peers named pi-a, pi-b, ...: the first makes a mesh, the others join it with a token. They do not
  * rely on multicast.

@@ -1,10 +1,25 @@
-/** Polls until `condition` gives something other than undefined or false. */
+const MIN_PAUSE_MS = 50;
+const MAX_PAUSE_MS = 200;
+
+/**
+ * Polling takes CPU time from the programs that a test is waiting for, so the pause grows with the wait. It stays short under a
+ * tight deadline, which may be checking a latency.
+ */
+function pauseMs(waitedMs: number, withinMs: number): number {
+  return Math.max(MIN_PAUSE_MS, Math.min(waitedMs / 10, withinMs / 100, withinMs - waitedMs, MAX_PAUSE_MS));
+}
+
+/**
+ * Polls until `condition` gives something other than undefined or false.
+ *
+ * @param options.everyMs a fixed pause between polls, for measuring a time or catching a brief state
+ */
 export async function waitFor<T>(
   what: string,
   condition: () => T | Promise<T>,
   options: { readonly withinMs: number; readonly everyMs?: number },
 ): Promise<Exclude<T, undefined | false | null>> {
-  const deadlineMs = performance.now() + options.withinMs;
+  const startedMs = performance.now();
   let lastError: unknown;
   for (;;) {
     try {
@@ -16,10 +31,11 @@ export async function waitFor<T>(
     } catch (error) {
       lastError = error;
     }
-    if (performance.now() > deadlineMs) {
+    const waitedMs = performance.now() - startedMs;
+    if (waitedMs > options.withinMs) {
       throw new Error(`Not within ${options.withinMs} ms: ${what}`, { cause: lastError });
     }
-    await new Promise((wake) => setTimeout(wake, options.everyMs ?? 50));
+    await new Promise((wake) => setTimeout(wake, options.everyMs ?? pauseMs(waitedMs, options.withinMs)));
   }
 }
 

@@ -122,8 +122,8 @@ export function pinsOf({ core }: RunningPeer, context: CallContext): GpioClient[
     core.procedures.call(definition, input, context);
   const callVoid: ProcedureCalls["callVoid"] = async (definition, input) =>
     void (await call(definition, input));
-  const follow = () => {
-    throw new Error("Nobody follows pins in a simulation");
+  const noSocket = () => {
+    throw new Error("A simulation has no WebSockets");
   };
-  return gpioClient({ call, callVoid } as ProcedureCalls, follow).gpio;
+  return gpioClient({ call, callVoid } as ProcedureCalls, noSocket, noSocket).gpio;
 }

@@ -47,6 +47,8 @@ export class PendingContacts {
         this.#idle.push(id);
       },
       dial: (...args) => network.dial(...args),
+      checkPort: (peer, timeoutMs) => network.checkPort(peer, timeoutMs),
+      isSilent: (peer) => network.isSilent(peer),
       disconnect: (peer) => network.disconnect(peer),
       request: (...args) => network.request(...args),
       handle: (...args) => network.handle(...args),

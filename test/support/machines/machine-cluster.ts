@@ -1,14 +1,16 @@
 import type { ClusterChange } from "@pi-controller/clusters";
+import type { ReleaseList } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations";
 import type { NodePage } from "@pi-controller/schema";
 import { writeRelease } from "../../k3s/mirror.ts";
 import { KUBERNETES_VERSION } from "../kubernetes-tools.ts";
+import type { Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
 import { relayTo } from "../relay.ts";
 import { waitFor } from "../wait.ts";
 import { type ClusterAdmin, clusterAdmin } from "./cluster-admin.ts";
 import { writeClusterImages } from "./cluster-images.ts";
-import { succeeds } from "./installed-peer.ts";
+import { type Command, succeeds } from "./installed-peer.ts";
 import type { Machine } from "./machine.ts";
 import { type MachineMesh, startMachineMesh } from "./machine-mesh.ts";
 
@@ -51,13 +53,7 @@ export async function startMachineCluster(
   const mesh = await startMachineMesh(cleanup, names);
   await importRelease(mesh, await writeClusterRelease(cleanup));
   await createCluster(mesh, servers);
-  const kubeconfig = await mesh.pictl("clusters", "kubeconfig", CLUSTER);
-  const admin = clusterAdmin(cleanup, mesh.lan.addHost("laptop"), kubeconfig);
-  const isUsable = () =>
-    admin.shell(`
-      kubectl get serviceaccount/default deviceclass/pin.pi-controller.io
-      kubectl wait --for=condition=Established crd/gpiopins.hardware.pi-controller.io`);
-  await waitFor("the cluster accepts pods and pins", isUsable, PATIENTLY);
+  const admin = await adminOf(cleanup, mesh, mesh.lan.addHost("laptop"), CLUSTER);
   return {
     ...mesh,
     ...admin,
@@ -67,6 +63,22 @@ export async function startMachineCluster(
       await mesh.machine(name).powerOn();
     },
   };
+}
+
+/** @returns the tools of a cluster's admin on `laptop`, once the cluster accepts pods and Pi-Controller's own resources */
+export async function adminOf(
+  cleanup: Cleanup,
+  { pictl }: MachineMesh,
+  laptop: Host,
+  cluster: string,
+): Promise<ClusterAdmin> {
+  const admin = clusterAdmin(cleanup, laptop, await pictl("clusters", "kubeconfig", cluster));
+  const isUsable = () =>
+    admin.shell(`
+      kubectl get serviceaccount/default deviceclass/pin.pi-controller.io
+      kubectl wait --for=condition=Established crd/gpiopins.hardware.pi-controller.io`);
+  await waitFor(`${cluster} accepts pods and pins`, isUsable, PATIENTLY);
+  return admin;
 }
 
 /** @returns a directory with the files of {@link K3S_VERSION}: the stand-in as its program, and the test image */
@@ -85,19 +97,26 @@ export async function importRelease(
   await first.copy(directory, IMPORT_DIRECTORY);
   await first.run(["chown", "--recursive", "pi-controller:", IMPORT_DIRECTORY]);
   await command("POST", "k3s-releases/import", { version: K3S_VERSION });
+  // The import runs in the background, and a cluster that is created meanwhile would get the program without its images.
+  const isImported = async () => {
+    const { transfers } = await command<ReleaseList>("GET", "k3s-releases");
+    return transfers.length > 0 && transfers.every(({ state }) => state === "done");
+  };
+  await waitFor("the release is imported", isImported, PATIENTLY);
 }
 
-/** Has a mesh create the cluster `home` on all its machines. Resolves when Kubernetes reports them ready. */
+/** Has a mesh create a cluster on `machines`. Resolves when Kubernetes reports them ready. */
 export async function createCluster(
-  { machines, command }: MachineMesh,
+  { machines, command }: { readonly machines: readonly Machine[]; readonly command: Command },
   servers: number,
+  id = CLUSTER,
 ): Promise<OperationView> {
   const { items } = await command<NodePage>("GET", "nodes");
   const nodes = machines.map(({ name }, index) => ({
     node: items.find((node) => node.name === name)?.id,
     role: index < servers ? "server" : "agent",
   }));
-  const request = { id: CLUSTER, nodes, version: K3S_VERSION };
+  const request = { id, nodes, version: K3S_VERSION };
   const { operation } = await command<ClusterChange>("POST", "clusters", request);
   return succeeds(command, operation, CREATED_WITHIN_MS);
 }

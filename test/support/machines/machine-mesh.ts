@@ -71,7 +71,11 @@ export async function startMachineMesh(
   return { lan, machines, machine, access, command, pictl };
 }
 
-async function logIn(machine: Machine, { userName, password }: MeshAccess): Promise<MachineMesh["pictl"]> {
+/** Logs pictl in on a machine. @returns a function that runs it */
+export async function logIn(
+  machine: Machine,
+  { userName, password }: MeshAccess,
+): Promise<MachineMesh["pictl"]> {
   // On standard input, the password stays out of the error of a command that fails.
   const withPassword = ["sh", "-c", 'PICTL_PASSWORD=$(cat) exec "$@"', "sh"];
   const pictl = (...args: readonly string[]) => machine.run([...withPassword, "pictl", ...args], password);

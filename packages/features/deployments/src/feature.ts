@@ -1,7 +1,7 @@
 import type { Feature } from "@pi-controller/feature";
+import { LazyService } from "@pi-controller/feature/lazy-service";
 import { implement } from "@pi-controller/procedures";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
-import { LazyService } from "./lazy-service.ts";
 import { reportUptime } from "./planning/uptime-procedure.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
 import { type LazyRegistry, registryBackupPart, registryProcedures } from "./registry/entry-points.ts";

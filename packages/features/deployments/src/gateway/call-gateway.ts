@@ -1,9 +1,9 @@
+import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import type { Requester } from "@pi-controller/procedures";
 import type { RelayContext, RelayRequest, RelayResponse } from "@pi-controller/procedures/relay";
 import { type Service, startAll, stopAll } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { LazyService } from "../lazy-service.ts";
 import type { DeploymentsComponents } from "../ports.ts";
 import { StatusBoard, type StatusBoardComponents } from "../rollout/status-board.ts";
 import { CALL_TIMEOUT_MS, type Call, type CallTarget, NotDelivered, PodRequester } from "./call.ts";

@@ -1,7 +1,7 @@
 import type { Feature } from "@pi-controller/feature";
+import { LazyService } from "@pi-controller/feature/lazy-service";
 import { encodeJson } from "@pi-controller/mesh";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
-import { LazyService } from "../lazy-service.ts";
 import type { DeploymentsComponents } from "../ports.ts";
 import type { NodeFigures } from "./call-figures.ts";
 import { CALL_METHOD, FIGURES_METHOD } from "./names.ts";

@@ -14,7 +14,20 @@ const CATALOG = "packages/catalog";
 const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations", "packages/core/roster"];
 
 /** The features that `pictl` loads only when a command may need them. Other features' commands cannot refer to their objects. */
-const ON_DEMAND = ["deployments", "flags", "jobs", "locks", "topology", "workloads"];
+const ON_DEMAND = [
+  "alerts",
+  "deployments",
+  "devices",
+  "flags",
+  "history",
+  "jobs",
+  "locks",
+  "mqtt",
+  "rules",
+  "sensors",
+  "topology",
+  "workloads",
+];
 
 /** Each list of the catalog, with the entry point that it collects and the import clause for that. */
 const LISTS = {

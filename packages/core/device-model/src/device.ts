@@ -1,0 +1,86 @@
+import { displayNameSchema, dnsLabelSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+/** Unique in the mesh, and never changed: roles, rules and history refer to a device by it. */
+export const deviceNameSchema = dnsLabelSchema;
+
+export const deviceKindSchema = z.enum([
+  "switch",
+  "dimmer",
+  "servo",
+  "contact",
+  "button",
+  "counter",
+  "sensor",
+]);
+export type DeviceKind = z.infer<typeof deviceKindSchema>;
+
+export const channelNameSchema = z
+  .string()
+  .regex(/^[a-z][a-z0-9_]{0,31}$/, "must be a channel such as temperature");
+
+/**
+ * One value that a device reports. A switch has `on`, a dimmer `level` (%), a servo `angle` (°), a contact `closed`, a button
+ * `pressed`, a counter `count` and `rate`, and a sensor one channel for each quantity that its chip measures.
+ */
+export const channelSchema = z.object({
+  name: channelNameSchema,
+  /** A binary channel is 0 or 1, and a total only rises. */
+  type: z.enum(["binary", "gauge", "total"]),
+  /** Such as `°C`; empty if there is none. */
+  unit: z.string().max(16),
+  /** The number of decimal places that are worth showing. */
+  decimals: z.int().min(0).max(6),
+  /** The range that an output accepts. */
+  min: z.number().optional(),
+  max: z.number().optional(),
+});
+export type Channel = z.infer<typeof channelSchema>;
+
+/** A device without its wiring. */
+export const deviceInfoSchema = z.object({
+  name: deviceNameSchema,
+  displayName: displayNameSchema,
+  room: displayNameSchema.optional(),
+  node: nodeIdSchema,
+  kind: deviceKindSchema,
+  /** An output's first channel is the one that commands set. */
+  channels: z.array(channelSchema).max(16),
+  /** Whether it is a switch that turns itself off after a short pulse. */
+  momentary: z.boolean().optional(),
+  /** How often a sensor is read. */
+  intervalSeconds: z.number().optional(),
+});
+export type DeviceInfo = z.infer<typeof deviceInfoSchema>;
+
+/** The cause of an output's last change. */
+export const actorSchema = z.object({
+  type: z.enum(["user", "rule", "mqtt", "timer", "restart", "stop"]),
+  /** The name of the user or rule. */
+  name: z.string().max(128).optional(),
+});
+export type Actor = z.infer<typeof actorSchema>;
+
+export const deviceStateSchema = z.object({
+  /** `stopped`: the emergency stop holds the output. `unknown`: not read yet, or its node is out of reach. */
+  status: z.enum(["ok", "failed", "stopped", "unknown"]),
+  /** By channel. Empty if the status is `failed` or `unknown`, so that a failed read is never a number. */
+  values: z.record(channelNameSchema, z.number()),
+  /** When the values were read or set, or the failure was seen. */
+  at: timestampSchema.optional(),
+  /** Why the status is not `ok`. */
+  problem: z.string().max(500).optional(),
+  changedBy: actorSchema.optional(),
+  changedAt: timestampSchema.optional(),
+  /** When a timed command or the longest time on ends. */
+  until: timestampSchema.optional(),
+});
+export type DeviceState = z.infer<typeof deviceStateSchema>;
+
+/** Sets an output. */
+export interface DeviceCommand {
+  /** In the unit of the device's first channel: 0 or 1 for a switch. */
+  readonly value: number;
+  /** Returns the output to off after this time. */
+  readonly forSeconds?: number | undefined;
+}

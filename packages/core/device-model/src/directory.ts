@@ -1,0 +1,27 @@
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { Actor, DeviceCommand, DeviceInfo, DeviceState } from "./device.ts";
+
+export type StateListener = (name: string, state: DeviceState) => void;
+
+/** The mesh's devices, for other features. It checks no rights: callers do. It costs nothing until a device exists. */
+export interface DeviceDirectory {
+  /** All devices of the mesh, including those of nodes that are down, in order of name. */
+  list(): readonly DeviceInfo[];
+  get(name: string): DeviceInfo | undefined;
+  /** Calls back when a device anywhere may have been added, changed or deleted. */
+  observe(listener: () => void): Unsubscribe;
+
+  /** The last state that this node knows of. A device of another node is only kept current while it is watched. */
+  stateOf(name: string): DeviceState;
+  /** Calls back synchronously for every change and every reading of this node's devices. */
+  watchLocal(listener: StateListener): Unsubscribe;
+  /** Calls back with the current state of these devices, and then like `watchLocal`. They may be on any node, or not exist yet. */
+  watch(names: readonly string[] | "all", listener: StateListener): Unsubscribe;
+
+  /**
+   * Sets an output of this node.
+   *
+   * @throws MeshError NOT_FOUND; INVALID_ARGUMENT for an input or a value out of range; FAILED_PRECONDITION during an emergency stop
+   */
+  operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState>;
+}

@@ -1,0 +1,3 @@
+export * from "./device.ts";
+export type * from "./directory.ts";
+export * from "./sensor.ts";

@@ -1,5 +1,5 @@
 import { createHmac, createSecretKey } from "node:crypto";
-import type { Vault } from "@pi-controller/backups";
+import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { Seal } from "@pi-controller/pins";
 import { deriveKey, seal, unseal } from "@pi-controller/trust";
 
@@ -19,7 +19,7 @@ export function sealOf(privateKey: { readonly raw: Uint8Array }): Seal {
 /** Encrypts data that only this node may read. Each subject has its own key, which is derived in the same way. */
 export function ownVault(
   privateKey: { readonly raw: Uint8Array },
-  subject: "backup targets" | "job secrets",
+  subject: "alert channels" | "backup targets" | "job secrets" | "mqtt",
 ): Vault {
   const key = deriveKey(privateKey.raw.subarray(0, SEED_BYTES), subject);
   return {

@@ -6,4 +6,3 @@ export { MAX_BACKUP_CHARACTERS, type OpenedBackup, openBackup } from "./format/b
 export type { BackupsOptions, BackupsPorts } from "./modules.ts";
 export type { RestoreTrial, TrialRequest } from "./ports.ts";
 export { type RestoreMeshComponents, restoreMesh } from "./restore-mesh.ts";
-export type { Vault } from "./sealed-map.ts";

@@ -1,5 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { Access, NodeId } from "@pi-controller/schema";
 import { BackupMaker } from "./backup-maker.ts";
 import { clusterSource } from "./clusters/cluster-source.ts";
@@ -20,7 +21,6 @@ import { RestoreFinisher } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial } from "./ports.ts";
 import { MESH, restorationCollection } from "./records.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
-import type { Vault } from "./sealed-map.ts";
 import { TargetSecrets, Targets } from "./targets/targets.ts";
 import { Upkeep } from "./upkeep.ts";
 

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson, type Documents } from "@pi-controller/document";
 import type { SignatureCheck } from "@pi-controller/feature";
+import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import type { CallContext } from "@pi-controller/procedures";
 import {
   type Clock,
@@ -21,7 +22,6 @@ import {
   type VersionedSchedule,
   versionedScheduleSchema,
 } from "./records.ts";
-import { SealedMap, type Vault } from "./sealed-map.ts";
 
 const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
 /** A signature is verified as of the time when it was made, so it need not last. */

@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Vault } from "@pi-controller/feature/sealed-map";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { Vault } from "../sealed-map.ts";
 import { TargetSecrets } from "./targets.ts";
 
 let directory: string;

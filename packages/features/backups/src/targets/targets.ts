@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import { abortable, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
 import type { BackupNodes } from "../ports.ts";
 import { type TargetRecord, targetsCollection } from "../records.ts";
-import { SealedMap, type Vault } from "../sealed-map.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
 import type { TargetSettings } from "./copy-target.ts";
 import { openTarget } from "./open-target.ts";

@@ -6,6 +6,7 @@ const BackupsPage = lazyPage(async () => (await import("./backups-page.tsx")).Ba
 export const feature: UiFeature = {
   page: {
     title: "Backups",
+    group: "admin",
     order: 60,
     needs: { verb: "list", resource: "backups" },
     routes: [{ path: "backups", render: () => <BackupsPage /> }],

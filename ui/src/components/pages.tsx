@@ -76,9 +76,11 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
  * Wraps a page or panel whose code is loaded on first use, to keep it out of the first load.
  *
  * @param fetch imports the component
+ * @param placeholder shown until it has loaded
  */
 export function lazyPage<Given extends object>(
   fetch: () => Promise<ComponentType<Given>>,
+  placeholder: ComponentChildren = <p class="empty">Loading…</p>,
 ): FunctionComponent<Given> {
   let fetched: ComponentType<Given> | null = null;
   return function LazyPage(properties) {
@@ -96,7 +98,7 @@ export function lazyPage<Given extends object>(
       );
     }, []);
     if (Page !== null) return <Page {...properties} />;
-    if (!failed) return <p class="empty">Loading…</p>;
+    if (!failed) return <>{placeholder}</>;
     return (
       <section class="empty" role="alert">
         <p>This page could not be loaded.</p>

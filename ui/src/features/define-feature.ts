@@ -11,6 +11,10 @@ export interface UiFeature {
   readonly page?: Page;
   /** A page that needs no login and has no header, such as the emergency stop's. `path` starts with `/`. */
   readonly standalonePage?: { readonly path: string; readonly render: () => ComponentChildren };
+  /** Entries of the overview's "Needs attention" list. Each renders any number of `AttentionItem`s, and nothing else. */
+  readonly attention?: readonly Part[];
+  /** Sections of the overview, below what needs attention. */
+  readonly overviewSections?: readonly Part[];
   readonly nodePanels?: readonly Part<NodeProperties>[];
   readonly meshPanels?: readonly Part[];
   /** Buttons beside the title of the node list. */
@@ -25,10 +29,20 @@ export interface UiFeature {
   readonly useNodeStatus?: (node: NodeView) => NodeStatus | null;
 }
 
-/** An entry in the navigation bar, with the routes that belong to it. */
+/** The headings of the navigation, in order. */
+export const pageGroups = {
+  home: "Home",
+  automation: "Automation",
+  nodes: "Hardware",
+  compute: "Compute",
+  admin: "Administration",
+} as const;
+
+/** An entry in the navigation, with the routes that belong to it. */
 export interface Page {
   readonly title: string;
-  /** Position in the navigation bar; lower comes first. */
+  readonly group: keyof typeof pageGroups;
+  /** Position within the group; lower comes first. */
   readonly order: number;
   /** The permission needed to see it. Without one, every user can. */
   readonly needs?: Access;

@@ -53,7 +53,7 @@ export function FieldFrame({ label, hint, name, problem: known, children }: Fram
   );
 }
 
-interface Properties extends Labelled {
+export interface FieldProperties extends Labelled {
   readonly value: string;
   readonly onInput: (value: string) => void;
   readonly autoFocus?: boolean;
@@ -62,6 +62,7 @@ interface Properties extends Labelled {
   readonly inputMode?: "text" | "numeric" | "email";
   /** Uses a monospace font, for codes and ids. */
   readonly code?: boolean;
+  readonly onBlur?: () => void;
 }
 
 export function Field({
@@ -72,8 +73,9 @@ export function Field({
   autoComplete = "off",
   inputMode = "text",
   code = false,
+  onBlur,
   ...frame
-}: Properties) {
+}: FieldProperties) {
   const input = useAutoFocus<HTMLInputElement>(autoFocus);
   return (
     <FieldFrame {...frame}>
@@ -89,6 +91,7 @@ export function Field({
           autoCapitalize="none"
           autoComplete={autoComplete}
           inputMode={inputMode}
+          onBlur={onBlur}
           spellcheck={false}
           onInput={(event) => onInput(event.currentTarget.value)}
         />
@@ -171,7 +174,7 @@ export function InlineSelect<Value extends string>(
 }
 
 /** A multi-line field for a key, a certificate or a script. */
-export function MultilineField({ value, onInput, placeholder = "", ...frame }: Properties) {
+export function MultilineField({ value, onInput, placeholder = "", ...frame }: FieldProperties) {
   return (
     <FieldFrame {...frame}>
       {(attributes) => (
@@ -207,7 +210,8 @@ export function Checkbox({ value, onChange, children }: CheckboxProperties) {
   );
 }
 
-interface PasswordProperties extends Omit<Properties, "placeholder" | "autoComplete" | "inputMode" | "code"> {
+interface PasswordProperties
+  extends Omit<FieldProperties, "placeholder" | "autoComplete" | "inputMode" | "code"> {
   readonly label: string;
   /** Tells password managers whether to fill in a password or generate one. */
   readonly kind: "current-password" | "new-password";
@@ -248,7 +252,7 @@ export function PasswordField({ value, onInput, kind, autoFocus = false, ...fram
 }
 
 /** Asks for the user's own password again, which sensitive changes require. */
-export function ConfirmPassword(field: Pick<Properties, "value" | "onInput" | "autoFocus">) {
+export function ConfirmPassword(field: Pick<FieldProperties, "value" | "onInput" | "autoFocus">) {
   const submission = useProblems("password");
   const userName = useIdentity().principal.value?.userName ?? "";
   const problem = submission.problemOf("password");

@@ -6,6 +6,7 @@ import { NodesPage } from "./nodes-page.tsx";
 export const feature: UiFeature = {
   page: {
     title: "Nodes",
+    group: "nodes",
     order: 10,
     needs: { verb: "list", resource: "nodes" },
     routes: [

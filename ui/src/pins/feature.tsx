@@ -15,6 +15,7 @@ const tab = (section: PinsSection) => ({
 export const feature: UiFeature = {
   page: {
     title: "Pins",
+    group: "nodes",
     order: 20,
     needs: { verb: "list", resource: "gpio", namespace: { any: true } },
     routes: [tab("pins"), tab("reservations"), tab("limits")],

@@ -7,6 +7,7 @@ const PowerPage = lazyPage(async () => (await import("./power-page.tsx")).PowerP
 export const feature: UiFeature = {
   page: {
     title: "Power",
+    group: "nodes",
     order: 55,
     needs: { verb: "list", resource: "power" },
     routes: [{ path: "power", render: () => <PowerPage /> }],

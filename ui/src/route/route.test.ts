@@ -10,7 +10,12 @@ describe("isPage", () => {
 });
 
 describe("mayOpen", () => {
-  const page: Page = { title: "Example", order: 0, routes: [{ path: "example", render: () => null }] };
+  const page: Page = {
+    title: "Example",
+    group: "home",
+    order: 0,
+    routes: [{ path: "example", render: () => null }],
+  };
 
   it("checks the permission that a page needs, if any", () => {
     const guarded: Page = { ...page, needs: { verb: "list", resource: "nodes" } };

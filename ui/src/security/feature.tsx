@@ -8,6 +8,7 @@ export const feature: UiFeature = {
   // It needs no permission: every user can see their own sessions there.
   page: {
     title: "Security",
+    group: "admin",
     order: 70,
     routes: [
       { path: "security", render: () => <SecurityPage section="overview" /> },

@@ -13,6 +13,8 @@ export interface Right {
   readonly resource: Resource;
   /** The input field that holds the object's id. Over HTTP it must be in the path. */
   readonly name?: string;
+  /** For a list: the right to any one object is enough, and the handler leaves out the others. */
+  readonly anyName?: true;
   /**
    * The namespace may be unknown until the object is looked up, so the handler checks again. `field` is the input field that
    * names the namespace, if there is one.

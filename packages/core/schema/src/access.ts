@@ -41,7 +41,7 @@ export function ruleSchemaWith(resource: z.ZodType<Resource, Resource>) {
     resources: z.array(z.union([z.literal("*"), resource])).min(1),
     /** Limits the rule to these namespaces. It then does not apply to objects outside any namespace. */
     namespaces: z.array(namespaceSchema).min(1).max(64).optional(),
-    /** Limits the rule to the objects with these ids. It then does not apply to lists. */
+    /** Limits the rule to the objects with these ids. It then applies only to lists that leave out the others, as that of devices does. */
     names: z.array(z.string().min(1).max(256)).min(1).max(64).optional(),
   });
 }
@@ -58,19 +58,22 @@ export interface Access {
   readonly namespace?: string | { readonly any: true };
   /** The id of the target object. */
   readonly name?: string;
+  /** Asks whether it is allowed for at least one object. The caller then checks each object by name. */
+  readonly anyName?: true;
 }
 
 /**
  * Whether a single rule matches the verb, resource, namespace and name. Peers authorize requests with this, and the
  * web UI uses it to hide actions that would be refused.
  */
-export function rulesAllow(rules: readonly Rule[], { verb, resource, namespace, name }: Access): boolean {
+export function rulesAllow(rules: readonly Rule[], access: Access): boolean {
+  const { verb, resource, namespace, name, anyName } = access;
   return rules.some(
     (rule) =>
       includes(rule.verbs, verb) &&
       includes(rule.resources, resource) &&
       (typeof namespace === "object" || isAmong(rule.namespaces, namespace)) &&
-      isAmong(rule.names, name),
+      (anyName === true || isAmong(rule.names, name)),
   );
 }
 

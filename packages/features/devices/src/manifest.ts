@@ -1,3 +1,34 @@
-import { defineManifest, writableByOperators } from "@pi-controller/schema";
+import { defineManifest, eventText, meshEvent, writableByOperators } from "@pi-controller/schema";
+import * as z from "zod";
 
-export const manifest = defineManifest({ name: "devices", resources: { devices: writableByOperators } });
+const { bad, good, info } = eventText;
+const name = z.string();
+const by = z.string();
+
+export const manifest = defineManifest({
+  name: "devices",
+  resources: {
+    devices: writableByOperators,
+    // Operating is a right of its own, so that a role can switch a device without being able to rewire it.
+    "device-controls": { operator: ["*"] },
+  },
+  events: {
+    "devices.device.created": meshEvent({ name, by }, (data) =>
+      info(`added the device ${data.name} for ${data.by}`),
+    ),
+    "devices.device.updated": meshEvent({ name, by }, (data) =>
+      info(`changed the device ${data.name} for ${data.by}`),
+    ),
+    "devices.device.deleted": meshEvent({ name, by }, (data) =>
+      info(`deleted the device ${data.name} for ${data.by}`),
+    ),
+    /** `to` is text such as `on` or `40 %`. A device that changes all the time reports only some of its changes. */
+    "devices.device.operated": meshEvent({ name, to: z.string(), by }, (data) =>
+      info(`set ${data.name} to ${data.to} (${data.by})`),
+    ),
+    "devices.device.failed": meshEvent({ name, problem: z.string() }, (data) =>
+      bad(`reports that ${data.name} failed: ${data.problem}`),
+    ),
+    "devices.device.recovered": meshEvent({ name }, (data) => good(`reports that ${data.name} works again`)),
+  },
+});

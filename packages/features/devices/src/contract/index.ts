@@ -1,1 +1,141 @@
-export {};
+import { deviceInfoSchema, deviceNameSchema, deviceStateSchema } from "@pi-controller/device-model";
+import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/contract";
+import { displayNameSchema, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { deviceSettingsSchema, durationSecondsSchema } from "./settings.ts";
+
+export * from "./rights.ts";
+export * from "./settings.ts";
+
+export const deviceSchema = deviceInfoSchema.extend({
+  nodeName: z.string(),
+  /** As they were given, without defaults. */
+  settings: z.object(deviceSettingsSchema.shape),
+  state: deviceStateSchema,
+  /** Other nodes with a device of this name, which can happen when the mesh was split. */
+  duplicates: z.array(nodeIdSchema).optional(),
+});
+export type Device = z.infer<typeof deviceSchema>;
+
+export const deviceChangeSchema = z.object({
+  /** The whole list. It is in the first message, and in the next one after a device was added, changed or deleted. */
+  devices: z.array(deviceSchema).optional(),
+  /** The states that have changed since the previous message, by name. Empty if `devices` is there. */
+  states: z.record(deviceNameSchema, deviceStateSchema),
+});
+export type DeviceChange = z.infer<typeof deviceChangeSchema>;
+
+export const deviceValueSchema = z.union(
+  [z.enum(["on", "off", "toggle"]), z.number()],
+  "must be on, off, toggle or a number",
+);
+export type DeviceValue = z.infer<typeof deviceValueSchema>;
+
+const path = "/api/v1/devices";
+const name = deviceNameSchema.describe("The device's name, such as garden-pump");
+const whichNode = nodeIdSchema.optional().describe("Its node, if two nodes have a device of this name");
+
+const deviceFilterSchema = z.strictObject({
+  node: nodeIdSchema.optional().describe("Only the devices of this node"),
+  room: displayNameSchema.optional().describe("Only the devices in this room"),
+  name: deviceNameSchema.optional().describe("Only the device of this name"),
+});
+export type DeviceFilter = z.infer<typeof deviceFilterSchema>;
+
+export const listDevices = procedure({
+  name: "devices.list",
+  summary: "List the devices with their states and readings",
+  input: deviceFilterSchema,
+  output: z.object({ items: z.array(deviceSchema) }),
+  right: { verb: "list", resource: "devices", anyName: true },
+  http: { method: "GET", path },
+});
+
+export const getDevice = procedure({
+  name: "devices.get",
+  summary: "Show a device with its state and settings",
+  input: z.strictObject({ name }),
+  output: deviceSchema,
+  right: { verb: "get", resource: "devices", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}` },
+});
+
+export const createDevice = procedure({
+  name: "devices.create",
+  summary: "Add a switch, dimmer, servo, contact, button, counter or sensor",
+  description: "A sensor needs a chip, and all other kinds need a GPIO. The device reserves its pin.",
+  input: z.strictObject({
+    name,
+    node: nodeIdSchema.describe("The node that it is wired to"),
+    ...deviceSettingsSchema.shape,
+  }),
+  output: deviceSchema,
+  right: { verb: "create", resource: "devices" },
+  errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "POST", path, status: 201 },
+});
+export type NewDevice = z.infer<typeof createDevice.input>;
+
+export const updateDevice = procedure({
+  name: "devices.update",
+  summary: "Change a device's settings, or move it to another node",
+  description: "Settings that you leave out keep their values, unless you set replace.",
+  input: z.strictObject({
+    name,
+    node: nodeIdSchema.optional().describe("The node to move it to"),
+    ...deviceSettingsSchema.partial().shape,
+    unset: z.array(deviceSettingsSchema.keyof()).max(64).optional().describe("Settings to remove"),
+    replace: z.boolean().optional().describe("Remove all settings that are left out"),
+  }),
+  output: deviceSchema,
+  right: { verb: "update", resource: "devices", name: "name" },
+  errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "PUT", path: `${path}/{name}` },
+});
+export type DeviceUpdate = z.infer<typeof updateDevice.input>;
+
+export const deleteDevice = procedure({
+  name: "devices.delete",
+  summary: "Delete a device, and release its pin",
+  input: z.strictObject({
+    name,
+    node: whichNode,
+    force: z
+      .boolean()
+      .optional()
+      .describe("Delete it even if its node is down; the node follows when it is back"),
+  }),
+  output: z.null(),
+  right: { verb: "delete", resource: "devices", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "DELETE", path: `${path}/{name}` },
+});
+
+export const setDevice = procedure({
+  name: "devices.set",
+  summary: "Operate a switch, dimmer or servo",
+  input: z.strictObject({
+    name,
+    value: deviceValueSchema.describe("on, off, toggle, a dimmer's level in percent, or a servo's angle"),
+    forSeconds: durationSecondsSchema.optional().describe("Turn it off again after this time"),
+    node: whichNode,
+  }),
+  output: deviceStateSchema,
+  returns: "The device's new state",
+  right: { verb: "update", resource: "device-controls", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  meanings: { FAILED_PRECONDITION: "An emergency stop is active, or two nodes have a device of this name" },
+  http: { method: "POST", path: `${path}/{name}/state` },
+});
+
+export const watchDevices = procedure({
+  name: "devices.watch",
+  summary: "Watch devices and their states, over a WebSocket",
+  description: "It sends the whole list first, and then the states that change.",
+  input: deviceFilterSchema.extend(pollSchema.shape),
+  output: batchSchema(deviceChangeSchema),
+  right: { verb: "watch", resource: "devices", anyName: true },
+  yields: true,
+  http: { method: "GET", path: "/api/v1/device-changes" },
+});

@@ -1,0 +1,106 @@
+import {
+  channelNameSchema,
+  type DeviceKind,
+  deviceKindSchema,
+  sensorSourceSchema,
+} from "@pi-controller/device-model";
+import { displayNameSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+/** The longest timed command, and the highest `maxOnSeconds`. */
+export const MAX_DURATION_SECONDS = 7 * 24 * 3_600;
+export const MAX_DEVICES_PER_NODE = 256;
+
+export const durationSecondsSchema = z.number().min(0.05).max(MAX_DURATION_SECONDS);
+const amountSchema = z.number().min(-1e12).max(1e12);
+const unitSchema = displayNameSchema.max(12, "must have at most 12 characters");
+const pulseWidthSchema = z.int().min(100).max(5_000);
+
+/** A reading becomes `reading * scale + offset`. */
+export const calibrationSchema = z.strictObject({
+  scale: amountSchema.refine((scale) => scale !== 0, "must not be 0").optional(),
+  offset: amountSchema.optional(),
+  /** Replaces the chip's unit, as when an ADC measures soil moisture. */
+  unit: unitSchema.optional(),
+});
+export type Calibration = z.infer<typeof calibrationSchema>;
+
+/** The settings of all kinds in one flat object, which suits flags and YAML. `settingsOfKind` says which ones apply. */
+export const deviceSettingsSchema = z.strictObject({
+  kind: deviceKindSchema.describe("What kind of device it is"),
+  displayName: displayNameSchema.optional().describe("The name that people see, such as Garden pump"),
+  room: displayNameSchema.optional().describe("The room that it is shown in"),
+
+  ...sensorSourceSchema.partial().shape,
+  gpio: sensorSourceSchema.shape.gpio.describe("The GPIO that it is wired to, such as 17"),
+  activeLow: z.boolean().optional().describe("A low level means on, closed or pressed"),
+
+  afterRestart: z.enum(["off", "on", "last"]).optional().describe("An output's state after a restart"),
+  maxOnSeconds: durationSecondsSchema.optional().describe("The longest time that an output stays on"),
+  pulseMs: z.int().min(50).max(60_000).optional().describe("Makes a switch momentary, with this pulse"),
+  powerMilliwatts: z.number().min(0).max(100_000).optional().describe("What it draws from the board"),
+  frequencyHz: z.number().min(1).max(100_000).optional().describe("A dimmer's PWM frequency"),
+  minPulseMicroseconds: pulseWidthSchema.optional().describe("A servo's pulse width at 0°"),
+  maxPulseMicroseconds: pulseWidthSchema.optional().describe("A servo's pulse width at its largest angle"),
+  maxAngle: z.int().min(1).max(360).optional().describe("A servo's largest angle, in degrees"),
+
+  pull: z.enum(["up", "down", "none"]).optional().describe("An input's pull resistor"),
+  debounceMs: z.number().min(0).max(10_000).optional().describe("How long an input must be stable"),
+  unit: unitSchema.optional().describe("What a counter counts, such as L or kWh"),
+  unitsPerPulse: z.number().min(1e-6).max(1e6).optional().describe("How much one pulse counts"),
+  startCount: z.number().min(0).max(1e12).optional().describe("A counter's value before its first pulse"),
+  ratePer: z.enum(["second", "minute", "hour"]).optional().describe("The time unit of a counter's rate"),
+
+  intervalSeconds: z.number().min(0.1).max(86_400).optional().describe("How often it reports a reading"),
+  calibration: z
+    .record(channelNameSchema, calibrationSchema)
+    .optional()
+    .describe('Corrections by channel, such as {"temperature":{"offset":-0.5}}'),
+});
+export type DeviceSettings = z.infer<typeof deviceSettingsSchema>;
+export type SettingName = keyof DeviceSettings;
+
+const common = ["kind", "displayName", "room", "gpio"] as const;
+const output = [...common, "afterRestart", "powerMilliwatts"] as const;
+const input = [...common, "activeLow", "pull", "debounceMs"] as const;
+
+/** The settings that each kind accepts. A sensor requires `chip`, and all other kinds require `gpio`. */
+export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>> = {
+  switch: [...output, "activeLow", "maxOnSeconds", "pulseMs"],
+  dimmer: [...output, "activeLow", "maxOnSeconds", "frequencyHz"],
+  servo: [...output, "minPulseMicroseconds", "maxPulseMicroseconds", "maxAngle"],
+  contact: input,
+  button: input,
+  counter: [...input, "unit", "unitsPerPulse", "startCount", "ratePer", "intervalSeconds"],
+  sensor: [
+    ...common,
+    "chip",
+    "bus",
+    "address",
+    "chipSelect",
+    "serial",
+    "shuntOhms",
+    "referenceVolts",
+    "intervalSeconds",
+    "calibration",
+  ],
+};
+
+/** What applies where a setting is left out. `activeLow` is false for outputs, and for inputs true unless they are pulled down. */
+export const settingDefaults = {
+  afterRestart: "off",
+  /** The most that software PWM can do, so that a dimmer works on any pin. */
+  frequencyHz: 100,
+  minPulseMicroseconds: 1_000,
+  maxPulseMicroseconds: 2_000,
+  maxAngle: 180,
+  pull: "up",
+  debounceMs: { contact: 50, button: 20, counter: 1 },
+  unitsPerPulse: 1,
+  ratePer: "minute",
+  intervalSeconds: { counter: 10, sensor: 30 },
+} as const;
+
+export function isOutput(kind: DeviceKind): kind is "switch" | "dimmer" | "servo" {
+  return kind === "switch" || kind === "dimmer" || kind === "servo";
+}

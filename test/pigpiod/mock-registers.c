@@ -153,3 +153,18 @@ static void mockStop(void)
    mockRunning = 0;
    pthread_join(mockThread, NULL);
 }
+
+/*
+ * Tells the test that the daemon is ready. Call it only once the alert thread samples: an edge before that is never
+ * reported. The socket's own thread may not have called listen() yet.
+ */
+static void mockAnnouncePort(void)
+{
+   struct sockaddr_in address;
+   socklen_t length = sizeof(address);
+
+   listen(fdSock, 100);
+   getsockname(fdSock, (struct sockaddr *)&address, &length);
+   printf("port %d\n", ntohs(address.sin_port));
+   fflush(stdout);
+}

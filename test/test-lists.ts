@@ -26,6 +26,7 @@ export const slowTests: readonly string[] = [
   "test/integration/gpio.test.ts",
   "test/integration/hostile-load.test.ts",
   "test/integration/jobs.test.ts",
+  "test/integration/revocation-latency.test.ts",
   "test/integration/revocation.test.ts",
   "test/integration/secrets.test.ts",
   "test/integration/state.test.ts",
@@ -49,4 +50,5 @@ export const latencyTests: readonly string[] = [
 export const soloTests: readonly string[] = [
   "test/e2e/nemesis-detection.test.ts",
   "test/e2e/package.test.ts",
+  "test/integration/revocation-latency.test.ts",
 ];

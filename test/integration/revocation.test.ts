@@ -17,136 +17,24 @@ import {
 } from "../support/acts.ts";
 import { atTime } from "../support/fake-time.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
+import {
+  CUT_WITHIN_MS,
+  connectionsOf,
+  cutEverywhere,
+  epochsOf,
+  expectWiped,
+  threePeers,
+  trustOf,
+} from "../support/revocations.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 import { waitFor } from "../support/wait.ts";
-
-/** What the product promises. */
-const CUT_WITHIN_MS = 5_000;
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-async function threePeers(meshName: string): Promise<readonly [PeerProcess, PeerProcess, PeerProcess]> {
-  const [first, second, third] = await startMesh(cleanup, 3, { meshName });
-  if (first === undefined || second === undefined || third === undefined)
-    throw new Error("Three were started");
-  return [first, second, third];
-}
-
-/** What a peer holds of the trust of its mesh, from a copy of its files. */
-function trustOf(peer: PeerProcess): TrustView {
-  const directory = cleanup.temporaryDirectory();
-  for (const name of readdirSync(peer.dataDirectory).filter((file) => file.startsWith("trust.db"))) {
-    cpSync(join(peer.dataDirectory, name), join(directory, name));
-  }
-  const store = TrustStore.open(directory);
-  if (store === undefined) throw new Error(`${peer.name} belongs to no mesh`);
-  const trust = Trust.load({ clock: systemClock(), logger: silentLogger, store }, { buildDateMs: 0 });
-  trust.close();
-  return trust.view;
-}
-
-/** Everybody is at the same mesh secret, and who is gone has none of it. */
-function epochsOf(view: TrustView): Record<string, number> {
-  return Object.fromEntries([...view.meshSecrets].map(([node, { epoch }]) => [node, epoch]));
-}
-
-async function connectionsOf(peer: PeerProcess): Promise<string[]> {
-  return (await peer.mesh()).connections.map(({ node }) => node);
-}
-
-/** Waits until no peer has a node in its roster or a connection to it. @returns after how many ms */
-async function cutEverywhere(peers: readonly PeerProcess[], node: string, sinceMs: number): Promise<number> {
-  await Promise.all(
-    peers.map((peer) =>
-      waitFor(
-        `${peer.name} has cut it`,
-        async () =>
-          !(await connectionsOf(peer)).includes(node) && !(await peer.nodes()).some(({ id }) => id === node),
-        { withinMs: CUT_WITHIN_MS, everyMs: 20 },
-      ),
-    ),
-  );
-  return performance.now() - sinceMs;
-}
-
-/** Nothing that is secret of a mesh, nor who the node was. */
-function expectWiped(directory: string, former: string): void {
-  const names = readdirSync(directory);
-  expect(names).not.toContain("trust.db");
-  expect(names).not.toContain("documents");
-  expect(names).not.toContain("document-clocks");
-  for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue;
-    expect(readFileSync(join(entry.parentPath, entry.name)).includes(former), entry.name).toBe(false);
-  }
-}
-
 describe("a revoked peer", () => {
-  it("is cut everywhere within five seconds, with its sessions and tokens, and without a hand on the others", async () => {
-    const [first, second, victim] = await threePeers("revocation");
-    const peers = [first, second];
-    const node = await nodeOf(victim);
-    const { cookie } = await logIn(victim, first.access);
-    const { cookie: elsewhere } = await logIn(second, first.access);
-    const token = await makeApiToken(victim, first.access, { cookie });
-    const jwt = (await victim.request("/api/v1/session/jwt", { method: "POST", headers: { cookie } }))
-      .body as {
-      token: string;
-    };
-    const own = bearerOf(token);
-    // Not asked with the token itself: a node that does not know it yet would take this address for one that guesses.
-    await waitFor(
-      "the token is known on the others",
-      async () => {
-        const { items } = (await second.request("/api/v1/api-tokens?all=true")).body as {
-          items: ApiTokenView[];
-        };
-        return items.some((item) => item.node === node);
-      },
-      { withinMs: 5_000 },
-    );
-    for (const bearer of [own, bearerOf(jwt.token)]) expect(await statusWith(second, bearer)).toBe(200);
-    expect(await statusWith(victim, { cookie })).toBe(200);
-    const before = epochsOf(trustOf(first));
-
-    const sinceMs = performance.now();
-    await revoke(second, node);
-    const tookMs = await cutEverywhere(peers, node, sinceMs);
-    expect(tookMs).toBeLessThan(CUT_WITHIN_MS);
-    for (const peer of peers) {
-      expect(await statusWith(peer, own)).toBe(401);
-      expect(await statusWith(peer, bearerOf(jwt.token))).toBe(401);
-      // Who was logged in elsewhere notices nothing.
-      expect(await statusWith(peer, bearerOf(first.access.apiToken))).toBe(200);
-    }
-    expect(await statusWith(second, { cookie: elsewhere })).toBe(200);
-    const listed = (await first.request("/api/v1/api-tokens?all=true")).body as { items: ApiTokenView[] };
-    expect(listed.items.filter((item) => item.node === node && item.state === "valid")).toEqual([]);
-    // It was told, and has nothing left: it waits to be enrolled, as a node that nobody knows.
-    await waitFor("it belongs to nobody", async () => (await victim.session()).state === "unclaimed", {
-      withinMs: 15_000,
-    });
-    expect(await statusWith(victim, { cookie })).toBe(403);
-    expectWiped(victim.dataDirectory, node);
-
-    // A new secret, which all others have by themselves; they do not lose sight of each other.
-    const epoch = Math.max(...Object.values(before)) + 1;
-    await waitFor(
-      "both have the next mesh secret",
-      async () => peers.every((peer) => Object.values(epochsOf(trustOf(peer))).every((is) => is === epoch)),
-      { withinMs: 10_000, everyMs: 250 },
-    );
-    expect(Object.keys(epochsOf(trustOf(first))).sort()).toEqual(
-      [await nodeOf(first), await nodeOf(second)].sort(),
-    );
-    await allSee(peers, ["pi-a", "pi-b"], "alive", 5_000);
-    const { items } = (await first.request("/api/v1/events?type=cluster.node.failed")).body as EventPage;
-    expect(items.map(({ node: about }) => about)).not.toContain(await nodeOf(second));
-  });
-
   it("may be the one that the admin is logged in through: the admin is answered, and then it is gone", async () => {
-    const [first, second, third] = await threePeers("revocation-self");
+    const [first, second, third] = await threePeers(cleanup, "revocation-self");
     const node = await nodeOf(first);
     // The token of all other requests was made on it, and goes with it.
     const { cookie } = await logIn(second, first.access);
@@ -166,7 +54,7 @@ describe("a revoked peer", () => {
   });
 
   it("is refused by a member that was away, which learns of it before anything else when it is back", async () => {
-    const [first, away, victim] = await threePeers("revocation-away");
+    const [first, away, victim] = await threePeers(cleanup, "revocation-away");
     const node = await nodeOf(away);
     await Promise.all([away.kill("SIGKILL"), victim.kill("SIGKILL")]);
     const card = await readCard(cleanup, copyCard(cleanup, victim));
@@ -190,12 +78,12 @@ describe("a revoked peer", () => {
     expect(await connectionsOf(back)).not.toContain(card.node);
     for (let count = 0; count < 3; count++) expect(await rogue.connect()).toEqual(["unreachable"]);
     expect(rogue.stranger.network.status().connections).toEqual([]);
-    expect(epochsOf(trustOf(back))).not.toHaveProperty(card.node);
+    expect(epochsOf(trustOf(cleanup, back))).not.toHaveProperty(card.node);
     await allSee([first, back], ["pi-a", "pi-b"], "alive", 10_000);
   });
 
   it("hears of it also when it was not there at the moment when it was cut", async () => {
-    const [first, second, victim] = await threePeers("revocation-missed");
+    const [first, second, victim] = await threePeers(cleanup, "revocation-missed");
     const node = await nodeOf(victim);
     victim.signal("SIGSTOP");
     await revoke(second, node);
@@ -208,7 +96,7 @@ describe("a revoked peer", () => {
   });
 
   it("that was off, and comes back after a month with its old documents, gets nothing, tells nobody, and forgets its keys when it hears of it", async () => {
-    const [first, second, victim] = await threePeers("revocation-month");
+    const [first, second, victim] = await threePeers(cleanup, "revocation-month");
     const members = [first, second];
     const node = await nodeOf(victim);
     await victim.kill("SIGKILL");
@@ -256,7 +144,7 @@ describe("a revoked peer", () => {
 
 describe("a peer that leaves", () => {
   it("tells the others, keeps no key, and can be enrolled anew", async () => {
-    const [first, second, leaver] = await threePeers("leaving");
+    const [first, second, leaver] = await threePeers(cleanup, "leaving");
     const node = await nodeOf(leaver);
     const wrong = await leaver.send("POST", "/api/v1/mesh/leave", { password: "not-the-password" });
     expect(wrong.status).toBe(401);
@@ -286,7 +174,7 @@ describe("a peer that leaves", () => {
   });
 
   it("may be told so by anyone with access to the machine, with --leave, and ends then", async () => {
-    const [first, second, leaver] = await threePeers("leaving-console");
+    const [first, second, leaver] = await threePeers(cleanup, "leaving-console");
     const node = await nodeOf(leaver);
     expect(await leaver.kill("SIGTERM")).toBe(0);
     const leaving = cleanup.peer(

@@ -1,0 +1,78 @@
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { silentLogger, systemClock } from "@pi-controller/runtime";
+import type { ApiTokenView, EventPage, NodePage, SessionStatus } from "@pi-controller/schema";
+import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
+import { afterEach, describe, expect, it } from "vitest";
+import { createJoinToken, setupCodeIn } from "../../scripts/mesh-setup.ts";
+import { approve, asStranger, bearerOf, logIn, makeApiToken, nodeOf, revoke, statusWith } from "./acts.ts";
+import { atTime } from "./fake-time.ts";
+import { allSee, type Cleanup, joinByToken, type PeerProcess, startMesh } from "./peer-process.ts";
+import { copyCard, Rogue, readCard } from "./stolen-card.ts";
+import { waitFor } from "./wait.ts";
+
+/** How soon all members must have cut off a revoked node. */
+export const CUT_WITHIN_MS = 5_000;
+
+export async function threePeers(
+  cleanup: Cleanup,
+  meshName: string,
+): Promise<readonly [PeerProcess, PeerProcess, PeerProcess]> {
+  const [first, second, third] = await startMesh(cleanup, 3, { meshName });
+  if (first === undefined || second === undefined || third === undefined)
+    throw new Error("Three were started");
+  return [first, second, third];
+}
+
+/** Reads a peer's trust statements from a copy of its database. */
+export function trustOf(cleanup: Cleanup, peer: PeerProcess): TrustView {
+  const directory = cleanup.temporaryDirectory();
+  for (const name of readdirSync(peer.dataDirectory).filter((file) => file.startsWith("trust.db"))) {
+    cpSync(join(peer.dataDirectory, name), join(directory, name));
+  }
+  const store = TrustStore.open(directory);
+  if (store === undefined) throw new Error(`${peer.name} belongs to no mesh`);
+  const trust = Trust.load({ clock: systemClock(), logger: silentLogger, store }, { buildDateMs: 0 });
+  trust.close();
+  return trust.view;
+}
+
+/** The epoch of each member's mesh secret, by node. */
+export function epochsOf(view: TrustView): Record<string, number> {
+  return Object.fromEntries([...view.meshSecrets].map(([node, { epoch }]) => [node, epoch]));
+}
+
+export async function connectionsOf(peer: PeerProcess): Promise<string[]> {
+  return (await peer.mesh()).connections.map(({ node }) => node);
+}
+
+/** Waits until no peer has a node in its roster or a connection to it. @returns after how many ms */
+export async function cutEverywhere(
+  peers: readonly PeerProcess[],
+  node: string,
+  sinceMs: number,
+): Promise<number> {
+  await Promise.all(
+    peers.map((peer) =>
+      waitFor(
+        `${peer.name} has cut it`,
+        async () =>
+          !(await connectionsOf(peer)).includes(node) && !(await peer.nodes()).some(({ id }) => id === node),
+        { withinMs: CUT_WITHIN_MS, everyMs: 20 },
+      ),
+    ),
+  );
+  return performance.now() - sinceMs;
+}
+
+/** Checks that a data directory holds neither the mesh's secrets nor the node's former id. */
+export function expectWiped(directory: string, former: string): void {
+  const names = readdirSync(directory);
+  expect(names).not.toContain("trust.db");
+  expect(names).not.toContain("documents");
+  expect(names).not.toContain("document-clocks");
+  for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    expect(readFileSync(join(entry.parentPath, entry.name)).includes(former), entry.name).toBe(false);
+  }
+}

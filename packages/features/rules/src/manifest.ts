@@ -1,3 +1,12 @@
-import { defineManifest, writableByOperators } from "@pi-controller/schema";
+import { defineManifest, eventText, meshEvent, writableByOperators } from "@pi-controller/schema";
+import * as z from "zod";
 
-export const manifest = defineManifest({ name: "rules", resources: { rules: writableByOperators } });
+export const manifest = defineManifest({
+  name: "rules",
+  resources: { rules: writableByOperators },
+  events: {
+    "rules.rule.suspended": meshEvent({ name: z.string(), reason: z.string() }, ({ name, reason }) =>
+      eventText.bad(`suspended rule ${name}: ${reason}`),
+    ),
+  },
+});

@@ -1,1 +1,88 @@
-export {};
+import { deviceNameSchema } from "@pi-controller/device-model";
+import { procedure } from "@pi-controller/procedures/contract";
+import * as z from "zod";
+import { ruleSchema, ruleSpecSchema } from "./schemas.ts";
+
+export * from "./schemas.ts";
+
+const path = "/api/v1/rules";
+const byName = z.strictObject({ name: ruleSpecSchema.shape.name });
+const mayUpdate = { verb: "update", resource: "rules", name: "name" } as const;
+
+export const listRules = procedure({
+  name: "rules.list",
+  summary: "List the rules",
+  input: z.strictObject({
+    device: deviceNameSchema.optional().describe("Only rules that watch or set this device"),
+  }),
+  output: z.object({ items: z.array(ruleSchema) }),
+  right: { verb: "list", resource: "rules" },
+  http: { method: "GET", path },
+});
+
+export const getRule = procedure({
+  name: "rules.get",
+  summary: "Show a rule",
+  input: byName,
+  output: ruleSchema,
+  right: { verb: "get", resource: "rules", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}` },
+});
+
+export const createRule = procedure({
+  name: "rules.create",
+  summary: "Create a rule or a thermostat",
+  description:
+    "It runs on the node of its outputs, with your rights: you must be allowed to do everything that it does. Rules that " +
+    "would trigger each other in a circle are refused.",
+  input: ruleSpecSchema,
+  output: ruleSchema,
+  right: { verb: "create", resource: "rules" },
+  errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "POST", path, status: 201 },
+});
+
+export const updateRule = procedure({
+  name: "rules.update",
+  summary: "Replace a rule",
+  description: "Fields that you leave out get their defaults. From then on, the rule has your rights.",
+  input: ruleSpecSchema,
+  output: ruleSchema,
+  right: mayUpdate,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "PUT", path: `${path}/{name}` },
+});
+
+export const enableRule = procedure({
+  name: "rules.enable",
+  summary: "Enable a rule, or resume a suspended one",
+  description: "From then on, the rule has your rights.",
+  input: byName,
+  output: ruleSchema,
+  right: mayUpdate,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: `${path}/{name}/enable` },
+});
+
+export const disableRule = procedure({
+  name: "rules.disable",
+  summary: "Disable a rule",
+  description: "A thermostat switches its output off.",
+  input: byName,
+  output: ruleSchema,
+  right: mayUpdate,
+  errors: ["NOT_FOUND"],
+  http: { method: "POST", path: `${path}/{name}/disable` },
+});
+
+export const deleteRule = procedure({
+  name: "rules.delete",
+  summary: "Delete a rule",
+  description: "A thermostat switches its output off.",
+  input: byName,
+  output: z.null(),
+  right: { verb: "delete", resource: "rules", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "DELETE", path: `${path}/{name}` },
+});

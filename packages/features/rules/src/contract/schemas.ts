@@ -1,0 +1,141 @@
+import { channelNameSchema, deviceNameSchema } from "@pi-controller/device-model";
+import {
+  displayNameSchema,
+  dnsLabelSchema,
+  eventSchema,
+  nodeIdSchema,
+  timestampSchema,
+} from "@pi-controller/schema";
+import * as z from "zod";
+
+export const MAX_ACTIONS = 16;
+export const weekdays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
+export type Weekday = (typeof weekdays)[number];
+
+const WEEK_SECONDS = 7 * 86_400;
+const duration = z.number().min(0.01).max(WEEK_SECONDS);
+const durationOrZero = z.number().min(0).max(WEEK_SECONDS);
+
+export const ruleNameSchema = dnsLabelSchema;
+
+export const triggerSchema = z.discriminatedUnion("type", [
+  z.strictObject({
+    type: z.literal("change"),
+    device: deviceNameSchema,
+    to: z.enum(["on", "off"]).optional().describe("On also means pressed or closed; by default, any change"),
+    forSeconds: duration.optional().describe("How long it has to stay that way"),
+  }),
+  z.strictObject({
+    type: z.literal("reading"),
+    device: deviceNameSchema,
+    channel: channelNameSchema.optional().describe("By default, the device's first channel"),
+    above: z.number().optional(),
+    below: z.number().optional(),
+    hysteresis: z.number().min(0).default(0).describe("How far it has to go back before it can fire again"),
+    forSeconds: duration.optional().describe("How long it has to stay past the threshold"),
+  }),
+  z.strictObject({
+    type: z.literal("event"),
+    event: eventSchema.shape.type,
+    node: nodeIdSchema.optional().describe("Only events about this node"),
+    job: dnsLabelSchema.optional().describe("Only events about the job with this name"),
+  }),
+  z.strictObject({
+    type: z.literal("time"),
+    at: z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "must be a time of day such as 07:30"),
+    days: z.array(z.enum(weekdays)).min(1).max(7).optional().describe("By default, every day"),
+    timeZone: z.string().max(64).describe("An IANA time zone such as Europe/Berlin"),
+  }),
+]);
+export type Trigger = z.infer<typeof triggerSchema>;
+export type TriggerOf<Type extends Trigger["type"]> = Extract<Trigger, { type: Type }>;
+
+export const actionSchema = z.discriminatedUnion("type", [
+  z.strictObject({
+    type: z.literal("set"),
+    device: deviceNameSchema,
+    value: z.union([z.enum(["on", "off", "toggle"]), z.number()], "must be on, off, toggle or a number"),
+    forSeconds: duration.optional().describe("Switch it off again after this time"),
+  }),
+  z.strictObject({
+    type: z.literal("job"),
+    job: dnsLabelSchema.describe("A scheduled job; it may be paused"),
+  }),
+  z.strictObject({
+    type: z.literal("alert"),
+    title: z.string().trim().min(1).max(120),
+    text: z.string().max(500).optional(),
+    severity: z.enum(["info", "warning", "critical"]).default("warning"),
+  }),
+]);
+export type Action = z.infer<typeof actionSchema>;
+export type ActionOf<Type extends Action["type"]> = Extract<Action, { type: Type }>;
+
+export const thermostatSchema = z.strictObject({
+  sensor: deviceNameSchema,
+  channel: channelNameSchema
+    .optional()
+    .describe("By default temperature, or else the sensor's first channel"),
+  output: deviceNameSchema.describe("The switch of the heater or cooler"),
+  mode: z.enum(["heat", "cool"]).default("heat"),
+  target: z.number(),
+  hysteresis: z.number().positive().default(1).describe("The width of the band around the target"),
+  minOnSeconds: durationOrZero.default(60).describe("The shortest time on"),
+  minOffSeconds: durationOrZero.default(60).describe("The shortest time off"),
+  overrideSeconds: durationOrZero.default(1_800).describe("How long switching by hand overrides it"),
+});
+export type ThermostatSpec = z.infer<typeof thermostatSchema>;
+
+/** A rule as users write it. It has either `when` and `actions`, or `thermostat`. */
+export const ruleSpecSchema = z.strictObject({
+  name: ruleNameSchema.describe("The rule's name"),
+  displayName: displayNameSchema.optional().describe("A name for people"),
+  enabled: z.boolean().default(true).describe("Whether it runs"),
+  when: triggerSchema.optional().describe("The trigger: a change, reading, event or time"),
+  actions: z.array(actionSchema).min(1).max(MAX_ACTIONS).optional().describe("What the trigger sets off"),
+  thermostat: thermostatSchema.optional().describe("A thermostat, instead of a trigger and actions"),
+  onStale: z
+    .enum(["off", "on", "keep"])
+    .default("off")
+    .describe("What its outputs do when its input is stale or has failed"),
+  staleAfterSeconds: z
+    .number()
+    .min(1)
+    .max(WEEK_SECONDS)
+    .optional()
+    .describe("The age at which a sensor's reading is stale; by default three intervals and 10 seconds"),
+  node: nodeIdSchema.optional().describe("The node that runs a rule without outputs"),
+});
+export type RuleSpec = z.infer<typeof ruleSpecSchema>;
+export type RuleInput = z.input<typeof ruleSpecSchema>;
+
+export const ruleSchema = z.object({
+  ...ruleSpecSchema.shape,
+  runsOn: nodeIdSchema,
+  /** The user who last saved or enabled it, and whose rights it has. */
+  author: z.string().max(256),
+  updatedAt: timestampSchema,
+  /** `failing`: it runs, but has a problem. `suspended`: it does not run. `unknown`: its node does not answer. */
+  status: z.enum(["active", "disabled", "failing", "suspended", "unknown"]),
+  problem: z.string().max(1_000).nullable(),
+  /** What it is doing or waiting for, such as "Heating". */
+  activity: z.string().max(300).nullable(),
+  lastFiredAt: timestampSchema.nullable(),
+});
+export type Rule = z.infer<typeof ruleSchema>;
+
+/** The part of a rule that `rules.create` and `rules.update` accept. */
+export function specOf(rule: Rule): RuleSpec {
+  return z.object(ruleSpecSchema.shape).parse(rule);
+}
+
+/** The name of the device that a rule watches. */
+export function inputOf({ thermostat, when }: RuleSpec): string | undefined {
+  return thermostat?.sensor ?? (when !== undefined && "device" in when ? when.device : undefined);
+}
+
+/** The names of the devices that a rule sets, each once. */
+export function outputsOf({ actions = [], thermostat }: RuleSpec): string[] {
+  if (thermostat !== undefined) return [thermostat.output];
+  return [...new Set(actions.flatMap((action) => (action.type === "set" ? [action.device] : [])))];
+}

@@ -1,33 +1,16 @@
 // The limit includes hashing the admin's password and syncing to disk, so this file runs alone.
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { silentLogger, systemClock } from "@pi-controller/runtime";
-import type { ApiTokenView, EventPage, NodePage, SessionStatus } from "@pi-controller/schema";
-import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
+import type { ApiTokenView, EventPage } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
-import { createJoinToken, setupCodeIn } from "../../scripts/mesh-setup.ts";
-import {
-  approve,
-  asStranger,
-  bearerOf,
-  logIn,
-  makeApiToken,
-  nodeOf,
-  revoke,
-  statusWith,
-} from "../support/acts.ts";
-import { atTime } from "../support/fake-time.ts";
-import { allSee, Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { bearerOf, logIn, makeApiToken, nodeOf, revoke, statusWith } from "../support/acts.ts";
+import { allSee, Cleanup } from "../support/peer-process.ts";
 import {
   CUT_WITHIN_MS,
-  connectionsOf,
   cutEverywhere,
   epochsOf,
   expectWiped,
   threePeers,
   trustOf,
 } from "../support/revocations.ts";
-import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();

@@ -1,8 +1,6 @@
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { silentLogger, systemClock } from "@pi-controller/runtime";
-import type { ApiTokenView, EventPage, NodePage, SessionStatus } from "@pi-controller/schema";
-import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
+import type { NodePage, SessionStatus } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { createJoinToken, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import {
@@ -18,7 +16,6 @@ import {
 import { atTime } from "../support/fake-time.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
 import {
-  CUT_WITHIN_MS,
   connectionsOf,
   cutEverywhere,
   epochsOf,

@@ -1,14 +1,9 @@
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
-import type { ApiTokenView, EventPage, NodePage, SessionStatus } from "@pi-controller/schema";
 import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
-import { afterEach, describe, expect, it } from "vitest";
-import { createJoinToken, setupCodeIn } from "../../scripts/mesh-setup.ts";
-import { approve, asStranger, bearerOf, logIn, makeApiToken, nodeOf, revoke, statusWith } from "./acts.ts";
-import { atTime } from "./fake-time.ts";
-import { allSee, type Cleanup, joinByToken, type PeerProcess, startMesh } from "./peer-process.ts";
-import { copyCard, Rogue, readCard } from "./stolen-card.ts";
+import { expect, it } from "vitest";
+import { type Cleanup, type PeerProcess, startMesh } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
 /** How soon all members must have cut off a revoked node. */

@@ -2,7 +2,7 @@ import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
-import { expect, it } from "vitest";
+import { expect } from "vitest";
 import { type Cleanup, type PeerProcess, startMesh } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 

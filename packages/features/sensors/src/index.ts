@@ -1,1 +1,2 @@
-export {};
+export { type SensorsFeature, sensorsFeature } from "./feature.ts";
+export type { SensorsPorts } from "./ports.ts";

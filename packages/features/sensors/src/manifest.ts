@@ -1,3 +1,3 @@
-import { defineManifest, readableByAll } from "@pi-controller/schema";
+import { defineManifest, writableByOperators } from "@pi-controller/schema";
 
-export const manifest = defineManifest({ name: "sensors", resources: { sensors: readableByAll } });
+export const manifest = defineManifest({ name: "sensors", resources: { sensors: writableByOperators } });

@@ -1,0 +1,60 @@
+import type { Sensors } from "@pi-controller/device-model";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import { implement } from "@pi-controller/procedures";
+import { listChips, scanSensors } from "./contract/index.ts";
+import type { SensorDriver } from "./driver.ts";
+import type { SensorsPorts } from "./ports.ts";
+
+export type SensorsContext = Pick<
+  FeatureContext,
+  "clock" | "isSimulated" | "logger" | "random" | "rootClient"
+>;
+
+export interface SensorsOptions {
+  /** The path of the file that sets the values of simulated sensors. */
+  readonly simulationFile: string;
+}
+
+export interface SensorsFeature extends Feature {
+  readonly sensors: Sensors;
+}
+
+/** This node's sensor chips. Their code is loaded when the first one is used. */
+export function sensorsFeature(
+  context: SensorsContext,
+  ports: SensorsPorts,
+  options: SensorsOptions,
+): SensorsFeature {
+  const service = new LazyService("sensors", async () => {
+    const { NodeSensors } = await import("./node-sensors.ts");
+    return new NodeSensors(await createDriver(context, ports, options), context.logger);
+  });
+  return {
+    // Devices open their sensors while they start, which may be before the ordinary services do.
+    earlyServices: [service],
+    sensors: {
+      describe: async (source) => (await service.load()).describe(source),
+      open: async (source) => (await service.load()).open(source),
+    },
+    procedures: [
+      implement(listChips, async () => {
+        const [{ chipOf }, { chipRows }] = await Promise.all([
+          import("./chips/describe.ts"),
+          import("./chips/table.ts"),
+        ]);
+        return { items: chipRows.map(chipOf) };
+      }),
+      implement(scanSensors, async ({ oneWireGpio }, call) => (await service.load()).scan(oneWireGpio, call)),
+    ],
+  };
+}
+
+async function createDriver(
+  context: SensorsContext,
+  ports: SensorsPorts,
+  { simulationFile }: SensorsOptions,
+): Promise<SensorDriver> {
+  const { simulatedDriver } = await import("./simulated/simulated-driver.ts");
+  return simulatedDriver(context.clock, simulationFile);
+}

@@ -3,7 +3,7 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
-import { errorCode } from "@pi-controller/runtime";
+import { errorCode, trustedAuthorities } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { RequestBody } from "./request-body.ts";
 import { defaultRegion, type S3Address } from "./s3-address.ts";
@@ -17,7 +17,6 @@ import {
   s3ErrorCode,
 } from "./s3-errors.ts";
 import { type S3Credentials, signedHeaders, uriEncode } from "./signature.ts";
-import { trustedAuthorities } from "./trusted-authorities.ts";
 
 /** How long a connection may be idle. Shorter than `pictl` waits, so that a user sees the cause. */
 const IDLE_MS = 25_000;

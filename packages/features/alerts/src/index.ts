@@ -1,1 +1,1 @@
-export {};
+export type { AlertSender } from "./ports.ts";

@@ -1,1 +1,3 @@
-export {};
+export * from "./alert.ts";
+export * from "./channel.ts";
+export * from "./procedures.ts";

@@ -1,0 +1,110 @@
+import { dnsLabelSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { TOPICS, topicSchema } from "./alert.ts";
+
+export const MAX_CHANNELS = 16;
+export const DEFAULT_DELAY_SECONDS = 60;
+export const MIN_SECRET_CHARACTERS = 16;
+
+export const channelNameSchema = dnsLabelSchema;
+export const channelKindSchema = z.enum(["ntfy", "webhook", "email"], "must be ntfy, webhook or email");
+export type ChannelKind = z.infer<typeof channelKindSchema>;
+
+const line = (what: string, max: number) =>
+  z
+    .string()
+    .min(1, `must be ${what}`)
+    .max(max, `must be ${what} of at most ${max} characters`)
+    .regex(/^[^\r\n\0]*$/, `must be ${what} on one line`);
+
+const emailSchema = z
+  .string()
+  .max(254, "must be an email address of at most 254 characters")
+  .regex(z.regexes.html5Email, "must be an email address such as ada@example.org");
+
+const PORT = "must be a port from 1 to 65535";
+const DELAY = "must be a whole number of seconds from 0 to 3600";
+
+/** Where a channel sends to. The kind decides which fields it takes. No call returns them, except `to`. */
+export const destinationFieldsSchema = z.strictObject({
+  url: line("a URL", 2_048)
+    .optional()
+    .describe("For ntfy, the topic's URL, as in https://ntfy.example.org/TOPIC; for a webhook, its URL"),
+  accessToken: line("a token", 512)
+    .regex(/^[!-~]*$/, "must be a token of ASCII characters without spaces")
+    .optional()
+    .describe("For ntfy, the access token of a protected topic"),
+  signingSecret: line("a secret", 512)
+    .min(MIN_SECRET_CHARACTERS, `must have at least ${MIN_SECRET_CHARACTERS} characters`)
+    .optional()
+    .describe("For a webhook, the key of its HMAC signature"),
+  host: z
+    .string()
+    .regex(
+      /^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i,
+      "must be a host name or IP address, without a port",
+    )
+    .optional()
+    .describe("For email, the SMTP server"),
+  port: z
+    .int(PORT)
+    .min(1, PORT)
+    .max(65_535, PORT)
+    .optional()
+    .describe("The SMTP server's port; by default 587 for starttls, 465 for tls and 25 for none"),
+  security: z
+    .enum(["starttls", "tls", "none"], "must be starttls, tls or none")
+    .optional()
+    .describe("How the SMTP connection is encrypted; by default tls on port 465, and otherwise starttls"),
+  smtpUser: line("a user name", 254).optional().describe("The user name at the SMTP server"),
+  smtpPassword: line("a password", 512).optional().describe("The password at the SMTP server"),
+  from: emailSchema.optional().describe("The sender's email address"),
+  to: z
+    .array(emailSchema)
+    .min(1, "must have at least one address")
+    .max(10, "must have at most 10 addresses")
+    .optional()
+    .describe("The recipients' email addresses"),
+});
+export type DestinationFields = z.infer<typeof destinationFieldsSchema>;
+
+export const channelOptionsSchema = z.object({
+  topics: z
+    .array(topicSchema)
+    .min(1, "must have at least one topic")
+    .max(TOPICS.length)
+    .describe("What the channel reports; by default everything"),
+  delaySeconds: z
+    .int(DELAY)
+    .min(0, DELAY)
+    .max(3_600, DELAY)
+    .describe("How long a problem must last before it is reported; 60 by default"),
+  paused: z.boolean().describe("Report nothing until this is turned off again"),
+});
+export type ChannelOptions = z.infer<typeof channelOptionsSchema>;
+
+export const channelViewSchema = z.object({
+  name: channelNameSchema,
+  kind: channelKindSchema,
+  ...channelOptionsSchema.shape,
+  /** Empty unless the kind is `email`. */
+  to: z.array(z.string()),
+  /** `untested`: nothing has been sent yet. */
+  state: z.enum(["ok", "untested", "failing", "paused"]),
+  /** Why it is failing. */
+  problem: z.string().nullable(),
+  /** The number of alerts that have not been delivered yet. */
+  waiting: z.int().nonnegative(),
+  deliveredAt: timestampSchema.nullable(),
+  /** The nodes that have its secret, in the order in which they take over. */
+  senders: z.array(z.object({ node: nodeIdSchema, name: z.string(), isAlive: z.boolean() })),
+});
+export type ChannelView = z.infer<typeof channelViewSchema>;
+
+export const testResultSchema = z.object({
+  /** The name of the node that sent the test. */
+  sender: z.string(),
+  /** Null if the receiver accepted the message. */
+  problem: z.string().nullable(),
+});
+export type TestResult = z.infer<typeof testResultSchema>;

@@ -24,7 +24,7 @@ export function nameProblem(text: string, { schema, taken }: NameRules, typing: 
 }
 
 /** Turns "Küche Pi" into "kuche-pi". */
-function slugOf(text: string): string {
+export function slugOf(text: string): string {
   return text
     .normalize("NFKD")
     .replace(/\p{M}/gu, "")

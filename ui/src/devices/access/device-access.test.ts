@@ -1,0 +1,24 @@
+import type { Rule } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { type DeviceAccess, roleNameFor, rulesFor, splitDeviceAccess } from "./device-access.ts";
+
+const other: Rule = { verbs: ["list"], resources: ["nodes"] };
+
+describe("a role's device access", () => {
+  it.each<DeviceAccess>([
+    { scope: "none", names: [] },
+    { scope: "all", names: [] },
+    { scope: "chosen", names: Array.from({ length: 200 }, (_, index) => `lamp-${index}`) },
+  ])("is found again among its other rules: $scope", (access) => {
+    expect(splitDeviceAccess([other, ...rulesFor(access)])).toEqual({ access, others: [other] });
+  });
+
+  it("leaves rules alone that allow less, so that saving grants nothing new", () => {
+    const rules: Rule[] = [{ verbs: ["update"], resources: ["device-controls"], names: ["pump"] }];
+    expect(splitDeviceAccess(rules)).toEqual({ access: { scope: "none", names: [] }, others: rules });
+  });
+
+  it("never replaces an existing role", () => {
+    expect(roleNameFor("ann.b", ["devices-ann-b"])).toBe("devices-ann-b-2");
+  });
+});

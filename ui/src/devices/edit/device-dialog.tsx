@@ -1,0 +1,100 @@
+import { createDevice, deviceSettingsSchema, updateDevice } from "@pi-controller/devices/contract";
+import { type NodeId, parseInput } from "@pi-controller/schema";
+import { useClient } from "../../context.ts";
+import { FormDialog } from "../../forms/form.tsx";
+import { navigate } from "../../route/location.ts";
+import type { ListedDevice } from "../live/device-store.ts";
+import { useDeviceStore } from "../live/use-devices.ts";
+import { devicePath } from "../paths.ts";
+import { connectionOf } from "../wiring/connection.ts";
+import { WiringDiagram } from "../wiring/wiring-diagram.tsx";
+import { settingsOf } from "./draft.ts";
+import { HardwareFields } from "./hardware-fields.tsx";
+import { KindChoice } from "./kind-choice.tsx";
+import { NameFields } from "./name-fields.tsx";
+import { OptionFields } from "./option-fields.tsx";
+import { optionsOf } from "./options.ts";
+import { type DeviceDraft, useDeviceDraft } from "./use-device-draft.ts";
+import "./edit.css";
+
+interface Properties {
+  /** The device to edit. Without one, the dialog adds a device. */
+  readonly device?: ListedDevice;
+  /** The node that a new device starts with. */
+  readonly node?: NodeId | undefined;
+  readonly onClose: () => void;
+}
+
+export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
+  const client = useClient();
+  const store = useDeviceStore();
+  const draft = useDeviceDraft(device, firstNode);
+  const { kind, node, values } = draft;
+  const input = { name: draft.name.trim(), node, ...settingsOf(kind, values) };
+  const add = async (): Promise<void> => {
+    const added = await client.call(createDevice, parseInput(createDevice.input, input, "device"));
+    store.include(added);
+    // That is where the user can try the wiring.
+    navigate(devicePath(added.name));
+  };
+  const save = async ({ settings: { chip, calibration } }: ListedDevice): Promise<void> => {
+    // A calibration belongs to its chip.
+    const kept = calibration !== undefined && chip === values.chip ? { calibration } : {};
+    await client.call(
+      updateDevice,
+      parseInput(updateDevice.input, { ...input, ...kept, replace: true }, "device"),
+    );
+    onClose();
+  };
+  return (
+    <FormDialog
+      title={device === undefined ? "Add device" : `Edit ${device.displayName}`}
+      action={device === undefined ? "Add" : "Save"}
+      busyText="Saving…"
+      wide
+      onSubmit={() => (device === undefined ? add() : save(device))}
+      onClose={onClose}
+    >
+      {device === undefined && <KindChoice value={kind} onChange={draft.setKind} />}
+      <div class="device-form">
+        <div class="stack">
+          <NameFields draft={draft} isNew={device === undefined} />
+          <HardwareFields draft={draft} />
+        </div>
+        <div class="device-form-drawing">
+          <Drawing draft={draft} />
+        </div>
+        <div class="stack">
+          <OptionFields
+            key={kind}
+            options={optionsOf(kind, values.pull)}
+            values={values}
+            onChange={draft.change}
+          />
+        </div>
+      </div>
+    </FormDialog>
+  );
+}
+
+function Drawing({
+  draft: { kind, values, chip, hardware, pinChoice, change },
+}: {
+  readonly draft: DeviceDraft;
+}) {
+  const { gpio, pull, bus, chipSelect } = values;
+  // A bus that is still being typed is left to its default.
+  const wiring = deviceSettingsSchema.safeParse(settingsOf(kind, { gpio, pull, bus, chipSelect })).data ?? {
+    kind,
+  };
+  if (hardware.pins === null) return null;
+  const { header } = hardware.pins;
+  return (
+    <WiringDiagram
+      header={header}
+      connection={connectionOf(header, wiring, chip)}
+      choosable={pinChoice?.gpios ?? []}
+      onChoose={(chosen) => change({ gpio: String(chosen) })}
+    />
+  );
+}

@@ -1,0 +1,37 @@
+import type { DeviceSettings } from "@pi-controller/devices/contract";
+import { describe, expect, it } from "vitest";
+import { derivedName, onChip, settingsOf, valuesOf } from "./draft.ts";
+
+describe("a device's draft", () => {
+  it.each<DeviceSettings>([
+    { kind: "switch", displayName: "42", room: "1", gpio: 0, activeLow: false, afterRestart: "last" },
+    { kind: "counter", gpio: 5, unit: "10", unitsPerPulse: 0.001, pull: "none", ratePer: "hour" },
+    { kind: "sensor", chip: "ina219", bus: 1, address: 0x40, shuntOhms: 0.01 },
+  ])("returns settings unchanged: %j", (settings) => {
+    expect(settingsOf(settings.kind, valuesOf(settings))).toEqual(settings);
+  });
+
+  it.each([
+    ["0,5", 0.5],
+    ["0,001", 0.001],
+    ["1,000", "1,000"],
+    ["soon", "soon"],
+  ])("reads the number %j as %j", (text, maxOnSeconds) => {
+    expect(settingsOf("switch", { maxOnSeconds: text })).toEqual({ kind: "switch", maxOnSeconds });
+  });
+
+  it("drops the location of the previous chip", () => {
+    const values = { room: "Hall", chip: "bme280", address: "119", ...onChip({ chip: "dht22" }) };
+    expect(settingsOf("sensor", values)).toEqual({ kind: "sensor", room: "Hall", chip: "dht22" });
+  });
+
+  it.each([
+    ["Garden pump", "", "garden-pump"],
+    ["Lamp", "Küche", "kuche-lamp"],
+    ["Lamp", "Hall", "lamp-2"],
+    ["温室", "", "switch"],
+    ["", "Hall", ""],
+  ])("names %j in room %j %j", (displayName, room, name) => {
+    expect(derivedName("switch", { displayName, room }, ["lamp", "hall-lamp"])).toBe(name);
+  });
+});

@@ -1,0 +1,61 @@
+import { type DeviceKind, type SensorSource, sensorSourceSchema } from "@pi-controller/device-model";
+import { type DeviceSettings, type SettingName, settingsOfKind } from "@pi-controller/devices/contract";
+import { slugOf } from "../../forms/name-problem.ts";
+import { typedNumber } from "./typed-number.ts";
+
+/** Settings as they are typed. A missing or empty one is left to its default. */
+export type Values = { readonly [Name in SettingName]?: string | undefined };
+
+const TEXT_SETTINGS: readonly SettingName[] = [
+  "displayName",
+  "room",
+  "chip",
+  "serial",
+  "unit",
+  "afterRestart",
+  "pull",
+  "ratePer",
+];
+const MAX_NAME_LENGTH = 63;
+
+export function valuesOf({ kind: _kind, calibration: _calibration, ...settings }: DeviceSettings): Values {
+  return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]));
+}
+
+/** The change to a sensor's chip and location. It clears the settings of the previous chip. */
+export function onChip(source: SensorSource): Values {
+  return Object.fromEntries(
+    sensorSourceSchema.keyof().options.map((name) => [name, source[name]?.toString()]),
+  );
+}
+
+/** The settings that apply to the kind, not validated yet: text that should be a number stays text. */
+export function settingsOf(kind: DeviceKind, values: Values): Readonly<Record<string, unknown>> {
+  const entries = settingsOfKind[kind].flatMap((name) => {
+    const text = values[name]?.trim() ?? "";
+    return text === "" ? [] : [[name, parsed(name, text)] as const];
+  });
+  return { ...Object.fromEntries(entries), kind };
+}
+
+function parsed(name: SettingName, text: string): unknown {
+  if (name === "activeLow") return text === "true";
+  return TEXT_SETTINGS.includes(name) ? text : typedNumber(text);
+}
+
+/** A name that is not taken, such as `garden-pump` for "Garden pump". A second "Lamp" gets its room or a number. */
+export function derivedName(
+  kind: DeviceKind,
+  { displayName = "", room = "" }: Values,
+  taken: readonly string[],
+): string {
+  if (displayName.trim() === "") return "";
+  // Names in other scripts leave nothing to derive from.
+  const base = slugOf(displayName) || kind;
+  const shorten = (text: string, suffix = ""): string =>
+    slugOf(slugOf(text).slice(0, MAX_NAME_LENGTH - suffix.length)) + suffix;
+  let name = [shorten(base), shorten(`${room} ${base}`)].find((each) => !taken.includes(each));
+  for (let number = 2; name === undefined || taken.includes(name); number++)
+    name = shorten(base, `-${number}`);
+  return name;
+}

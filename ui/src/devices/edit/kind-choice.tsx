@@ -1,0 +1,38 @@
+import { type DeviceKind, deviceKindSchema } from "@pi-controller/device-model";
+import { useId } from "preact/hooks";
+import { kindNames } from "../texts.ts";
+import { DeviceIcon } from "../tiles/device-icon.tsx";
+
+const examples: Readonly<Record<DeviceKind, string>> = {
+  switch: "A relay, pump, valve or lamp that is on or off.",
+  dimmer: "An LED strip or a fan, from 0 to 100 %.",
+  servo: "A small motor that turns to an angle.",
+  contact: "A door, window or float switch, or a motion detector.",
+  button: "A push button or a doorbell.",
+  counter: "A water, gas or energy meter, or a rain gauge.",
+  sensor: "Temperature, humidity, pressure, light, current or voltage.",
+};
+
+interface Properties {
+  readonly value: DeviceKind;
+  readonly onChange: (kind: DeviceKind) => void;
+}
+
+export function KindChoice({ value, onChange }: Properties) {
+  const group = useId();
+  return (
+    <fieldset>
+      <legend>Kind</legend>
+      <div class="kind-choice">
+        {deviceKindSchema.options.map((kind) => (
+          <label key={kind}>
+            <input type="radio" name={group} checked={kind === value} onChange={() => onChange(kind)} />
+            <DeviceIcon kind={kind} look="idle" />
+            {kindNames[kind]}
+          </label>
+        ))}
+      </div>
+      <p class="hint">{examples[value]}</p>
+    </fieldset>
+  );
+}

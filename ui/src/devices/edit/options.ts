@@ -1,0 +1,140 @@
+import type { DeviceKind } from "@pi-controller/device-model";
+import {
+  settingDefaults as defaults,
+  isOutput,
+  type SettingName,
+  settingsOfKind,
+} from "@pi-controller/devices/contract";
+
+/** A setting as forms and pages present it. Values are text, as in the form's draft. */
+export interface Option {
+  readonly setting: SettingName;
+  readonly label: string;
+  /** What applies if the setting is left out; empty if nothing does. */
+  readonly fallback: string;
+  readonly unit?: string;
+  readonly hint?: string;
+  readonly choices?: readonly (readonly [value: string, label: string])[];
+  /** Most users can leave it alone. */
+  readonly advanced?: boolean;
+}
+
+/**
+ * The options of a kind of device, apart from its names and wiring.
+ *
+ * @param pull an input's pull resistor, which decides its default polarity
+ */
+export function optionsOf(kind: DeviceKind, pull: string | undefined): readonly Option[] {
+  const all = isOutput(kind)
+    ? outputOptions(kind)
+    : kind === "sensor"
+      ? [interval(kind)]
+      : inputOptions(kind, pull);
+  return all.filter(({ setting }) => settingsOfKind[kind].includes(setting));
+}
+
+function outputOptions(kind: DeviceKind): readonly Option[] {
+  const isServo = kind === "servo";
+  return [
+    {
+      setting: "afterRestart",
+      label: "After a restart",
+      fallback: defaults.afterRestart,
+      choices: [
+        ["off", isServo ? "At 0°" : "Off"],
+        ["on", isServo ? "At its largest angle" : "On"],
+        ["last", "As it was before"],
+      ],
+    },
+    {
+      setting: "activeLow",
+      label: "On means",
+      fallback: "false",
+      hint: "Many relay boards are active-low.",
+      choices: [
+        ["false", "Pin high"],
+        ["true", "Pin low (active-low)"],
+      ],
+    },
+    {
+      setting: "maxOnSeconds",
+      label: "Longest time on",
+      unit: "s",
+      fallback: "",
+      hint: "It turns itself off after this time.",
+    },
+    {
+      setting: "pulseMs",
+      label: "Momentary pulse",
+      unit: "ms",
+      fallback: "",
+      hint: "For a garage door or a door opener.",
+    },
+    advanced("frequencyHz", "PWM frequency", defaults.frequencyHz, "Hz"),
+    advanced("maxAngle", "Largest angle", defaults.maxAngle, "°"),
+    advanced("minPulseMicroseconds", "Shortest pulse", defaults.minPulseMicroseconds, "µs"),
+    advanced("maxPulseMicroseconds", "Longest pulse", defaults.maxPulseMicroseconds, "µs"),
+    advanced("powerMilliwatts", "Power from the board", "", "mW"),
+  ];
+}
+
+const activeLabels = { contact: "Closed means", button: "Pressed means", counter: "A pulse means" } as const;
+
+function inputOptions(kind: keyof typeof activeLabels, pull: string | undefined): readonly Option[] {
+  return [
+    { setting: "unit", label: "Unit", fallback: "", hint: "Such as L or kWh." },
+    { setting: "unitsPerPulse", label: "Units per pulse", fallback: String(defaults.unitsPerPulse) },
+    {
+      setting: "pull",
+      label: "Pull resistor",
+      fallback: defaults.pull,
+      choices: [
+        ["up", "Pull-up: wired to ground"],
+        ["down", "Pull-down: wired to 3.3 V"],
+        ["none", "None"],
+      ],
+    },
+    {
+      setting: "activeLow",
+      label: activeLabels[kind],
+      fallback: String(pull !== "down"),
+      choices: [
+        ["true", "Pin low"],
+        ["false", "Pin high"],
+      ],
+    },
+    advanced("debounceMs", "Debounce time", defaults.debounceMs[kind], "ms"),
+    advanced("startCount", "Starting count", 0),
+    {
+      ...advanced("ratePer", "Rate", defaults.ratePer),
+      choices: [
+        ["second", "Per second"],
+        ["minute", "Per minute"],
+        ["hour", "Per hour"],
+      ],
+    },
+    { ...interval("counter"), advanced: true },
+  ];
+}
+
+function interval(kind: keyof typeof defaults.intervalSeconds): Option {
+  return {
+    setting: "intervalSeconds",
+    label: "Reading interval",
+    unit: "s",
+    fallback: String(defaults.intervalSeconds[kind]),
+  };
+}
+
+function advanced(setting: SettingName, label: string, fallback: number | string, unit?: string): Option {
+  return { setting, label, fallback: String(fallback), advanced: true, ...(unit !== undefined && { unit }) };
+}
+
+/** An option's effective value for people, such as `30 s`; empty if it has none. */
+export function optionText({ fallback, choices, unit }: Option, given: string | undefined): string {
+  const value = given ?? fallback;
+  if (value === "") return "";
+  return (
+    choices?.find(([choice]) => choice === value)?.[1] ?? (unit === undefined ? value : `${value} ${unit}`)
+  );
+}

@@ -1,0 +1,45 @@
+import type { DeviceKind } from "@pi-controller/device-model";
+import type { NodeGpio } from "@pi-controller/pins/contract";
+import type { Chip } from "@pi-controller/sensors/contract";
+import { freePins, needsPwm, suggestedPin } from "../wiring/free-pins.ts";
+
+export interface PinChoice {
+  readonly gpios: readonly number[];
+  readonly choices: readonly (readonly [value: string, label: string])[];
+  /** The GPIO as text; empty for none. */
+  readonly value: string;
+}
+
+interface Situation {
+  readonly kind: DeviceKind;
+  readonly chip: Chip | undefined;
+  /** What the user chose; undefined takes the suggestion. */
+  readonly chosen: string | undefined;
+  /** The pin that the device has now on this node. */
+  readonly own: number | undefined;
+  /** The pins of this node's 1-Wire sensors, which any number of them can share. */
+  readonly oneWire: readonly number[];
+}
+
+/** The pins to offer. A chosen pin that is not among them, as after a change of node, gives way to the suggestion. */
+export function pinChoiceOf(
+  pins: Pick<NodeGpio, "header" | "pwm">,
+  { kind, chip, chosen, own, oneWire }: Situation,
+): PinChoice {
+  const isOneWire = chip?.connection === "1-wire";
+  const offered = freePins(pins, kind, [...(own === undefined ? [] : [own]), ...(isOneWire ? oneWire : [])]);
+  const gpios = offered.map(({ gpio }) => gpio);
+  const isHardwarePwm = (gpio: number) =>
+    pins.pwm.some((pwm) => pwm.gpio === gpio && pwm.method === "hardware");
+  const choices = offered.map(({ gpio, position }): readonly [string, string] => {
+    const note = needsPwm(kind) && isHardwarePwm(gpio) ? ", hardware PWM" : "";
+    return [String(gpio), `GPIO${gpio} (pin ${position}${note})`];
+  });
+  if (isOneWire) choices.push(["", "Any active 1-Wire bus"]);
+  const usual = isOneWire
+    ? [...oneWire, chip.defaults.gpio].find((gpio) => gpios.includes(gpio ?? -1))
+    : undefined;
+  const value =
+    choices.find(([choice]) => choice === chosen)?.[0] ?? String(usual ?? suggestedPin(pins, kind) ?? "");
+  return { gpios, choices, value };
+}

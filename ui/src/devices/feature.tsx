@@ -1,0 +1,35 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+import { DEVICES_PATH } from "./paths.ts";
+import { maySeeDevices, WATCHING } from "./rights.ts";
+
+const DevicesPage = lazyPage(async () => (await import("./devices-page.tsx")).DevicesPage);
+const DevicePage = lazyPage(async () => (await import("./page/device-page.tsx")).DevicePage);
+const DevicesSection = lazyPage(async () => (await import("./overview-parts.tsx")).DevicesSection);
+const DeviceAttention = lazyPage(async () => (await import("./overview-parts.tsx")).DeviceAttention, null);
+const NodeDevicesPanel = lazyPage(
+  async () => (await import("./node-devices-panel.tsx")).NodeDevicesPanel,
+  null,
+);
+
+export const feature: UiFeature = {
+  page: {
+    title: "Devices",
+    group: "home",
+    order: 10,
+    needs: WATCHING,
+    routes: [
+      { path: DEVICES_PATH, render: () => <DevicesPage /> },
+      { path: `${DEVICES_PATH}/:id`, render: (name) => <DevicePage key={name} name={name} /> },
+    ],
+  },
+  attention: [{ order: 20, when: maySeeDevices, component: DeviceAttention }],
+  overviewSections: [{ order: 10, when: maySeeDevices, component: DevicesSection }],
+  nodePanels: [
+    {
+      order: 15,
+      when: (context) => context.node.kind === "peer" && maySeeDevices(context),
+      component: NodeDevicesPanel,
+    },
+  ],
+};

@@ -1,0 +1,96 @@
+import type { Client, ProcedureStreamHandlers } from "@pi-controller/client";
+import type { DeviceState } from "@pi-controller/device-model";
+import type { DeviceChange } from "@pi-controller/devices/contract";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { device } from "../devices.fixture.ts";
+import { DeviceStore } from "./device-store.ts";
+
+const on: DeviceState = { status: "ok", values: { on: 1 } };
+const off: DeviceState = { status: "ok", values: { on: 0 } };
+
+function start() {
+  const streams: (ProcedureStreamHandlers<DeviceChange> & { open: boolean })[] = [];
+  const timers = new Set<() => void>();
+  const answer = Promise.withResolvers<DeviceState>();
+  const tab = { visible: true, changed: () => {} };
+  const follow = (_definition: unknown, _query: unknown, handlers: ProcedureStreamHandlers<DeviceChange>) => {
+    const stream = { ...handlers, open: true };
+    streams.push(stream);
+    return { close: () => Object.assign(stream, { open: false }) };
+  };
+  const store = new DeviceStore({
+    client: { follow, call: () => answer.promise } as unknown as Client,
+    clock: {
+      setTimer(callback) {
+        timers.add(callback);
+        return { cancel: () => void timers.delete(callback) };
+      },
+    },
+    visibility: {
+      visible: () => tab.visible,
+      onChange(changed) {
+        tab.changed = changed;
+        return () => {};
+      },
+    },
+  });
+  const release = store.retain();
+  const send = (change: DeviceChange, coalesced = 0) => streams.at(-1)?.onChanges([change], coalesced);
+  send({ devices: [device("pump")], states: {} });
+  return { store, streams, timers, answer, tab, release, send };
+}
+
+describe("DeviceStore", () => {
+  it("shares one stream, and closes it a while after its last user has gone", () => {
+    const { store, streams, timers, release } = start();
+    release();
+    const releases = [store.retain(), store.retain()];
+    expect(timers.size).toBe(0);
+    for (const each of releases) each();
+    expect(streams.map(({ open }) => open)).toEqual([true]);
+    for (const timer of timers) timer();
+    expect(streams.map(({ open }) => open)).toEqual([false]);
+  });
+
+  it("knows no state from a lost connection until the next list", () => {
+    const { store, streams, send } = start();
+    streams[0]?.onStatus?.({ state: "waiting", retryInMs: 1, error: new MeshError("UNAVAILABLE", "Gone") });
+    expect([store.stateOf("pump"), store.problem.value]).toEqual([{ status: "unknown", values: {} }, "Gone"]);
+    send({ devices: [device("pump", { state: on })], states: {} });
+    expect([store.stateOf("pump"), store.problem.value]).toEqual([on, null]);
+  });
+
+  it("starts over when changes were dropped", () => {
+    const { store, streams, send } = start();
+    send({ states: {} }, 3);
+    expect(streams.map(({ open }) => open)).toEqual([false, true]);
+    expect(store.stateOf("pump").status).toBe("unknown");
+  });
+
+  it("does not watch while the tab is hidden", () => {
+    const { streams, tab } = start();
+    for (const visible of [false, true]) {
+      tab.visible = visible;
+      tab.changed();
+      expect(streams.some(({ open }) => open)).toBe(visible);
+    }
+  });
+
+  it("shows the answer to a command", async () => {
+    const { store, answer } = start();
+    answer.resolve(on);
+    await store.operate("pump", { value: "on" });
+    expect(store.stateOf("pump")).toEqual(on);
+  });
+
+  it("does not let a late answer undo the end of a pulse", async () => {
+    const { store, answer, send } = start();
+    const operated = store.operate("pump", { value: "on" });
+    send({ states: { pump: on } });
+    send({ states: { pump: off } });
+    answer.resolve(on);
+    await operated;
+    expect(store.stateOf("pump")).toEqual(off);
+  });
+});

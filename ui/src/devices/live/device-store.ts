@@ -1,0 +1,158 @@
+import type { Client, ProcedureStream, ProcedureStreamStatus } from "@pi-controller/client";
+import type { DeviceState } from "@pi-controller/device-model";
+import {
+  type Device,
+  type DeviceChange,
+  type DeviceValue,
+  setDevice,
+  watchDevices,
+} from "@pi-controller/devices/contract";
+import { batch, type Signal, signal } from "@preact/signals";
+import type { PageClock, Visibility } from "../../time/page-clock.ts";
+
+/** A device without its state, which changes more often and comes from `DeviceStore.stateOf`. */
+export type ListedDevice = Omit<Device, "state">;
+
+export interface Command {
+  readonly value: DeviceValue;
+  readonly forSeconds?: number;
+}
+
+interface Components {
+  readonly client: Pick<Client, "call" | "follow">;
+  readonly clock: Pick<PageClock, "setTimer">;
+  readonly visibility: Visibility;
+}
+
+/** Keeps the stream open while the user goes from one page to the next. */
+const LINGER_MS = 5_000;
+const NOT_CURRENT: DeviceState = { status: "unknown", values: {} };
+
+/**
+ * The devices that the user may see, kept current by one stream while a page shows them. Each state is a signal of its
+ * own, so a new reading renders one tile and not all of them.
+ */
+export class DeviceStore {
+  /** Null until the first list has arrived. */
+  readonly devices = signal<readonly ListedDevice[] | null>(null);
+  /** Why the stream is not working; null if it is, or is still connecting. */
+  readonly problem = signal<string | null>(null);
+
+  readonly #components: Components;
+  readonly #states = new Map<string, Signal<DeviceState>>();
+  readonly #hasList = signal(false);
+  readonly #interrupted = signal(false);
+  #stream: ProcedureStream | undefined;
+  #users = 0;
+  #linger: { cancel(): void } | undefined;
+  #stopWatching: (() => void) | undefined;
+
+  constructor(components: Components) {
+    this.#components = components;
+  }
+
+  /** Keeps the store current until the returned function is called. */
+  retain(): () => void {
+    const { clock, visibility } = this.#components;
+    this.#users += 1;
+    this.#linger?.cancel();
+    if (this.#stopWatching === undefined) {
+      this.#stopWatching = visibility.onChange(() => this.reconnect());
+      this.reconnect();
+    }
+    return () => {
+      this.#users -= 1;
+      if (this.#users === 0) this.#linger = clock.setTimer(() => this.#stop(), LINGER_MS);
+    };
+  }
+
+  /** Starts over with a new stream, unless the tab is hidden. */
+  reconnect(): void {
+    this.#close();
+    if (!this.#components.visibility.visible()) return;
+    const stream = this.#components.client.follow(
+      watchDevices,
+      {},
+      {
+        // A dropped change may have been the last one of its device.
+        onChanges: (changes, coalesced) => (coalesced > 0 ? this.reconnect() : this.#apply(changes)),
+        onInterruption: (interrupted, reason) => {
+          this.#interrupted.value = interrupted;
+          this.problem.value = interrupted ? reason : null;
+        },
+        onStatus: (status) => {
+          if (this.#stream === stream) this.#onStatus(status);
+        },
+      },
+    );
+    this.#stream = stream;
+  }
+
+  /** A device's state. It is `unknown` while the stream is down, so that an old value is never taken for the current one. */
+  stateOf(name: string): DeviceState {
+    return this.#hasList.value && !this.#interrupted.value ? this.#signalOf(name).value : NOT_CURRENT;
+  }
+
+  /** Lists a device that was just added. The serving peer may hear of it only a moment later. */
+  include(device: Device): void {
+    const devices = this.devices.peek() ?? [];
+    if (devices.some(({ name }) => name === device.name)) return;
+    this.#signalOf(device.name).value = device.state;
+    this.devices.value = [...devices, device];
+  }
+
+  /**
+   * Sets an output, and shows its new state.
+   *
+   * @throws MeshError from the peer
+   */
+  async operate(name: string, command: Command): Promise<void> {
+    const state = this.#signalOf(name);
+    const before = state.peek();
+    const after = await this.#components.client.call(setDevice, { name, ...command });
+    // What the stream has delivered meanwhile may be newer, such as the end of a short pulse.
+    if (state.peek() === before) state.value = after;
+  }
+
+  #signalOf(name: string): Signal<DeviceState> {
+    const state = this.#states.get(name) ?? signal(NOT_CURRENT);
+    this.#states.set(name, state);
+    return state;
+  }
+
+  #apply(changes: readonly DeviceChange[]): void {
+    batch(() => {
+      for (const { devices, states } of changes) {
+        if (devices !== undefined) this.#replace(devices);
+        for (const [name, state] of Object.entries(states)) this.#signalOf(name).value = state;
+      }
+    });
+  }
+
+  #replace(devices: readonly Device[]): void {
+    for (const { name, state } of devices) this.#signalOf(name).value = state;
+    this.devices.value = devices;
+    this.#hasList.value = true;
+    this.#interrupted.value = false;
+    this.problem.value = null;
+  }
+
+  #onStatus(status: ProcedureStreamStatus): void {
+    if (status.state === "live") return;
+    this.#hasList.value = false;
+    if (status.state !== "connecting") this.problem.value = status.error?.message ?? null;
+  }
+
+  #close(): void {
+    const stream = this.#stream;
+    this.#stream = undefined;
+    stream?.close();
+    this.#hasList.value = false;
+  }
+
+  #stop(): void {
+    this.#stopWatching?.();
+    this.#stopWatching = undefined;
+    this.#close();
+  }
+}

@@ -1,0 +1,41 @@
+import { isOutput, operating } from "@pi-controller/devices/contract";
+import { MeshError, rulesAllow } from "@pi-controller/schema";
+import { useMemo, useState } from "preact/hooks";
+import { usePrincipal } from "../../context.ts";
+import { latestWrite } from "../../pins/latest-write.ts";
+import type { Command, ListedDevice } from "./device-store.ts";
+import { useDeviceStore } from "./use-devices.ts";
+
+export interface Control {
+  /** Whether the device is an output that the user may operate. */
+  readonly allowed: boolean;
+  readonly busy: boolean;
+  /** Why the last command failed. */
+  readonly problem: string | null;
+  /** Resolves once this command, or a later one that replaced it, has been answered. */
+  readonly send: (command: Command) => Promise<void>;
+}
+
+/** Sends commands to an output, one at a time, so that they cannot overtake each other. */
+export function useControl({ name, kind }: ListedDevice): Control {
+  const store = useDeviceStore();
+  const { rules } = usePrincipal();
+  const [busy, setBusy] = useState(false);
+  const [problem, setProblem] = useState<string | null>(null);
+  const write = useMemo(
+    () =>
+      latestWrite((command: Command) =>
+        store.operate(name, command).then(
+          () => setProblem(null),
+          (error: unknown) => setProblem(error instanceof MeshError ? error.message : String(error)),
+        ),
+      ),
+    [store, name],
+  );
+  const send = async (command: Command): Promise<void> => {
+    setBusy(true);
+    await write(command);
+    setBusy(false);
+  };
+  return { allowed: isOutput(kind) && rulesAllow(rules, operating(name)), busy, problem, send };
+}

@@ -1,0 +1,34 @@
+import type { ComponentChildren } from "preact";
+import { useEffect } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { NoDataYet, Problem } from "../../components/loaded-content.tsx";
+import { useSession } from "../../session/session-context.ts";
+import type { ListedDevice } from "./device-store.ts";
+import { useDeviceStore } from "./use-devices.ts";
+
+interface Properties {
+  readonly children: (devices: readonly ListedDevice[]) => ComponentChildren;
+}
+
+/** Renders its children with the live list of devices, and says so while that is loading or interrupted. */
+export function WithDevices({ children }: Properties) {
+  const store = useDeviceStore();
+  const { lost } = useSession();
+  const devices = store.devices.value;
+  const problem = store.problem.value;
+  // The session notices that the peer is back sooner than the stream's next attempt.
+  useEffect(() => {
+    if (!lost.value && store.problem.peek() !== null) store.reconnect();
+  }, [lost.value]);
+  return (
+    <>
+      {problem !== null && !lost.value && (
+        <div class="with-remedy">
+          <Problem what="Devices are not being updated" text={problem} />
+          <Button text="Try again" look="quiet" onClick={() => store.reconnect()} />
+        </div>
+      )}
+      {devices !== null ? children(devices) : problem === null && <NoDataYet />}
+    </>
+  );
+}

@@ -1,0 +1,16 @@
+import { useMay } from "../context.ts";
+import { AddDeviceButton } from "./edit/add-device-button.tsx";
+
+export function NoDevices() {
+  const mayAdd = useMay()("create", "devices");
+  return (
+    <div class="waiting with-remedy" style={{ justifyItems: "center" }}>
+      <p>
+        {mayAdd
+          ? "No devices yet. Wire a relay, a lamp, a door contact or a thermometer to a Pi, and add it here."
+          : "There are no devices for you yet. An admin can add them, or give you access."}
+      </p>
+      <AddDeviceButton look="primary" />
+    </div>
+  );
+}

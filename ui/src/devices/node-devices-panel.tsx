@@ -1,0 +1,19 @@
+import { Panel } from "../components/panel.tsx";
+import type { NodeProperties } from "../features/define-feature.ts";
+import { AddDeviceButton } from "./edit/add-device-button.tsx";
+import { WithDevices } from "./live/with-devices.tsx";
+import { TileGrid } from "./tiles/device-tile.tsx";
+
+export function NodeDevicesPanel({ node }: NodeProperties) {
+  return (
+    <Panel title="Devices">
+      <WithDevices>
+        {(devices) => {
+          const own = devices.filter((device) => device.node === node.id);
+          return own.length > 0 ? <TileGrid devices={own} /> : <p class="muted">This node has no devices.</p>;
+        }}
+      </WithDevices>
+      <AddDeviceButton node={node.id} />
+    </Panel>
+  );
+}

@@ -1,0 +1,94 @@
+import { useState } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { BackLink, lazyPage } from "../../components/pages.tsx";
+import { useMay } from "../../context.ts";
+import { useNameOf } from "../../session/session-context.ts";
+import type { ListedDevice } from "../live/device-store.ts";
+import { WithDevices } from "../live/with-devices.tsx";
+import { DEVICES_PATH } from "../paths.ts";
+import { useFavourites } from "../tiles/favourites.ts";
+import { CalibrationDialog } from "./calibration-dialog.tsx";
+import { DeleteDialog } from "./delete-dialog.tsx";
+import { SettingsPanel, WiringPanel } from "./setup-panels.tsx";
+import { StatePanel } from "./state-panel.tsx";
+import "./page.css";
+
+const DeviceDialog = lazyPage(async () => (await import("../edit/device-dialog.tsx")).DeviceDialog, null);
+
+export function DevicePage({ name }: { readonly name: string }) {
+  return (
+    <>
+      <BackLink href={DEVICES_PATH} text="All devices" />
+      <WithDevices>
+        {(devices) => {
+          const device = devices.find((each) => each.name === name);
+          return device === undefined ? <NotFound name={name} /> : <DeviceDetails device={device} />;
+        }}
+      </WithDevices>
+    </>
+  );
+}
+
+function NotFound({ name }: { readonly name: string }) {
+  return (
+    <section class="empty">
+      <h1>Device not found</h1>
+      <p>
+        There is no device <code>{name}</code>, or you don’t have access to it.
+      </p>
+    </section>
+  );
+}
+
+function DeviceDetails({ device }: { readonly device: ListedDevice }) {
+  const { name, displayName, room, kind } = device;
+  const may = useMay();
+  const mayEdit = may("update", "devices", name);
+  const [favourites, toggleFavourite] = useFavourites();
+  const [open, setOpen] = useState<"edit" | "calibrate" | "delete" | null>(null);
+  const close = () => setOpen(null);
+  return (
+    <>
+      <div class="title">
+        <h1>{displayName}</h1>
+        {room !== undefined && <span class="muted device-room-name">{room}</span>}
+        <div class="title-actions">
+          <Button
+            text="Favourite"
+            title="Show it first in this browser"
+            aria-pressed={favourites.includes(name)}
+            onClick={() => toggleFavourite(name)}
+          />
+          {mayEdit && <Button text="Edit" icon="pencil" onClick={() => setOpen("edit")} />}
+          {mayEdit && kind === "sensor" && <Button text="Calibrate" onClick={() => setOpen("calibrate")} />}
+          {may("delete", "devices", name) && (
+            <Button text="Delete" icon="remove" look="danger" onClick={() => setOpen("delete")} />
+          )}
+        </div>
+      </div>
+      <DuplicatesWarning device={device} />
+      <StatePanel device={device} />
+      {(mayEdit || may("list", "nodes")) && (
+        <div class="columns">
+          <SettingsPanel device={device} />
+          <WiringPanel device={device} />
+        </div>
+      )}
+      {open === "edit" && <DeviceDialog device={device} onClose={close} />}
+      {open === "calibrate" && <CalibrationDialog device={device} onClose={close} />}
+      {open === "delete" && <DeleteDialog device={device} onClose={close} />}
+    </>
+  );
+}
+
+function DuplicatesWarning({ device: { duplicates = [], nodeName } }: { readonly device: ListedDevice }) {
+  const nameOf = useNameOf();
+  if (duplicates.length === 0) return null;
+  return (
+    <p class="warning">
+      This is the device on {nodeName}. One with the same name was added on{" "}
+      {duplicates.map(nameOf).join(" and ")} while the nodes could not reach each other. Delete one, and add
+      it again under another name.
+    </p>
+  );
+}

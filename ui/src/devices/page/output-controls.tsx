@@ -1,0 +1,114 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import { MAX_DURATION_SECONDS } from "@pi-controller/devices/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { Problem } from "../../components/loaded-content.tsx";
+import { Field } from "../../forms/fields.tsx";
+import { typedNumber } from "../edit/typed-number.ts";
+import type { ListedDevice } from "../live/device-store.ts";
+import { useControl } from "../live/use-control.ts";
+import { channelTitle } from "../texts.ts";
+import { LevelSlider } from "../tiles/level-slider.tsx";
+
+interface Properties {
+  readonly device: ListedDevice;
+  readonly status: DeviceState["status"];
+  /** Undefined unless the output is working. */
+  readonly value: number | undefined;
+}
+
+/** Renders nothing for an input, or for a user who may not operate the output. */
+export function OutputControls({ device, status, value }: Properties) {
+  const { allowed, problem, send } = useControl(device);
+  const {
+    kind,
+    momentary = false,
+    channels: [channel],
+    settings,
+  } = device;
+  // A failed output stays operable, so that the user can try again.
+  const disabled = status === "stopped" || status === "unknown";
+  const switches = kind !== "servo" && !momentary;
+  if (!allowed) return null;
+  return (
+    <div class="stack output-controls">
+      {momentary && (
+        <Button
+          text="Trigger"
+          look="primary"
+          disabled={disabled}
+          onClick={() => void send({ value: "on" })}
+        />
+      )}
+      {switches && (
+        <div class="on-off" role="group" aria-label="Switch">
+          <Button
+            text="Off"
+            aria-pressed={value === 0}
+            disabled={disabled}
+            onClick={() => void send({ value: "off" })}
+          />
+          <Button
+            text="On"
+            aria-pressed={(value ?? 0) > 0}
+            disabled={disabled}
+            onClick={() => void send({ value: "on" })}
+          />
+        </div>
+      )}
+      {kind !== "switch" && channel !== undefined && value !== undefined && (
+        <LevelSlider
+          label={channelTitle(channel)}
+          channel={channel}
+          value={value}
+          onChoose={(level) => send({ value: level })}
+        />
+      )}
+      {switches && (
+        <TimerForm
+          maxSeconds={settings.maxOnSeconds ?? MAX_DURATION_SECONDS}
+          disabled={disabled}
+          onStart={(forSeconds) => void send({ value: "on", forSeconds })}
+        />
+      )}
+      <Problem text={problem} />
+    </div>
+  );
+}
+
+interface TimerProperties {
+  readonly maxSeconds: number;
+  readonly disabled: boolean;
+  readonly onStart: (seconds: number) => void;
+}
+
+const DEFAULT_MINUTES = 10;
+
+function TimerForm({ maxSeconds, disabled, onStart }: TimerProperties) {
+  const maxMinutes = Math.floor((maxSeconds / 60) * 100) / 100;
+  const [text, setText] = useState(String(Math.min(DEFAULT_MINUTES, maxMinutes)));
+  const minutes = typedNumber(text);
+  const isValid = typeof minutes === "number" && minutes >= 0.01 && minutes <= maxMinutes;
+  if (maxMinutes === 0) return null;
+  return (
+    <form
+      class="timer-form"
+      noValidate
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (isValid) onStart(minutes * 60);
+      }}
+    >
+      <Field
+        label="Minutes"
+        value={text}
+        onInput={setText}
+        inputMode="numeric"
+        problem={isValid || text === "" ? undefined : `Enter a number from 0.01 to ${maxMinutes}.`}
+      />
+      <button type="submit" disabled={disabled || !isValid}>
+        {isValid ? `On for ${minutes} min` : "On for a while"}
+      </button>
+    </form>
+  );
+}

@@ -1,0 +1,69 @@
+import { Problem } from "../../components/loaded-content.tsx";
+import { NodeName } from "../../components/node-name.tsx";
+import { type Fact, Facts, Panel } from "../../components/panel.tsx";
+import { useMay } from "../../context.ts";
+import { nodePath } from "../../nodes/paths.ts";
+import { valuesOf } from "../edit/draft.ts";
+import { optionsOf, optionText } from "../edit/options.ts";
+import type { ListedDevice } from "../live/device-store.ts";
+import { channelTitle, kindNames } from "../texts.ts";
+import { connectionOf, connectionText } from "../wiring/connection.ts";
+import { useHardware } from "../wiring/use-hardware.ts";
+import { WiringDiagram } from "../wiring/wiring-diagram.tsx";
+
+interface Properties {
+  readonly device: ListedDevice;
+}
+
+export function SettingsPanel({ device: { name, kind, node, nodeName, settings } }: Properties) {
+  const values = valuesOf(settings);
+  const nodeText = <NodeName id={node} name={nodeName} />;
+  const options = optionsOf(kind, settings.pull).map((option): Fact => {
+    const text = optionText(option, values[option.setting]);
+    return text !== "" && [option.label, text];
+  });
+  const corrections = Object.entries(settings.calibration ?? {}).map(
+    ([channel, { scale = 1, offset = 0 }]): Fact => [
+      channelTitle({ name: channel }),
+      `reading × ${scale} ${offset < 0 ? "−" : "+"} ${Math.abs(offset)}`,
+    ],
+  );
+  return (
+    <Panel title="Settings">
+      <Facts
+        facts={[
+          ["Name", <code key="name">{name}</code>],
+          ["Kind", kindNames[kind]],
+          [
+            "Node",
+            useMay()("list", "nodes") ? (
+              <a key="node" href={nodePath(node)}>
+                {nodeText}
+              </a>
+            ) : (
+              nodeText
+            ),
+          ],
+          ["Wiring", connectionText(settings)],
+          ...options,
+          ...corrections,
+        ]}
+      />
+    </Panel>
+  );
+}
+
+/** Renders nothing while the node's header is not known. */
+export function WiringPanel({ device: { node, kind, settings } }: Properties) {
+  const { pins, chips, problem } = useHardware(node, kind);
+  const chip = chips.find(({ id }) => id === settings.chip);
+  if (pins === null && problem === undefined) return null;
+  return (
+    <Panel title="Wiring">
+      <Problem what="The header cannot be shown" text={problem} />
+      {pins !== null && (
+        <WiringDiagram header={pins.header} connection={connectionOf(pins.header, settings, chip)} />
+      )}
+    </Panel>
+  );
+}

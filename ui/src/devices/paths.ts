@@ -1,0 +1,5 @@
+export const DEVICES_PATH = "devices";
+
+export function devicePath(name: string): string {
+  return `${DEVICES_PATH}/${encodeURIComponent(name)}`;
+}

@@ -1,0 +1,47 @@
+import type { DeviceInfo } from "@pi-controller/device-model";
+import { kindNames } from "./texts.ts";
+
+export interface Room<Device> {
+  /** Undefined for the devices that have no room. */
+  readonly name: string | undefined;
+  readonly devices: readonly Device[];
+}
+
+/** Sorts `Lamp 2` before `Lamp 10`. */
+const { compare } = new Intl.Collator("en", { numeric: true });
+
+/** Groups devices by room, both in alphabetical order. Devices without a room come last. */
+export function byRoom<Device extends DeviceInfo>(devices: readonly Device[]): readonly Room<Device>[] {
+  const sorted = devices.toSorted((one, other) => compare(one.displayName, other.displayName));
+  return [...Map.groupBy(sorted, ({ room }) => room)]
+    .map(([name, inRoom]) => ({ name, devices: inRoom }))
+    .sort((one, other) => compareRooms(one.name, other.name));
+}
+
+function compareRooms(one: string | undefined, other: string | undefined): number {
+  if (one === undefined) return 1;
+  return other === undefined ? -1 : compare(one, other);
+}
+
+export function roomNames(devices: readonly DeviceInfo[]): readonly string[] {
+  return [...new Set(devices.flatMap(({ room }) => room ?? []))].sort(compare);
+}
+
+/** The devices whose names, room, kind or channels contain every word, ignoring case and accents. */
+export function matching<Device extends DeviceInfo>(
+  devices: readonly Device[],
+  search: string,
+): readonly Device[] {
+  const words = folded(search).split(/\s+/).filter(Boolean);
+  if (words.length === 0) return devices;
+  return devices.filter(({ name, displayName, room = "", kind, channels }) => {
+    const measured = kind === "sensor" ? channels.map((channel) => channel.name) : [];
+    const text = folded([name, displayName, room, kindNames[kind], ...measured].join(" "));
+    return words.every((word) => text.includes(word));
+  });
+}
+
+/** Lower case without accents. */
+function folded(text: string): string {
+  return text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
+}

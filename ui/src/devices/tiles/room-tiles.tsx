@@ -1,0 +1,34 @@
+import type { ListedDevice } from "../live/device-store.ts";
+import { byRoom } from "../rooms.ts";
+import { TileGrid } from "./device-tile.tsx";
+import { useFavourites } from "./favourites.ts";
+
+interface Properties {
+  readonly devices: readonly ListedDevice[];
+  /** The element of the rooms' headings. */
+  readonly heading: "h2" | "h3";
+}
+
+/** Tiles by room, after those of the user's favourites. */
+export function RoomTiles({ devices, heading: Heading }: Properties) {
+  const [favouriteNames] = useFavourites();
+  const favourites = devices.filter(({ name }) => favouriteNames.includes(name));
+  const rooms = byRoom(devices);
+  const hasHeadings = favourites.length > 0 || rooms.some(({ name }) => name !== undefined);
+  return (
+    <div class="device-rooms">
+      {favourites.length > 0 && (
+        <div class="device-room" style={{ "--tiles": String(favourites.length) }}>
+          <Heading>Favourites</Heading>
+          <TileGrid devices={favourites} />
+        </div>
+      )}
+      {rooms.map((room) => (
+        <div class="device-room" key={room.name ?? ""} style={{ "--tiles": String(room.devices.length) }}>
+          {hasHeadings && <Heading>{room.name ?? "Other devices"}</Heading>}
+          <TileGrid devices={room.devices} />
+        </div>
+      ))}
+    </div>
+  );
+}

@@ -12,6 +12,13 @@ import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
 import { List, Section } from "../../components/panel.tsx";
 import { useClient, useMayWithAuthority } from "../../context.ts";
+import {
+  type DeviceAccess,
+  isIncomplete,
+  rulesFor,
+  splitDeviceAccess,
+} from "../../devices/access/device-access.ts";
+import { DeviceAccessField } from "../../devices/access/device-access-field.tsx";
 import { Field, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
@@ -107,14 +114,22 @@ interface RoleProperties extends DialogCallbacks {
 function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
   const client = useClient();
   const [draft, field] = useDraft(role === "new" ? { name: "", description: "" } : role);
-  const [drafts, setDrafts] = useState(() => (role === "new" ? addDraft([]) : draftsOf(role.rules)));
+  const saved = splitDeviceAccess(role === "new" ? [] : role.rules);
+  const [drafts, setDrafts] = useState(() => (role === "new" ? addDraft([]) : draftsOf(saved.others)));
+  const [deviceAccess, setDeviceAccess] = useState(saved.access);
+  const changeDeviceAccess = (access: DeviceAccess) => {
+    // A role for devices alone needs no other rule, and the blank one would block saving.
+    if (deviceAccess.scope === "none") setDrafts(drafts.filter(({ resources }) => resources.length > 0));
+    setDeviceAccess(access);
+  };
   const save = async (password: string) => {
     const nameRule = roleNameSchema.refine(
       (text) => role !== "new" || !taken.includes(text),
       "This name is already taken",
     );
     const { name } = parseInput(z.object({ name: nameRule }), { name: draft.name.trim() }, "role");
-    const change = { description: draft.description.trim(), rules: rulesOf(drafts), password };
+    const rules = [...rulesOf(drafts), ...rulesFor(deviceAccess)];
+    const change = { description: draft.description.trim(), rules, password };
     await client.call(putRole, { ...parseInput(roleChangeSchema, change, "role"), name }, CONFIRMED);
   };
   return (
@@ -123,11 +138,13 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
       action="Save"
       wide
       busyText="Saving…"
+      disabled={isIncomplete(deviceAccess)}
       onSubmit={save}
       {...dialog}
     >
       {role === "new" && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
       <Field label="Description (optional)" {...field("description")} />
+      <DeviceAccessField value={deviceAccess} onChange={changeDeviceAccess} />
       <RuleEditor legend="Permissions" drafts={drafts} onChange={setDrafts} name="rules" />
     </PasswordDialog>
   );

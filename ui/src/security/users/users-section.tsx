@@ -6,6 +6,7 @@ import { LoadedTable } from "../../components/list-table.tsx";
 import { Section } from "../../components/panel.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useClient, useIdentity, useMayWithAuthority } from "../../context.ts";
+import { AddFamilyMemberButton } from "../../devices/access/add-family-member-button.tsx";
 import { CONFIRMED, ConfirmDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
@@ -29,7 +30,10 @@ export function UsersSection() {
       lead="Every user can log in on every node of the mesh."
       actions={
         may("create", "users") && (
-          <Button text="New user" icon="plus" look="primary" onClick={() => setCreating(true)} />
+          <div class="title-actions">
+            <AddFamilyMemberButton onDone={saved} />
+            <Button text="New user" icon="plus" look="primary" onClick={() => setCreating(true)} />
+          </div>
         )
       }
     >

@@ -206,6 +206,13 @@ const coreSettings = [
     defaultValue: 7,
   },
   {
+    key: "session-remember-days",
+    placeholder: "DAYS",
+    help: 'lifetime of a session with "Keep me logged in", in days; 0 removes that choice',
+    schema: integerSetting("must be a whole number of days from 0 to 90", 0, 90),
+    defaultValue: 30,
+  },
+  {
     key: "tpm",
     help: "encrypt this peer's private keys so that only the TPM 2.0 of this machine can decrypt them; needs tpm2-tools",
     schema: switchSetting,

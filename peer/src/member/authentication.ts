@@ -79,6 +79,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
     file: join(config.dataDir, "sessions.db"),
     idleMs: config.sessionIdleHours * HOUR_MS,
     absoluteMs: config.sessionDays * DAY_MS,
+    rememberedMs: config.sessionRememberDays * DAY_MS,
   });
   const sessions = new Sessions({
     ...common,

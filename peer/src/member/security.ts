@@ -114,7 +114,14 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       { hsts: config.hsts },
     ),
     audit: auditLog,
-    status: (principal) => sessionStatus(principal, { trust, node, nodeName: names.nodeName(), oidcLabel }),
+    status: (principal) =>
+      sessionStatus(principal, {
+        trust,
+        node,
+        nodeName: names.nodeName(),
+        oidcLabel,
+        rememberDays: config.sessionRememberDays,
+      }),
   };
   return {
     useCases,

@@ -5,7 +5,7 @@ import { Problem } from "../components/loaded-content.tsx";
 import { ClockNotice, StorageNotice } from "../components/notices.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { useClient, useIdentity } from "../context.ts";
-import { Field, PasswordField } from "../forms/fields.tsx";
+import { Checkbox, Field, PasswordField } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
 import type { EndReason } from "../identity/phase.ts";
 import { lastProviderError, rememberPage } from "./return-path.ts";
@@ -21,11 +21,14 @@ export function LoginPage() {
   const identity = useIdentity();
   const [userName, setUserName] = useState(identity.lastUserName.value);
   const [password, setPassword] = useState("");
+  const [remember, setRemember] = useState(false);
   const status = identity.status.value;
   const meshName = status?.meshDisplayName ?? status?.meshName ?? null;
+  const rememberDays = status?.rememberDays ?? 0;
   const reason = identity.ended.value;
   const login = async () => {
-    const request = parseInput(loginRequestSchema, { userName: userName.trim(), password }, "login");
+    const entered = { userName: userName.trim(), password, ...(remember && { remember }) };
+    const request = parseInput(loginRequestSchema, entered, "login");
     try {
       await identity.login(request);
     } finally {
@@ -59,6 +62,11 @@ export function LoginPage() {
             kind="current-password"
             name="password"
           />
+          {rememberDays > 0 && (
+            <Checkbox value={remember} onChange={setRemember}>
+              Keep me logged in for {rememberDays === 1 ? "a day" : `${rememberDays} days`}
+            </Checkbox>
+          )}
         </Form>
         <OidcButton />
       </section>

@@ -112,6 +112,8 @@ export const sessionStatusSchema = z.object({
   principal: principalViewSchema.nullable(),
   /** The name of the OpenID provider, if one is configured. */
   oidc: z.object({ label: z.string() }).nullable(),
+  /** How many days a login with `remember` lasts. 0 or omitted if this node does not offer that. */
+  rememberDays: z.int().optional(),
   /** Set while this machine's clock is wrong; negative if it is ahead. Expiry then uses the mesh time. */
   clock: z.object({ behindByMs: z.number() }).nullable(),
   /** Set while this node cannot write to its disk. */
@@ -125,6 +127,10 @@ export type SessionStatus = z.infer<typeof sessionStatusSchema>;
 export const loginRequestSchema = z.strictObject({
   userName: z.string("enter your user name").min(1, "enter your user name").max(64),
   password: passwordSchema,
+  remember: z
+    .boolean()
+    .optional()
+    .describe("Stay logged in, also after the browser closes (by default for 30 days)"),
 });
 export type LoginRequest = z.infer<typeof loginRequestSchema>;
 

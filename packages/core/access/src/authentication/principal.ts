@@ -130,12 +130,13 @@ export interface SessionStatusFacts {
   readonly nodeName: string;
   /** The OpenID provider's display name, if there is one. */
   readonly oidcLabel: string | undefined;
+  readonly rememberDays: number;
 }
 
 /** A member's public status, together with the caller's login if there is one. */
 export function sessionStatus(
   principal: Principal | undefined,
-  { node, nodeName, oidcLabel, trust }: SessionStatusFacts,
+  { node, nodeName, oidcLabel, rememberDays, trust }: SessionStatusFacts,
 ): SessionStatus {
   const { meshDisplayName } = trust.view;
   return {
@@ -147,6 +148,7 @@ export function sessionStatus(
     ...(meshDisplayName === undefined ? {} : { meshDisplayName }),
     principal: principal === undefined ? null : principalView(principal, trust.view),
     oidc: oidcLabel === undefined ? null : { label: oidcLabel },
+    rememberDays,
     clock: trust.clockStatus(),
     lockedUntil: null,
   };

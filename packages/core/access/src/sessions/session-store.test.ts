@@ -52,6 +52,29 @@ const login = (fields: Partial<NewSession> = {}): NewSession => ({
 });
 
 describe("SessionStore", () => {
+  it("keeps a remembered session for 30 days from its login, unused and across restarts", async () => {
+    const { clock, store } = await make();
+    const remembered = store.create(login({ remembered: true }));
+    const ordinary = store.create(login());
+    await store.stop();
+    await clock.advance(30 * DAY_MS - HOUR_MS);
+    const { store: restarted } = await make(clock);
+    expect(restarted.find(ordinary.secret)).toBeUndefined();
+    expect(restarted.find(remembered.secret)?.id).toBe(remembered.session.id);
+    await clock.advance(HOUR_MS);
+    expect(restarted.find(remembered.secret)).toBeUndefined();
+  });
+
+  it("gives remembered sessions the ordinary limits once remembering is turned off", async () => {
+    const { clock, store } = await make();
+    const { secret } = store.create(login({ remembered: true }));
+    await store.stop();
+    const { store: restarted } = await make(clock, { rememberedMs: 0 });
+    expect(restarted.find(secret)).toBeDefined();
+    await clock.advance(8 * HOUR_MS);
+    expect(restarted.find(secret)).toBeUndefined();
+  });
+
   it("finds a session by its secret, and keeps the secret from the disk", async () => {
     const { store } = await make();
     const { secret, session } = store.create(login());

@@ -33,6 +33,7 @@ export interface SessionStoreOptions extends SessionLimits {
 export const defaultSessionOptions = {
   idleMs: 8 * 3_600_000,
   absoluteMs: 7 * 86_400_000,
+  rememberedMs: 30 * 86_400_000,
   maxPerUser: 50,
   maxSessions: 2_000,
 } as const;
@@ -90,7 +91,7 @@ export class SessionStore implements Service {
     const now = nowOf(this.#components);
     for (const { usedAtMs, ageMs, ...stored } of this.#database.all()) {
       const session = { ...stored, delegation: null, times: fromStored({ usedAtMs, ageMs }, now) };
-      if (hasEnded(session.times, this.#options, now)) this.#unwritten.add(session.id);
+      if (hasEnded(session, this.#options, now)) this.#unwritten.add(session.id);
       else this.#remember(session);
     }
     this.#write();
@@ -138,7 +139,7 @@ export class SessionStore implements Service {
     if (found === undefined) return undefined;
     const session = this.#delegationKeys.has(found.id) ? found : this.#opened(found, secret);
     const now = nowOf(this.#components);
-    if (hasEnded(session.times, this.#options, now)) {
+    if (hasEnded(session, this.#options, now)) {
       this.end([session.id]);
       return undefined;
     }
@@ -151,7 +152,7 @@ export class SessionStore implements Service {
 
   get(id: string): Session | undefined {
     const session = this.#byId.get(id);
-    return session === undefined || hasEnded(session.times, this.#options, nowOf(this.#components))
+    return session === undefined || hasEnded(session, this.#options, nowOf(this.#components))
       ? undefined
       : session;
   }
@@ -159,7 +160,7 @@ export class SessionStore implements Service {
   /** The active sessions. */
   list(): readonly Session[] {
     const now = nowOf(this.#components);
-    return [...this.#byId.values()].filter((session) => !hasEnded(session.times, this.#options, now));
+    return [...this.#byId.values()].filter((session) => !hasEnded(session, this.#options, now));
   }
 
   /** Updates a session after a password change. Does nothing if it has ended. */
@@ -227,7 +228,7 @@ export class SessionStore implements Service {
     const { maxPerUser, maxSessions } = this.#options;
     const now = nowOf(this.#components);
     const all = [...this.#byId.values()];
-    const over = new Set(all.filter(({ times }) => hasEnded(times, this.#options, now)));
+    const over = new Set(all.filter((session) => hasEnded(session, this.#options, now)));
     const byUse = all
       .filter((session) => !over.has(session))
       .toSorted((one, other) => one.times.usedMs - other.times.usedMs);

@@ -35,6 +35,8 @@ export const sessionSchema = z.object({
   providerId: tokenIdSchema.optional(),
   /** `Session.oidcGrant`, sealed like the delegation. */
   sealedOidcGrant: z.string().optional(),
+  /** The user chose "Keep me logged in". Earlier releases ignore this, and apply the ordinary limits. */
+  remembered: z.boolean().optional(),
 });
 export type Session = z.infer<typeof sessionSchema> & {
   readonly times: SessionTimes;
@@ -81,7 +83,7 @@ export function principalOfSession(
 ): Principal | undefined {
   const user = view.users.get(session.userId);
   if (user === undefined || !loginHolds(session, view)) return undefined;
-  const ends = endsAt(session.times, limits, now);
+  const ends = endsAt(session, limits, now);
   return principalOf(user, view, {
     via: session.via === "oidc" ? "oidc" : "session",
     credentialId: session.id,
@@ -96,6 +98,17 @@ export interface SessionLimits {
   readonly idleMs: number;
   /** Maximum time since the login. */
   readonly absoluteMs: number;
+  /** How long a remembered session lasts, used or not. With 0, none is remembered. */
+  readonly rememberedMs: number;
+}
+
+/** The limits of one session. Being remembered never shortens it. */
+export function limitsOf(
+  { remembered }: Pick<Session, "remembered">,
+  { absoluteMs, idleMs, rememberedMs }: SessionLimits,
+): Omit<SessionLimits, "rememberedMs"> {
+  const atLeastMs = remembered === true ? rememberedMs : 0;
+  return { idleMs: Math.max(idleMs, atLeastMs), absoluteMs: Math.max(absoluteMs, atLeastMs) };
 }
 
 /**
@@ -126,18 +139,22 @@ export function nowOf({ clock, trust }: { clock: Pick<Clock, "monotonic">; trust
   return { wallMs: trust.now(), monotonicMs: clock.monotonic() };
 }
 
-export function hasEnded(times: SessionTimes, limits: SessionLimits, { monotonicMs }: Now): boolean {
-  return monotonicMs >= times.usedMs + limits.idleMs || monotonicMs >= times.beganMs + limits.absoluteMs;
+type TimedSession = Pick<Session, "times" | "remembered">;
+
+export function hasEnded(session: TimedSession, limits: SessionLimits, { monotonicMs }: Now): boolean {
+  const { idleMs, absoluteMs } = limitsOf(session, limits);
+  return monotonicMs >= session.times.usedMs + idleMs || monotonicMs >= session.times.beganMs + absoluteMs;
 }
 
 /** When a session expires, by the wall clock. */
 export function endsAt(
-  times: SessionTimes,
+  session: TimedSession,
   limits: SessionLimits,
   now: Now,
 ): { readonly idleMs: number; readonly absoluteMs: number } {
-  const absoluteMs = wallTime(times.beganMs, now) + limits.absoluteMs;
-  return { idleMs: Math.min(wallTime(times.usedMs, now) + limits.idleMs, absoluteMs), absoluteMs };
+  const own = limitsOf(session, limits);
+  const absoluteMs = wallTime(session.times.beganMs, now) + own.absoluteMs;
+  return { idleMs: Math.min(wallTime(session.times.usedMs, now) + own.idleMs, absoluteMs), absoluteMs };
 }
 
 export function wallTime(monotonicMs: number, now: Now): number {

@@ -40,6 +40,22 @@ describe("Sessions", () => {
     expect(here.authenticator.stillValid(principal)).toBe(false);
   });
 
+  it("lets a remembered login act on other nodes for 30 days, until it is ended", async () => {
+    const request = { userName: "ada", password: TEST_PASSWORD, remember: true };
+    const { secret, principal, keepForMs } = await here.sessions.login(request, origin());
+    expect(keepForMs).toBe(30 * DAY_MS);
+    expect(await login()).not.toHaveProperty("keepForMs");
+    // This signs the session's delegation anew.
+    const change = { password: TEST_PASSWORD, newPassword: "seven violet ferns need water" };
+    await here.sessions.changePassword(change, acting(principal));
+    await mesh.clock.advance(29 * DAY_MS);
+    const { token } = await here.sessions.jwt(acting(principal), { session: secret });
+    expect(await here.authenticator.authenticate({ bearer: token }, origin())).toMatchObject({ via: "jwt" });
+    await here.sessions.end(principal.credentialId, acting(principal), false);
+    const error = await failure(here.authenticator.authenticate({ session: secret }, origin()));
+    expect(error.code).toBe("UNAUTHENTICATED");
+  });
+
   it("says of a wrong password and of an unknown user the same", async () => {
     const errors = [await failure(login("wrong")), await failure(login("wrong", undefined, "nobody"))];
     expect(errors[0]?.code).toBe("UNAUTHENTICATED");

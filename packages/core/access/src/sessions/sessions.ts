@@ -27,6 +27,7 @@ import { makeUserJwt } from "../tokens/user-jwt.ts";
 import { jwtSource } from "./jwt-source.ts";
 import {
   endsAt,
+  limitsOf,
   loginHolds,
   type Now,
   nowOf,
@@ -75,19 +76,20 @@ export class Sessions implements Service {
   }
 
   /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
-  async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
-    const { nodeKey, trust } = this.#components;
+  async login({ userName, password, remember }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
+    const { nodeKey, store, trust } = this.#components;
     // Read before the slow password check, so that a password change during it invalidates this login.
     const { view } = trust;
     const name = userName.trim().toLowerCase();
     const key = await this.#unlock({ userName: name }, name, password, origin.address);
     const { id: userId, version: userVersion } = key.user;
     const credentialVersion = view.credentials.get(userId)?.version ?? 0;
-    const delegation = this.#delegate(key, credentialVersion);
+    const lifetime = remember === true && store.limits.rememberedMs > 0 ? { remembered: true } : {};
+    const delegation = this.#delegate(key, credentialVersion, lifetime);
     const who = { node: nodeKey.node, userId, userVersion, credentialVersion };
     const begun = beginSession(
       this.#components,
-      { ...who, via: "password", roles: null, delegation },
+      { ...who, ...lifetime, via: "password", roles: null, delegation },
       origin,
     );
     this.#useAuthority(key);
@@ -179,7 +181,7 @@ export class Sessions implements Service {
     // Renew this session first, because publishing the credential ends all that have the old version.
     if (current !== undefined && current.userId === user.id) {
       const credentialVersion = trust.nextVersion(`credential/${user.id}`);
-      const delegation = current.delegation === null ? null : this.#delegate(key, credentialVersion);
+      const delegation = current.delegation === null ? null : this.#delegate(key, credentialVersion, current);
       store.renew(current.id, { credentialVersion, delegation });
     }
     try {
@@ -196,7 +198,7 @@ export class Sessions implements Service {
   #viewOf(session: Session, now: Now, acting: Acting): SessionView {
     const { store, trust } = this.#components;
     const { id, node, userId, via, address, userAgent, times } = session;
-    const ends = endsAt(times, store.limits, now);
+    const ends = endsAt(session, store.limits, now);
     return {
       id,
       node,
@@ -239,10 +241,10 @@ export class Sessions implements Service {
     }
   }
 
-  #delegate(key: UserKey, credentialVersion: number): string {
+  #delegate(key: UserKey, credentialVersion: number, session: Pick<Session, "remembered">): string {
     const { nodeKey, store, trust } = this.#components;
     const { id, version: userVersion } = key.user;
-    const exp = Math.floor((trust.now() + store.limits.absoluteMs) / 1_000);
+    const exp = Math.floor((trust.now() + limitsOf(session, store.limits).absoluteMs) / 1_000);
     const iss = trust.view.meshId;
     return signDelegation({ iss, sub: id, node: nodeKey.node, userVersion, credentialVersion, exp }, key);
   }
@@ -280,6 +282,8 @@ export interface BegunSession {
   /** For the cookie. */
   readonly secret: string;
   readonly principal: Principal;
+  /** How long the browser keeps the cookie. Without it, the cookie ends when the browser closes. */
+  readonly keepForMs?: number;
 }
 
 /** Begins a session. @throws MeshError UNAUTHENTICATED if the user was disabled or reset during the login */
@@ -291,7 +295,8 @@ export function beginSession(
   const { store, trust } = components;
   const { secret, session } = store.create({ ...login, address, userAgent });
   const principal = principalOfSession(session, trust.view, store.limits, nowOf(components));
-  if (principal !== undefined) return { secret, principal };
+  const cookie = session.remembered === true && { keepForMs: limitsOf(session, store.limits).absoluteMs };
+  if (principal !== undefined) return { secret, principal, ...cookie };
   store.end([session.id]);
   throw new MeshError("UNAUTHENTICATED", "The user was changed in the meantime: log in again");
 }

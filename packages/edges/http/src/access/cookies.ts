@@ -49,20 +49,25 @@ export function cookieOf(header: string | undefined, name: string): string | und
 /** A string sets a cookie, null clears it, and undefined leaves it unchanged. */
 interface CookieChanges {
   readonly session?: string | null | undefined;
+  /** Makes the session cookie outlive the browser. */
+  readonly keepSessionForMs?: number | undefined;
   readonly oidcState?: string | null | undefined;
 }
 
 /**
- * Builds `Set-Cookie` headers. Scripts cannot read the cookies, and other sites' pages do not send them. The session cookie has
- * no expiry, so it ends when the browser closes; the node also expires the session by its own clock.
+ * Builds `Set-Cookie` headers. Scripts cannot read the cookies, and other sites' pages do not send them. The node expires a
+ * session by its own clock, however long the browser keeps the cookie.
  */
 export function setCookieHeaders(changes: CookieChanges, names: CookieNames, secure: boolean): string[] {
-  const { session, oidcState } = changes;
+  const { session, keepSessionForMs, oidcState } = changes;
   const header = (name: string, value: string | null, sameSite: string, expiry = "") =>
     `${name}=${value ?? ""}; Path=/; HttpOnly${secure ? "; Secure" : ""}; SameSite=${sameSite}` +
     (value === null ? "; Max-Age=0" : expiry);
   const headers: string[] = [];
-  if (session !== undefined) headers.push(header(names.session, session, "Strict"));
+  if (session !== undefined) {
+    const expiry = keepSessionForMs === undefined ? "" : `; Max-Age=${Math.floor(keepSessionForMs / 1_000)}`;
+    headers.push(header(names.session, session, "Strict", expiry));
+  }
   if (oidcState !== undefined) {
     // Lax, because a Strict cookie would not be sent when the provider redirects the browser back.
     headers.push(header(names.oidcState, oidcState, "Lax", `; Max-Age=${OIDC_STATE_SECONDS}`));

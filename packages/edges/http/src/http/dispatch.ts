@@ -160,7 +160,7 @@ function takesPassword({ access, body }: Route): boolean {
 function setCookies(ctx: Context, answer: RouteAnswer, { secure }: Caller, node: () => NodeId): void {
   const { session, oidcState } = answer;
   if (session === undefined && oidcState === undefined) return;
-  const changes = { session: session && session.secret, oidcState };
+  const changes = { session: session && session.secret, keepSessionForMs: session?.keepForMs, oidcState };
   ctx.set("set-cookie", setCookieHeaders(changes, cookieNames(node(), secure), secure));
 }
 

@@ -68,7 +68,11 @@ export interface RouteAnswer {
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   /** Sets the browser's session cookie; null clears it. */
-  readonly session?: { readonly secret: string; readonly principal: Principal } | null;
+  readonly session?: {
+    readonly secret: string;
+    readonly principal: Principal;
+    readonly keepForMs?: number;
+  } | null;
   /** Sets the cookie that binds an OpenID login to the browser; null clears it. */
   readonly oidcState?: string | null;
   /**

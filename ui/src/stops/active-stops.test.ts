@@ -46,7 +46,7 @@ describe("stopCause", () => {
 describe("stopAnnouncement", () => {
   it("describes each stop with its reason, and is empty if there are none", () => {
     expect(stopAnnouncement(activeStops({ ...list, mesh: [] }))).toBe(
-      "Emergency stop of pi-a by ann: smoke. Emergency stop of pi-b by under-voltage.",
+      "Emergency stop of the outputs of pi-a by ann: smoke. Emergency stop of the outputs of pi-b by under-voltage.",
     );
     expect(stopAnnouncement([])).toBe("");
   });

@@ -28,6 +28,11 @@ export function isStopped({ mesh, nodes }: StopList, node: NodeId): boolean {
   return mesh.length > 0 || nodes.some((one) => one.node === node && one.stops.length > 0);
 }
 
+/** What a stop applies to. It names the outputs, because "stop all nodes" would sound like a shutdown. */
+export function outputsOf(nodeName: string | null): string {
+  return nodeName === null ? "all outputs" : `the outputs of ${nodeName}`;
+}
+
 /** Who or what caused a stop, such as `ann` or `under-voltage`. */
 export function stopCause({ cause, by }: Pick<EmergencyStop, "cause" | "by">): string {
   if (cause === "user") return by;
@@ -39,7 +44,7 @@ export function stopAnnouncement(stops: readonly ActiveStop[]): string {
   if (stops.length === 0) return "";
   const texts = stops.map(
     (stop) =>
-      `Emergency stop of ${stop.nodeName ?? "all nodes"} by ${stopCause(stop)}` +
+      `Emergency stop of ${outputsOf(stop.nodeName)} by ${stopCause(stop)}` +
       (stop.reason === "" ? "." : `: ${stop.reason}.`),
   );
   return texts.join(" ");

@@ -9,7 +9,14 @@ import { shownName } from "../format/names.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { useAge, useDisplayNames, useNameOf, useSession } from "../session/session-context.ts";
-import { type ActiveStop, activeStops, stopAnnouncement, stopCause, useStops } from "./active-stops.ts";
+import {
+  type ActiveStop,
+  activeStops,
+  outputsOf,
+  stopAnnouncement,
+  stopCause,
+  useStops,
+} from "./active-stops.ts";
 
 /** Shown while any emergency stop is active: which outputs are off, who stopped them, when and why. */
 export function StopBanner() {
@@ -50,8 +57,8 @@ export function StopBanner() {
         )}
         {unreachable.length > 0 && (
           <p>
-            <strong>Unreachable: {unreachable.join(", ")}.</strong> The state of their outputs is unknown.
-            They stop as soon as they reconnect.
+            <strong>Unreachable: {unreachable.join(", ")}.</strong> Their outputs may still be on, and stop as
+            soon as they reconnect.
           </p>
         )}
         {lost.value && <p>This is the last known state: the node is not responding.</p>}
@@ -73,7 +80,7 @@ function StopText({ stop }: { readonly stop: ActiveStop }) {
   const ageMs = useAge(stop.since);
   return (
     <p>
-      <strong>Emergency stop of {stop.nodeName ?? "all nodes"}</strong> by {stopCause(stop)}
+      <strong>Emergency stop of {outputsOf(stop.nodeName)}</strong> by {stopCause(stop)}
       {", "}
       <Moment timestamp={stop.since} text={ageMs === null ? formatMoment(stop.since) : formatAgo(ageMs)} />
       {stop.reason === "" ? "" : `: ${stop.reason}`}. Outputs are in their safe state and cannot be changed.
@@ -92,7 +99,7 @@ function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
   const stops = useStops();
   return (
     <FormDialog
-      title={`Clear emergency stop of ${stop.nodeName ?? "all nodes"}?`}
+      title={`Clear emergency stop of ${outputsOf(stop.nodeName)}?`}
       action="Clear stop"
       busyText="Clearing…"
       danger

@@ -6,7 +6,7 @@ import { useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
-import { useStops } from "./active-stops.ts";
+import { outputsOf, useStops } from "./active-stops.ts";
 import { StopPassContext, stopAnywhere, stopLink } from "./stop-elsewhere.ts";
 
 interface Properties {
@@ -22,11 +22,11 @@ export function StopButton({ node }: Properties) {
       <button
         type="button"
         class="danger stop-button"
-        title={node === null ? "Stops the outputs of all nodes" : `Stops the outputs of ${node.name}`}
+        title={`Emergency stop: puts ${outputsOf(node?.name ?? null)} into their safe state`}
         onClick={() => setOpen(true)}
       >
-        <Icon name="stop" /> {node === null ? "Stop all" : `Stop ${node.name}`}
-        <span class="visually-hidden"> outputs: emergency stop</span>
+        <Icon name="stop" /> {node === null ? "Stop outputs" : `Stop outputs of ${node.name}`}
+        <span class="visually-hidden">: emergency stop</span>
       </button>
       {open && <StopDialog node={node} onClose={() => setOpen(false)} />}
     </>
@@ -41,11 +41,11 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
   const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
   // A pass is not forwarded between nodes, so the stop of a single node must be sent to that node.
   const others = node === null ? there : there.filter(({ id }) => id === node.id);
-  const where = node === null ? "all nodes" : node.name;
+  const outputs = outputsOf(node?.name ?? null);
   return (
     <FormDialog
-      title={`Stop all outputs of ${where}?`}
-      action={`Stop ${where}`}
+      title={`Stop ${outputs}?`}
+      action={`Stop ${outputs}`}
       busyText="Stopping…"
       danger
       onSubmit={() => stopAnywhere(client, others, pass, { node: node?.id ?? null, reason: reason.trim() })}
@@ -53,10 +53,10 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
       onClose={onClose}
     >
       <p>
-        All outputs and PWM of {where} go to their safe state, and cannot be changed until the stop is
-        cleared. Inputs keep working.
+        All outputs and PWM of {node?.name ?? "every node"} go to their safe state, and cannot be changed
+        until the stop is cleared. Nothing is shut down, and inputs keep working.
       </p>
-      {node === null && <p class="muted">Unreachable nodes stop as soon as they reconnect.</p>}
+      {node === null && <p class="muted">Unreachable nodes stop their outputs as soon as they reconnect.</p>}
       {lost.value && pass !== null && others.length > 0 && (
         <p class="others">
           <span>

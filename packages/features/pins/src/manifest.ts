@@ -24,7 +24,7 @@ function pinLabel({ resource, name }: { resource: string; name: string | null })
 }
 
 function stopLabel(scope: z.output<typeof stopScope>): string {
-  return `emergency stop of ${scope === "mesh" ? "all nodes" : "its outputs"}`;
+  return `emergency stop of ${scope === "mesh" ? "all outputs" : "its outputs"}`;
 }
 
 export const manifest = defineManifest({

@@ -68,7 +68,7 @@ export const clearStopOfAll = procedure({
 export const stopPins = procedure({
   name: "pins.stop",
   summary: "Stop all outputs of one node",
-  description: "Like the stop of all nodes, for one node. The body is optional.",
+  description: "Like the mesh-wide emergency stop, for the outputs of one node. The body is optional.",
   input: stopRequestSchema.extend(nodeFields),
   output: stopListSchema,
   returns: "The active stops",

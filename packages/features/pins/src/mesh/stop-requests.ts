@@ -55,7 +55,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
       const result = confirmations[index];
       if (result?.status !== "rejected") continue;
       const error: unknown = result.reason;
-      logger.warn({ error, node }, "A node has not confirmed the emergency stop of all nodes.");
+      logger.warn({ error, node }, "A node has not confirmed the mesh-wide emergency stop.");
       unconfirmed.push(node);
     }
     // The stop is active on the nodes that confirmed it, but unreachable ones would never learn of it.

@@ -190,7 +190,7 @@ export class OwnerService implements Service {
     return this.#emergency.stoppedFor();
   }
 
-  /** Finds out whether all nodes were stopped while this one was off. */
+  /** Finds out whether all outputs were stopped while this node was off. */
   async #learnOfStops(withinMs: number, signal: AbortSignal): Promise<void> {
     const { logger, settings, stops } = this.#parts;
     if (stops.current !== undefined || this.#parts.catchUp === undefined) return;
@@ -204,7 +204,7 @@ export class OwnerService implements Service {
     stops.look();
     stops.wasMissed = settings.lastReportedStopMs !== undefined && stops.current === undefined;
     if (stops.wasMissed)
-      logger.warn({}, "All nodes were stopped while this one was off: its outputs stay safe");
+      logger.warn({}, "All outputs were stopped while this node was off: its own stay safe");
   }
 
   /** @returns undefined if the work fails or takes too long; the start continues without it */

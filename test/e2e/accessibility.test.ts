@@ -7,6 +7,8 @@ import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts
 
 const PAGES = [
   "",
+  "nodes",
+  "upgrades",
   "events",
   "logs?search=Traceback&since=15m",
   "logs/forwarding",

@@ -2,7 +2,15 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
-import { expectFits, launchBrowser, onPhone, openLoggedIn, nodeRow as row } from "../support/browser.ts";
+import {
+  expectFits,
+  goToPage,
+  launchBrowser,
+  onPhone,
+  openAddNode,
+  openLoggedIn,
+  nodeRow as row,
+} from "../support/browser.ts";
 import { allSee, Cleanup, startMesh } from "../support/peer-process.ts";
 
 const ofAll = new Cleanup();
@@ -20,7 +28,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     const peers = await startMesh(cleanup, 3, { meshName: "browser-nodes" });
     const [first, , victim] = peers;
     if (first === undefined || victim === undefined) throw new Error("Three peers were started");
-    const { page, complaints } = await openLoggedIn(cleanup, browser, first.url, first.access);
+    const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/nodes`, first.access);
     for (const { name } of peers) await row(page, name).getByText("alive").waitFor();
     await row(page, "pi-b").getByText(/\d °C/).waitFor();
 
@@ -62,7 +70,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     await log.getByRole("button", { name: "Resume" }).click();
     await log.getByText("K3s is not installed").waitFor();
 
-    await page.getByRole("link", { name: "Events", exact: true }).click();
+    await goToPage(page, "Events");
     await page.getByRole("list", { name: "Events, newest first" }).getByText("kitchen").first().waitFor();
     // The browser reports itself that there is no log of K3s.
     expect(complaints.filter((text) => !text.includes("412"))).toEqual([]);
@@ -73,7 +81,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     const [first, second] = peers;
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     const port = new URL(second.url).port;
-    const { page, complaints } = await openLoggedIn(cleanup, browser, second.url, second.access);
+    const { page, complaints } = await openLoggedIn(cleanup, browser, `${second.url}/nodes`, second.access);
     await row(page, "pi-a").getByText("alive").waitFor();
     await second.kill("SIGKILL");
     const banner = page.getByRole("region", { name: "Connection" });
@@ -91,8 +99,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     const [peer] = await startMesh(cleanup, 1, { meshName: "browser-register" });
     if (peer === undefined) throw new Error("A peer was started");
     const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
-    await page.getByRole("button", { name: "Register machine" }).first().click();
-    const dialog = page.getByRole("dialog");
+    const dialog = await openAddNode(page, "By address");
     await dialog.getByRole("textbox", { name: "Address", exact: true }).fill("127.1.0.77");
     await dialog.getByRole("textbox", { name: "MAC address (optional)" }).fill("nonsense");
     await dialog.getByRole("button", { name: "Register", exact: true }).click();
@@ -116,7 +123,16 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     const { node } = await peer.mesh();
     for (const colorScheme of ["light", "dark"] as const) {
       await page.emulateMedia({ colorScheme });
-      for (const path of ["", `nodes/${node}`, "events", "logs", "mesh", "security", "security/audit"]) {
+      for (const path of [
+        "",
+        "nodes",
+        `nodes/${node}`,
+        "events",
+        "logs",
+        "mesh",
+        "security",
+        "security/audit",
+      ]) {
         await page.goto(`${peer.url}/${path}`);
         await page.getByRole("heading", { level: 1 }).waitFor();
         await expectFits(page, `${colorScheme}-${path.replace(`/${node}`, "").replace("/", "-") || "all"}`);
@@ -128,8 +144,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
 
 /** Uses the graph of a mesh in which pi-a and pi-b are alive and pi-c is dead, and returns to the list of nodes. */
 async function exploreTopology(page: Page): Promise<void> {
-  const pages = page.getByRole("navigation", { name: "Pages" });
-  await pages.getByRole("link", { name: "Mesh", exact: true }).click();
+  await goToPage(page, "Mesh");
   const topology = page.getByRole("region", { name: "Topology" });
   const graph = topology.getByRole("listbox");
   await graph.getByRole("option", { name: "pi-c is not responding" }).waitFor();
@@ -144,5 +159,5 @@ async function exploreTopology(page: Page): Promise<void> {
   await expectFits(page, "topology");
   await topology.getByRole("button", { name: "Table" }).click();
   await topology.getByRole("row", { name: /pi-a pi-c node down/ }).waitFor();
-  await pages.getByRole("link", { name: "Nodes", exact: true }).click();
+  await goToPage(page, "Nodes");
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
+import { expectFits, launchBrowser, openAddNode, openLoggedIn } from "../support/browser.ts";
 import { startOn } from "../support/hosts.ts";
 import { Ethernet } from "../support/namespaces.ts";
 import { Cleanup, startMesh } from "../support/peer-process.ts";
@@ -24,7 +24,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       const browser = await launchBrowser(cleanup);
       const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
 
-      await page.getByRole("button", { name: "Register machine" }).click();
+      await openAddNode(page, "By address");
       await page.getByRole("textbox", { name: "Address", exact: true }).fill("127.0.0.1:9");
       await page.getByRole("textbox", { name: "Name" }).fill("shed");
       await page.getByRole("button", { name: "Register", exact: true }).click();
@@ -99,8 +99,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       const browser = await launchBrowser(cleanup, desk);
       const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, access);
 
-      await page.getByRole("button", { name: "Find Raspberry Pis" }).click();
-      const dialog = page.getByRole("dialog");
+      const dialog = await openAddNode(page, "Over SSH");
       await dialog.getByText("found yet").waitFor();
       const network = dialog.getByRole("textbox", { name: "Network" });
       expect(await network.inputValue()).toBe("10.99.0.0/24");

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
+import { expectFits, goToPage, launchBrowser, openLoggedIn } from "../support/browser.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
@@ -29,7 +29,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
   const region = (name: string) => page.getByRole("region", { name, exact: true });
 
   it("runs a script, shows its output as text while it runs, and cancels it", async () => {
-    await page.getByRole("link", { name: "Jobs" }).click();
+    await goToPage(page, "Jobs");
     await page.getByRole("link", { name: "New job" }).click();
     await field("What to run").selectOption("A script");
     await field("Script").fill(

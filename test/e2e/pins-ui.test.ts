@@ -2,7 +2,15 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
-import { expectFits, launchBrowser, onPhone, openLoggedIn, type TestPage } from "../support/browser.ts";
+import {
+  expectFits,
+  goToPage,
+  launchBrowser,
+  onPhone,
+  openLoggedIn,
+  stopButton,
+  type TestPage,
+} from "../support/browser.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import {
   clientOf,
@@ -130,7 +138,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     const [held] = await granted();
     if (held === undefined) throw new Error("GPIO22 was reserved");
     // On whatever page of the application that is.
-    await page.getByRole("link", { name: "Events", exact: true }).click();
+    await goToPage(page, "Events");
     const since = performance.now();
     await waitFor("three terms are over", async () => performance.now() - since > 4_500, { withinMs: 6_000 });
     expect((await granted()).map(({ id }) => id)).toEqual([held.id]);
@@ -165,14 +173,14 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await drive(client, pump, "high");
     const page = await visit(first, `${headerOf(node)}&resource=GPIO24`);
     const other = await visit(second, "/events");
-    await page.getByRole("button", { name: /^Stop all/ }).click();
+    await stopButton(page).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Reason (optional)").fill("water on the floor");
     await expectAccessible(page, "the question whether to stop");
-    await dialog.getByRole("button", { name: "Stop all nodes" }).click();
+    await dialog.getByRole("button", { name: "Stop all outputs" }).click();
     for (const shown of [page, other]) {
       await emergency(shown).getByText("water on the floor").waitFor();
-      await shown.getByRole("alert").filter({ hasText: "Emergency stop of all nodes by admin" }).waitFor();
+      await shown.getByRole("alert").filter({ hasText: "Emergency stop of all outputs by admin" }).waitFor();
     }
     await expectFits(other, "stopped");
     await expectAccessible(other, "a stop");
@@ -290,13 +298,12 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     const { id } = await reserveOutput(clientOf(first), node, "GPIO16", { ttlMs: null });
     cleanup.add(() => clientOf(first).gpio.release(id, { force: true }));
     const page = await visit(first, `${headerOf(node)}&resource=GPIO16`, onPhone);
-    for (const name of [/^High$/, /^Stop all/]) {
-      const button = page.getByRole("button", { name });
+    for (const button of [page.getByRole("button", { name: /^High$/ }), stopButton(page)]) {
       const isOnScreen = async () => {
         const box = await button.boundingBox();
         return box !== null && box.y >= 0 && box.y + box.height <= onPhone.height;
       };
-      await waitFor(`${name} is on the screen`, isOnScreen, { withinMs: 10_000 });
+      await waitFor(`${String(button)} is on the screen`, isOnScreen, { withinMs: 10_000 });
     }
   });
 
@@ -306,7 +313,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await first.send("PUT", `/api/v1/nodes/${node}`, { displayName });
     cleanup.add(async () => void (await first.send("PUT", `/api/v1/nodes/${node}`, { displayName: null })));
     const page = await visit(first, "/", onPhone);
-    for (const path of [`${headerOf(node)}&resource=GPIO26`, `/nodes/${node}`, "/mesh", "/events"]) {
+    for (const path of ["/", `${headerOf(node)}&resource=GPIO26`, `/nodes/${node}`, "/mesh", "/events"]) {
       await page.goto(`${first.url}${path}`);
       await page.getByRole("main").getByText(displayName).filter({ visible: true }).first().waitFor();
       await expectFits(page, path);

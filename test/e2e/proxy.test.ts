@@ -4,8 +4,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { addUser } from "../support/acts.ts";
-import { launchBrowser, logInOn, nodeRow, openLoggedIn, openPage } from "../support/browser.ts";
+import { goToPage, launchBrowser, logInOn, nodeRow, openLoggedIn, openPage } from "../support/browser.ts";
 import { freePort } from "../support/free-ports.ts";
+import { expectInstallable } from "../support/installable.ts";
 import { startNginx } from "../support/nginx.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 
@@ -23,7 +24,7 @@ const WITHOUT_NEWER_FUNCTIONS = `
   delete Array.fromAsync;
   delete globalThis.structuredClone;
 `;
-const PAGES = ["Pins", "Clusters", "Jobs", "Events", "Mesh", "Security", "Nodes"];
+const PAGES = ["Pins", "Clusters", "Jobs", "Events", "Mesh", "Upgrades", "Security", "Nodes", "Overview"];
 
 describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.nginx))(
   "the web UI behind nginx",
@@ -53,13 +54,16 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
 
     it.each(["/", "/pi/"])("is whole at %s: logins, links, reloads and streams", async (path) => {
       const { page, complaints } = await openLoggedIn(cleanup, browser, proxy + path, peer.access);
+      await expectInstallable(page, proxy + path);
+      await goToPage(page, "Nodes");
       await nodeRow(page, "pi-a").getByText(/\d °C/).waitFor();
       await page.getByRole("link", { name: "pi-a", exact: true }).click();
       await page.getByRole("heading", { level: 1, name: "pi-a" }).waitFor();
       expect(page.url()).toContain(`${proxy}${path}nodes/`);
       await page.reload();
       await page.getByRole("heading", { level: 1, name: "pi-a" }).waitFor();
-      await page.getByRole("link", { name: "Pins", exact: true }).click();
+      await expectInstallable(page, proxy + path);
+      await goToPage(page, "Pins");
       await page.getByText("GPIO17").first().waitFor();
       expect(complaints).toEqual([]);
     });
@@ -99,13 +103,10 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
       await page.goto(`${proxy}/pi/`);
       await logInOn(page, peer.access);
       for (const name of PAGES) {
-        await page
-          .getByRole("navigation", { name: "Pages" })
-          .getByRole("link", { name, exact: true })
-          .click();
+        await goToPage(page, name);
         await page.getByRole("heading", { level: 1 }).first().waitFor();
       }
-      await page.getByRole("link", { name: "Pins", exact: true }).click();
+      await goToPage(page, "Pins");
       await page.getByText("GPIO17").first().waitFor();
       expect(complaints).toEqual([]);
     });

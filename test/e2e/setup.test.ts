@@ -4,7 +4,15 @@ import type { Page } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
 import { randomPassword } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { expectFits, launchBrowser, logInOn, nodeRow, openPage } from "../support/browser.ts";
+import {
+  expectFits,
+  goToPage,
+  launchBrowser,
+  logInOn,
+  nodeRow,
+  openAddNode,
+  openPage,
+} from "../support/browser.ts";
 import { connectTls } from "../support/from-host.ts";
 import { startOn } from "../support/hosts.ts";
 import { Ethernet, type Host } from "../support/namespaces.ts";
@@ -63,11 +71,15 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       await page.getByLabel("Repeat password", { exact: true }).fill(password);
       await expectFits(page, "2-setup-filled");
       await page.getByRole("button", { name: "Create mesh" }).click();
-      await nodeRow(page, "pi-a").getByText("alive").waitFor();
+      await page.getByRole("region", { name: "Nodes" }).getByText("alive").waitFor();
       await expectFits(page, "3-alone");
 
       // One is seen by itself, the other is where multicast does not reach.
       const second = await startOn(cleanup, hostB, "pi-b");
+      const attention = page.getByRole("region", { name: "Needs attention" });
+      await attention.getByText("1 node is waiting for approval").waitFor();
+      await attention.getByRole("link", { name: "Review" }).click();
+      await nodeRow(page, "pi-a").getByText("alive").waitFor();
       await page.getByRole("heading", { name: "1 node is waiting for approval" }).waitFor();
       await expectFits(page, "4-pending");
       await page.getByRole("button", { name: "Approve pi-b" }).click();
@@ -76,7 +88,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
 
       const third = await startOn(cleanup, hostC, "pi-c", { flags: ["--no-mdns"] });
       const [, meshPort] = /\/tcp\/(\d+)/.exec(third.meshAddress) ?? [];
-      await page.getByRole("button", { name: "Add node" }).first().click();
+      await openAddNode(page, "SD card");
       await expectFits(page, "6-add");
       await page.getByLabel("Not listed?").fill(`${hostC.address}:${meshPort}`);
       await page.getByRole("button", { name: "Look up" }).click();
@@ -87,6 +99,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       const elsewhere = await openPage(cleanup, browser, urlFromElsewhere(third, hostC));
       await expectFits(elsewhere.page, "9-login");
       await logInOn(elsewhere.page, { userName: "admin", password });
+      await goToPage(elsewhere.page, "Nodes");
       for (const name of ["pi-a", "pi-b", "pi-c"]) {
         await nodeRow(elsewhere.page, name).getByText("alive").waitFor();
       }

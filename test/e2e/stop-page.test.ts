@@ -2,7 +2,7 @@ import type { Browser } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { expectFits, launchBrowser, logInOn, nodeRow, openPage } from "../support/browser.ts";
+import { expectFits, launchBrowser, logInOn, nodeRow, openPage, stopButton } from "../support/browser.ts";
 import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
@@ -71,10 +71,10 @@ describe.skipIf(skipWithout(capabilities.browser))("the pass that a page gets fo
     if (!isTrusted) await page.route(`${second.url}/**`, (route) => route.abort("connectionfailed"));
 
     await first.kill("SIGKILL");
-    await page.getByRole("button", { name: /^Stop all/ }).click();
+    await stopButton(page).click();
     const dialog = page.getByRole("dialog");
     const stop = isTrusted
-      ? dialog.getByRole("button", { name: "Stop all nodes" })
+      ? dialog.getByRole("button", { name: "Stop all outputs" })
       : dialog.getByRole("link", { name: second.name });
     await stop.waitFor({ timeout: 5_000 });
     const beganMs = performance.now();
@@ -87,7 +87,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the pass that a page gets fo
       expect(performance.now() - beganMs).toBeLessThan(2_000);
       await page
         .getByRole("region", { name: "Emergency stop" })
-        .getByText("Emergency stop of all nodes")
+        .getByText("Emergency stop of all outputs")
         .waitFor();
     }
   });

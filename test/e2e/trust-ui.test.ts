@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import {
   expectFits,
+  goToPage,
   launchBrowser,
   logInOn,
   nodeRow,
@@ -122,7 +123,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
 
   it("lists sessions, and ends one in another browser", async () => {
     const here = await visitAsAdmin(first, "/security/sessions");
-    const there = await visitAsAdmin(first);
+    const there = await visitAsAdmin(first, "/nodes");
     await nodeRow(there, "pi-b").getByText("alive").waitFor();
     await here.reload();
     const others = here.getByRole("button", { name: /^End the session of admin/ }).filter({ hasText: "End" });
@@ -140,11 +141,9 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const ann = await makeUser(admin, "ann", "monitor");
     await expectFits(admin, "users");
     // On another node than the one she was made on.
-    const page = await visitAs(ann, second);
+    const page = await visitAs(ann, second, "/nodes");
     await nodeRow(page, "pi-a").getByText("alive").waitFor();
-    for (const name of ["Add node", "Register machine"]) {
-      expect(await page.getByRole("button", { name }).count(), name).toBe(0);
-    }
+    expect(await page.getByRole("button", { name: "Add node" }).count()).toBe(0);
     await page.getByRole("link", { name: "pi-a", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "pi-a" }).waitFor();
     await page.getByRole("region", { name: "Metrics" }).waitFor();
@@ -194,9 +193,9 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(admin, "roles");
 
     const bob = await makeUser(admin, "bob", "gardener");
-    const page = await visitAs(bob, first);
+    const page = await visitAs(bob, first, "/nodes");
     await nodeRow(page, "pi-b").waitFor();
-    expect(await page.getByRole("button", { name: "Register machine" }).count()).toBe(0);
+    expect(await page.getByRole("button", { name: "Add node" }).count()).toBe(0);
     expect(await page.getByRole("navigation", { name: "Pages" }).innerText()).not.toMatch(/Events|Mesh/);
     await page.getByRole("link", { name: "pi-b", exact: true }).click();
     await page.getByRole("button", { name: "Edit" }).waitFor();
@@ -300,7 +299,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
   });
 
   it("revokes a node, and then the one that the page comes from", async () => {
-    const page = await visitAsAdmin(second);
+    const page = await visitAsAdmin(second, "/nodes");
     await page.getByRole("link", { name: "pi-c", exact: true }).click();
     await page.getByRole("button", { name: "Revoke" }).click();
     const dialog = page.getByRole("dialog");
@@ -328,6 +327,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "revoked-oneself");
     await page.getByRole("link", { name: "pi-a" }).click();
     await logInOn(page, first.access);
+    await goToPage(page, "Nodes");
     await nodeRow(page, "pi-a").getByText("alive").waitFor();
     expect(await page.getByRole("link", { name: "pi-b", exact: true }).count()).toBe(0);
   });

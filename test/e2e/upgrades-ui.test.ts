@@ -20,7 +20,7 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     const newer = writePeerPackage(directory, { version: "9.0.0", processor });
     await first.send("PUT", `/api/v1/nodes/${(await first.mesh()).node}`, { displayName: "Garage Pi" });
     const browser = await launchBrowser(cleanup);
-    const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/mesh`, first.access);
+    const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/upgrades`, first.access);
     const versions = page.getByRole("table", { name: "Node versions" });
     await versions.getByRole("rowheader", { name: "pi-b" }).waitFor();
     await page.getByRole("banner").getByText("Garage Pi").waitFor();
@@ -48,7 +48,7 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     await dialog.waitFor({ state: "detached" });
 
     // A user who looks at it from the other node sees the same.
-    const elsewhere = await openLoggedIn(cleanup, browser, `${second.url}/mesh`, first.access);
+    const elsewhere = await openLoggedIn(cleanup, browser, `${second.url}/upgrades`, first.access);
     await elsewhere.page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0" }).waitFor();
     await expectFits(elsewhere.page, "upgrades-running");
     const simulated = page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0 (simulated)" });

@@ -4,7 +4,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
-import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
+import { expectFits, goToPage, launchBrowser, openLoggedIn } from "../support/browser.ts";
 import { PORT } from "../support/machines/installed-peer.ts";
 import type { TwoClusters } from "../support/machines/two-clusters.ts";
 import { Cleanup } from "../support/peer-process.ts";
@@ -44,7 +44,7 @@ export function describeAppsPage(clusters: () => TwoClusters): void {
     });
 
     it("uploads and deletes an image", async () => {
-      await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Apps" }).click();
+      await goToPage(page, "Apps");
       await page.getByRole("link", { name: "Images", exact: true }).click();
       await press(page, "Upload image");
       const archive = join(cleanup.temporaryDirectory(), "tiny.tar");

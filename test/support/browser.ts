@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, chromium, type Locator, type Page } from "playwright-core";
 import { expect } from "vitest";
 import { buildUi } from "../../scripts/build-ui.ts";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
@@ -97,7 +97,32 @@ export async function openLoggedIn(
   return opened;
 }
 
-/** The row of the table of nodes that is about the node of that name. */
+/** Opens a page through the navigation, which is behind a button on narrow screens. */
+export async function goToPage(page: Page, title: string): Promise<void> {
+  const pages = page.getByRole("navigation", { name: "Pages" });
+  await pages.waitFor();
+  const menu = pages.getByRole("button", { name: "Menu" });
+  if (await menu.isVisible()) await menu.click();
+  await pages.getByRole("link", { name: title, exact: true }).click();
+}
+
+/** Opens the dialog that adds a node, from the overview or the Nodes page, and chooses one of its methods. */
+export async function openAddNode(
+  page: Page,
+  method: "One-line install" | "SD card" | "Over SSH" | "By address",
+): Promise<Locator> {
+  await page.getByRole("button", { name: "Add node", exact: true }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("button", { name: method, exact: true }).click();
+  return dialog;
+}
+
+/** The header's emergency stop. */
+export function stopButton(page: Page): Locator {
+  return page.getByRole("banner").getByRole("button", { name: /^Stop outputs/ });
+}
+
+/** The row of the table on the Nodes page that is about the node of that name. */
 export function nodeRow(page: Page, name: string) {
   return page.getByRole("row", { name: new RegExp(`^${name} `) });
 }

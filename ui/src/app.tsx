@@ -24,10 +24,12 @@ export function App() {
       </a>
       <Header current={match?.page} />
       <Announcer />
-      <Banners />
-      <main id="main" tabIndex={-1} class={lost.value ? "outdated" : ""}>
-        <PageContent match={match} />
-      </main>
+      <div class="content">
+        <Banners />
+        <main id="main" tabIndex={-1} class={lost.value ? "outdated" : ""}>
+          <PageContent match={match} />
+        </main>
+      </div>
     </>
   );
 }
@@ -63,7 +65,7 @@ function NotFound() {
         There is no page at <code>{path.value}</code>.
       </p>
       <p>
-        <a href="./">Go to the start page</a>
+        <a href="./">Go to the overview</a>
       </p>
     </section>
   );

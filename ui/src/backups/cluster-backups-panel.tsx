@@ -4,7 +4,7 @@ import {
   savedClusterIdSchema,
   uploadClusterBackup,
 } from "@pi-controller/backups/contract";
-import { restoreCluster } from "@pi-controller/clusters/contract";
+import { clusterIdSchema, restoreCluster } from "@pi-controller/clusters/contract";
 import { useState } from "preact/hooks";
 import { ChangeDialog } from "../clusters/change-dialog.tsx";
 import { NodeChoice } from "../clusters/node-choice.tsx";
@@ -20,6 +20,7 @@ import { formatMoment } from "../format/time.ts";
 import { Field, FileField } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
 import type { DialogCallbacks } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { navigate, ownUrl } from "../route/location.ts";
 import { useNodes } from "../session/session-context.ts";
 import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
@@ -166,7 +167,13 @@ function UploadClusterDialog(dialog: DialogCallbacks) {
     >
       <p>Use this after restoring a mesh. The file is on one of the old mesh’s backup targets.</p>
       <FileField label="File" hint="pi-controller-…-CLUSTER.age" name="backup" onChoose={choose} />
-      <Field label="Cluster name" value={cluster} onInput={setCluster} name="cluster" />
+      <NameField
+        label="Cluster name"
+        schema={clusterIdSchema}
+        value={cluster}
+        onInput={setCluster}
+        name="cluster"
+      />
     </UploadDialog>
   );
 }

@@ -2,6 +2,10 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 
 const BackupsPage = lazyPage(async () => (await import("./backups-page.tsx")).BackupsPage);
+const BackupsAttention = lazyPage(
+  async () => (await import("./backups-attention.tsx")).BackupsAttention,
+  null,
+);
 
 export const feature: UiFeature = {
   page: {
@@ -11,4 +15,5 @@ export const feature: UiFeature = {
     needs: { verb: "list", resource: "backups" },
     routes: [{ path: "backups", render: () => <BackupsPage /> }],
   },
+  attention: [{ order: 50, when: ({ may }) => may("list", "backups"), component: BackupsAttention }],
 };

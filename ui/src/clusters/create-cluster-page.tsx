@@ -3,6 +3,7 @@ import {
   type ClusterCreation,
   type ClusterRole,
   clusterCreationSchema,
+  clusterIdSchema,
   createCluster,
 } from "@pi-controller/clusters/contract";
 import { parseInput } from "@pi-controller/schema";
@@ -13,6 +14,7 @@ import { useClient } from "../context.ts";
 import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { Form } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { navigate } from "../route/location.ts";
 import { NodeChoice } from "./node-choice.tsx";
 import { clusterPath } from "./paths.ts";
@@ -71,8 +73,9 @@ export function CreateClusterPage() {
           disabled={chosen.length === 0 || (isComplete && plan.value?.canStart !== true)}
           onSubmit={create}
         >
-          <Field
+          <NameField
             label="Name"
+            schema={clusterIdSchema}
             {...field("id")}
             hint="Lower-case letters, digits and hyphens. Also the name in the kubeconfig."
           />

@@ -76,7 +76,7 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
  * Wraps a page or panel whose code is loaded on first use, to keep it out of the first load.
  *
  * @param fetch imports the component
- * @param placeholder shown until it has loaded
+ * @param placeholder shown until it has loaded; null for a part that should also fail silently
  */
 export function lazyPage<Given extends object>(
   fetch: () => Promise<ComponentType<Given>>,
@@ -98,7 +98,7 @@ export function lazyPage<Given extends object>(
       );
     }, []);
     if (Page !== null) return <Page {...properties} />;
-    if (!failed) return <>{placeholder}</>;
+    if (!failed || placeholder === null) return <>{placeholder}</>;
     return (
       <section class="empty" role="alert">
         <p>This page could not be loaded.</p>

@@ -1,46 +1,28 @@
 import { changePassword } from "@pi-controller/access/contract";
 import { parseInput, passwordChangeSchema } from "@pi-controller/schema";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { useClient, useIdentity, usePrincipal } from "../context.ts";
 import { ConfirmPassword } from "../forms/fields.tsx";
 import { CONFIRMED, FormDialog } from "../forms/form.tsx";
 import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { path } from "../route/location.ts";
 import { securityPath } from "../security/paths.ts";
 import { Button } from "./button.tsx";
 import { DoneDialog } from "./dialog.tsx";
 import { Icon } from "./icon.tsx";
+import { usePopup } from "./use-popup.ts";
 
 /** Who is logged in, and what they can do with their own account. */
 export function UserMenu() {
   const identity = useIdentity();
   const principal = usePrincipal();
   const submission = useSubmission();
-  const menu = useRef<HTMLDivElement>(null);
-  const button = useRef<HTMLButtonElement>(null);
-  const [open, setOpen] = useState(false);
+  const { open, container, button } = usePopup<HTMLDivElement>();
   const [changing, setChanging] = useState(false);
-  useClosing(menu, open, setOpen);
   const roles = principal.roles.length === 0 ? "no role" : principal.roles.join(", ");
   return (
-    <div
-      class="user-menu"
-      ref={menu}
-      onKeyDown={(event) => {
-        if (event.key !== "Escape" || !open) return;
-        setOpen(false);
-        button.current?.focus();
-      }}
-    >
-      <button
-        ref={button}
-        type="button"
-        class="user-button"
-        aria-expanded={open}
-        aria-controls="user-menu"
-        onClick={() => setOpen(!open)}
-      >
+    <div class="user-menu" {...container}>
+      <button type="button" class="user-button" aria-controls="user-menu" {...button}>
         <Icon name="user" />
         <span class="user-name">{principal.displayName ?? principal.userName}</span>
       </button>
@@ -64,27 +46,6 @@ export function UserMenu() {
       {changing && <ChangePasswordDialog onClose={() => setChanging(false)} />}
     </div>
   );
-}
-
-/** Closes the menu on a click outside of it, when the focus leaves it, and when another page is opened. */
-function useClosing(
-  menu: { readonly current: HTMLElement | null },
-  open: boolean,
-  setOpen: (open: boolean) => void,
-): void {
-  useEffect(() => setOpen(false), [path.value]);
-  useEffect(() => {
-    if (!open) return;
-    const close = ({ target }: Event) => {
-      if (target instanceof Node && !menu.current?.contains(target)) setOpen(false);
-    };
-    document.addEventListener("pointerdown", close);
-    document.addEventListener("focusin", close);
-    return () => {
-      document.removeEventListener("pointerdown", close);
-      document.removeEventListener("focusin", close);
-    };
-  }, [open]);
 }
 
 function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {

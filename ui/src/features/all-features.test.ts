@@ -19,7 +19,8 @@ beforeAll(async () => {
 
 describe("the routes of all features", () => {
   it.each([
-    ["/", "Nodes", "", ""],
+    ["/", "Overview", "", ""],
+    ["/upgrades", "Upgrades", "upgrades", ""],
     ["/nodes/", "Nodes", "nodes", ""],
     ["/events", "Events", "events", ""],
     ["/logs/forwarding", "Logs", "logs/forwarding", ""],

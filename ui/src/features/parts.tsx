@@ -25,7 +25,7 @@ export function FeaturesProvider({ features, children }: ProviderProperties) {
 const byOrder = (one: { readonly order: number }, other: { readonly order: number }) =>
   one.order - other.order;
 
-/** The pages of all features, in the order of the navigation bar. */
+/** The pages of all features, sorted by `order`. */
 export function useFeaturePages(): readonly Page[] {
   return useContext(FeaturesContext)
     .flatMap(({ page }) => page ?? [])
@@ -37,22 +37,25 @@ interface PartsProperties<Properties> {
   readonly select: (feature: UiFeature) => readonly Part<Properties>[] | undefined;
   /** Passed to each part. */
   readonly properties: Properties;
+  /** Shown if no part is. */
+  readonly fallback?: ComponentChildren;
 }
 
 /** Renders one kind of part from all features, in order, leaving out those whose `when` is false. */
-export function Parts<Properties extends object>({ select, properties }: PartsProperties<Properties>) {
+export function Parts<Properties extends object>({
+  select,
+  properties,
+  fallback,
+}: PartsProperties<Properties>) {
   const context = { may: useMay(), rules: usePrincipal().rules, ...properties };
-  const parts = useContext(FeaturesContext)
+  const shown = useContext(FeaturesContext)
     .flatMap((feature) => select(feature) ?? [])
-    .sort(byOrder);
-  return (
-    <>
-      {parts.map(
-        ({ when, component: Component }, index) =>
-          (when?.(context) ?? true) && <Component key={index} {...properties} />,
-      )}
-    </>
-  );
+    .sort(byOrder)
+    .map(
+      ({ when, component: Component }, index) =>
+        (when?.(context) ?? true) && <Component key={index} {...properties} />,
+    );
+  return <>{shown.some(Boolean) ? shown : fallback}</>;
 }
 
 /** The status that a feature reports for a node, or null. If several do, the first folder in the alphabet wins. */

@@ -1,6 +1,7 @@
 import {
   type Flag,
   type FlagValue,
+  flagNameSchema,
   listFlags,
   setFlag,
   signFlags,
@@ -14,6 +15,7 @@ import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useChanges, useLoaded, useNameOf } from "../session/session-context.ts";
 
@@ -123,7 +125,15 @@ function FlagDialog({ flag, ...callbacks }: DialogCallbacks & { readonly flag: F
       onSubmit={() => client.call(setFlag, draft, flag === null ? {} : { ifMatch: flag.revisionId })}
       {...callbacks}
     >
-      {flag === null && <Field label="Name" {...field("name")} hint="Such as garden.watering" autoFocus />}
+      {flag === null && (
+        <NameField
+          label="Name"
+          schema={flagNameSchema}
+          {...field("name")}
+          hint="Such as garden.watering"
+          autoFocus
+        />
+      )}
       <Field
         label="Value"
         {...field("text")}

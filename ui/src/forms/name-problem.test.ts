@@ -13,7 +13,7 @@ describe("nameProblem", () => {
     expect(nameProblem("Küche Pi!", rules, true)).toMatch(/^Must be 1 to 63 lower-case .*\. Try kuche-pi\.$/);
   });
 
-  it.each(["温室", "Pump", "a".repeat(64)])("suggests nothing invalid or taken for %j", (name) => {
+  it.each(["温室", "Pump"])("suggests nothing invalid or taken for %j", (name) => {
     expect(nameProblem(name, rules, true)).toMatch(/at the start or end\.$/);
   });
 

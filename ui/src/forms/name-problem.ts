@@ -1,3 +1,4 @@
+import { toNodeName } from "@pi-controller/schema";
 import type * as z from "zod";
 
 export interface NameRules {
@@ -23,12 +24,7 @@ export function nameProblem(text: string, { schema, taken }: NameRules, typing: 
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}.${usable ? ` Try ${suggestion}.` : ""}`;
 }
 
-/** Turns "Küche Pi" into "kuche-pi". */
+/** Turns "Küche Pi" into "kuche-pi". Empty for a text without a Latin letter or a digit. */
 export function slugOf(text: string): string {
-  return text
-    .normalize("NFKD")
-    .replace(/\p{M}/gu, "")
-    .toLowerCase()
-    .replace(/[^a-z0-9]+/g, "-")
-    .replace(/^-|-$/g, "");
+  return /[a-z0-9]/i.test(text.normalize("NFKD")) ? toNodeName(text) : "";
 }

@@ -12,6 +12,7 @@ import {
   useDraft,
 } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { navigate } from "../route/location.ts";
 import { useNodes } from "../session/session-context.ts";
 import { emptyDraft, type JobDraft, mayLimitParallel, specOf, variablesOf } from "./job-draft.ts";
@@ -145,7 +146,7 @@ function TimeFields({ draft, onChange }: Properties) {
           <SelectField label="If it is still running" {...field("overlap")} choices={overlapPolicies} />
         </div>
       )}
-      <Field
+      <NameField
         label="Name"
         {...field("name")}
         hint={draft.when === "once" ? "Optional" : "Replaces the schedule or service of the same name"}

@@ -1,10 +1,17 @@
 import { getNode, updateNode } from "@pi-controller/nodes/contract";
-import { MeshError, type NodeView, nodeUpdateSchema, parseInput } from "@pi-controller/schema";
+import {
+  displayNameSchema,
+  MeshError,
+  type NodeView,
+  nodeUpdateSchema,
+  parseInput,
+} from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { Field, useDraft } from "../forms/fields.tsx";
+import { useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 
@@ -81,14 +88,15 @@ export function EditDialog({ id, onClose }: Properties) {
       {/* Hidden until the node has loaded, which would overwrite anything typed before. */}
       {revision !== null && (
         <>
-          <Field
+          <NameField
             label="Name"
             {...field("name")}
             autoFocus
             hint="Lower-case letters, digits and hyphens. Must be unique in the mesh. The address of this page stays the same: it uses the machine’s host name."
           />
-          <Field
+          <NameField
             label="Display name"
+            schema={displayNameSchema}
             {...field("displayName")}
             hint="Any text, such as Küche oben. Shown instead of the name; programs use the name."
           />

@@ -25,7 +25,7 @@ export function NodePage({ id }: { readonly id: string }) {
   }, [successor?.id]);
   return (
     <>
-      <BackLink href="./" text="All nodes" />
+      <BackLink href="nodes" text="All nodes" />
       {node !== undefined ? (
         <NodeDetails node={node} />
       ) : known === null ? (

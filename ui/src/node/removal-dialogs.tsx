@@ -26,7 +26,7 @@ export function RemoveDialog({ node, onClose }: Properties) {
       await session.client.call(removeNode, { id: node.id });
       session.refreshNow();
       onClose();
-      navigate("./");
+      navigate("nodes");
     });
   return (
     <Dialog title={`Remove ${node.name}?`} onClose={onClose}>
@@ -80,7 +80,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
     await send();
     session.refreshNow();
     onClose();
-    navigate("./");
+    navigate("nodes");
   };
   return (
     <PasswordDialog

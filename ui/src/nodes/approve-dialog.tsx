@@ -6,10 +6,10 @@ import { DoneDialog } from "../components/dialog.tsx";
 import { Facts } from "../components/panel.tsx";
 import { useClient } from "../context.ts";
 import { hostOfMultiaddr } from "../format/names.ts";
-import { Field } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { useSession } from "../session/session-context.ts";
 import { CodeField } from "../setup/code-field.tsx";
 import { readSetupCode } from "../setup/setup-code.ts";
@@ -75,7 +75,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
         autoFocus
         hint="You can find it on the card’s printed label, on the node’s console, and in its log."
       />
-      <Field label="Name" value={name} onInput={setName} name="name" />
+      <NameField label="Name" value={name} onInput={setName} name="name" />
       <LabelEditor rows={rows} onChange={setRows} />
     </PasswordDialog>
   );

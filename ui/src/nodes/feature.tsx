@@ -1,7 +1,10 @@
 import type { UiFeature } from "../features/define-feature.ts";
 import { NodeFacts } from "../node/node-facts.tsx";
 import { NodePage } from "../node/node-page.tsx";
+import { NodesDownAttention, NodesDownBanner } from "./down-notices.tsx";
 import { NodesPage } from "./nodes-page.tsx";
+import { NodesSection } from "./nodes-section.tsx";
+import { PendingAttention } from "./pending-nodes.tsx";
 
 export const feature: UiFeature = {
   page: {
@@ -10,11 +13,16 @@ export const feature: UiFeature = {
     order: 10,
     needs: { verb: "list", resource: "nodes" },
     routes: [
-      { path: "", render: () => <NodesPage /> },
       { path: "nodes", render: () => <NodesPage /> },
       // The key discards one node's state when another node's page is opened.
       { path: "nodes/:id", title: "Node", render: (id) => <NodePage key={id} id={id} /> },
     ],
   },
+  attention: [
+    { order: 10, component: NodesDownAttention },
+    { order: 60, when: ({ may }) => may("list", "pending-nodes"), component: PendingAttention },
+  ],
+  overviewSections: [{ order: 50, when: ({ may }) => may("list", "nodes"), component: NodesSection }],
+  banners: [{ order: 30, component: NodesDownBanner }],
   nodePanels: [{ order: 70, component: NodeFacts }],
 };

@@ -1,25 +1,22 @@
 import "./nodes.css";
 import { useState } from "preact/hooks";
+import { AddNodeButton } from "../add-node/add-node-dialog.tsx";
 import { Button } from "../components/button.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
-import { useMay, useMayWithAuthority } from "../context.ts";
+import { useMayWithAuthority } from "../context.ts";
 import { Parts } from "../features/parts.tsx";
 import { query } from "../route/location.ts";
-import { securityPath } from "../security/paths.ts";
 import { useSession } from "../session/session-context.ts";
-import { FindMachinesDialog, RegisterDialog } from "./machine-dialogs.tsx";
 import { matchesFilter, parseNodeOrder, parseState, sortNodes } from "./node-list.ts";
 import { NodesToolbar, NodeTable } from "./node-table.tsx";
-import { AddNodeDialog, PendingPanel } from "./pending-nodes.tsx";
+import { PendingPanel } from "./pending-nodes.tsx";
 
 /** Further rows are rendered on request, because a thousand of them make a phone slow. */
 const FIRST_ROWS = 150;
 
 export function NodesPage() {
-  const { nodes, lost } = useSession();
-  const [open, setOpen] = useState<"add" | "find" | "register" | null>(null);
-  const may = useMay();
+  const { nodes } = useSession();
   const mayAdd = useMayWithAuthority()("approve", "pending-nodes");
   const [showAll, setShowAll] = useState(false);
   const all = nodes.value?.value;
@@ -36,21 +33,7 @@ export function NodesPage() {
         <h1>Nodes</h1>
         <div class="title-actions">
           <Parts select={(feature) => feature.nodeListActions} properties={{}} />
-          {may("create", "nodes") && (
-            <>
-              <Button text="Find Raspberry Pis" disabled={lost.value} onClick={() => setOpen("find")} />
-              <Button text="Register machine" disabled={lost.value} onClick={() => setOpen("register")} />
-            </>
-          )}
-          {mayAdd && (
-            <Button
-              text="Add node"
-              icon="plus"
-              look="primary"
-              disabled={lost.value}
-              onClick={() => setOpen("add")}
-            />
-          )}
+          <AddNodeButton look="primary" />
         </div>
       </div>
       {all === undefined ? (
@@ -67,36 +50,24 @@ export function NodesPage() {
           {shown.length < matching.length && (
             <Button text={`Show all ${matching.length}`} onClick={() => setShowAll(true)} />
           )}
-          {all.length === 1 && all[0]?.self && mayAdd && <FirstSteps onAdd={() => setOpen("add")} />}
+          {all.length === 1 && all[0]?.self && mayAdd && <FirstSteps />}
         </>
       )}
-      {open === "find" && <FindMachinesDialog onClose={() => setOpen(null)} />}
-      {open === "register" && <RegisterDialog onClose={() => setOpen(null)} />}
-      {open === "add" && <AddNodeDialog onClose={() => setOpen(null)} />}
     </>
   );
 }
 
 /** How to add other nodes, for a mesh of one. */
-function FirstSteps({ onAdd }: { readonly onAdd: () => void }) {
+function FirstSteps() {
   const mesh = useSession().mesh.value?.value;
   const failed = mesh?.discovery.filter(({ status }) => status === "failed") ?? [];
   const reachable = (mesh?.addresses ?? []).some((address) => !isLoopback(address));
   return (
     <section class="panel first-steps" aria-label="How to add other nodes">
       <h2>Add more nodes</h2>
-      <ol class="steps">
-        <li>Flash a card with Pi-Controller, insert it into the next Raspberry Pi, and power it on.</li>
-        <li>
-          On the same network, it appears above after about a minute. On another network, look it up by
-          address under <b>Add a node</b>.
-        </li>
-        <li>Compare the fingerprint, then approve it with its set-up code.</li>
-      </ol>
-      <Button text="Add a node" icon="plus" onClick={onAdd} />
       <p>
-        <b>Adding many nodes?</b> Put a <a href={securityPath("join-tokens")}>join token</a> on their cards,
-        and they join automatically.
+        Choose <b>Add node</b> to get a command that installs Pi-Controller on the next Raspberry Pi. A Pi
+        that already runs it appears on this page after about a minute, ready for your approval.
       </p>
       {mesh !== undefined && !reachable && (
         <p>
@@ -104,10 +75,6 @@ function FirstSteps({ onAdd }: { readonly onAdd: () => void }) {
           that, start it with <code>--listen 0.0.0.0</code>.
         </p>
       )}
-      <p>
-        <b>No Pi-Controller on a machine yet?</b> Choose “Register machine”, then install it over SSH from
-        that machine’s page.
-      </p>
       {failed.length > 0 && (
         <>
           <h3>Why mDNS may find no nodes</h3>

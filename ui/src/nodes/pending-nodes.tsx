@@ -1,17 +1,18 @@
-import { listPendingNodes, lookUpPendingNode } from "@pi-controller/access/contract";
-import { type PendingNode, parseInput, pendingNodeLookupSchema } from "@pi-controller/schema";
+import { listPendingNodes } from "@pi-controller/access/contract";
+import type { PendingNode } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
-import { Dialog } from "../components/dialog.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
-import { useClient, useMay, useMayWithAuthority } from "../context.ts";
-import { Field, useDraft } from "../forms/fields.tsx";
-import { Form } from "../forms/form.tsx";
-import { securityPath } from "../security/paths.ts";
+import { useMay, useMayWithAuthority } from "../context.ts";
+import { AttentionItem } from "../overview/attention-item.tsx";
 import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
 import { Address, ApproveDialog } from "./approve-dialog.tsx";
+
+export function waitingSentence({ length }: readonly PendingNode[]): string {
+  return `${length === 1 ? "1 node is" : `${length} nodes are`} waiting for approval`;
+}
 
 /** The nodes waiting for approval, if any. */
 export function PendingPanel() {
@@ -22,9 +23,7 @@ export function PendingPanel() {
     <>
       {nodes.length > 0 && (
         <section class="panel pending" aria-labelledby="pending-title">
-          <h2 id="pending-title">
-            {nodes.length === 1 ? "1 node is" : `${nodes.length} nodes are`} waiting for approval
-          </h2>
+          <h2 id="pending-title">{waitingSentence(nodes)}</h2>
           <PendingList nodes={nodes} onApprove={setApproving} />
         </section>
       )}
@@ -44,62 +43,14 @@ export function PendingPanel() {
   );
 }
 
-const LOOK_UP_TIMEOUT_MS = 30_000;
-
-/** Explains how to add a node, lists those found, and looks one up by address where mDNS does not reach. */
-export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
-  const client = useClient();
-  const pending = usePendingNodes();
-  const may = useMay();
-  const [{ address }, field] = useDraft({ address: "" });
-  const [chosen, setChosen] = useState<PendingNode | null>(null);
-  const lookUp = async () => {
-    const lookup = parseInput(pendingNodeLookupSchema, { address: address.trim() }, "look-up");
-    setChosen(await client.call(lookUpPendingNode, lookup, { timeoutMs: LOOK_UP_TIMEOUT_MS }));
-  };
-  if (chosen !== null) return <ApproveDialog node={chosen} onClose={onClose} />;
-  const nodes = pending.value ?? [];
+/** The overview's reminder of the nodes that are waiting for approval. */
+export function PendingAttention() {
+  const nodes = usePendingNodes().value ?? [];
+  if (nodes.length === 0) return null;
   return (
-    <Dialog title="Add node" onClose={onClose} wide>
-      <div class="stack">
-        <ol class="steps">
-          <li>Flash a card with Pi-Controller, insert it into the Raspberry Pi, and power it on.</li>
-          <li>After about a minute, it appears here. Approve it with its set-up code.</li>
-        </ol>
-        <section aria-label="Nodes found">
-          {nodes.length === 0 ? (
-            <p class="waiting" role="status">
-              Looking for nodes on this network… none yet.
-            </p>
-          ) : (
-            <PendingList nodes={nodes} onApprove={setChosen} />
-          )}
-          {pending.error !== null && <p class="problem">{pending.error.message}</p>}
-        </section>
-        <section aria-label="Look up by address">
-          <Form
-            action="Look up"
-            busyText="Looking up…"
-            disabled={address.trim() === ""}
-            onSubmit={lookUp}
-            secondary={<Button text="Close" onClick={onClose} />}
-          >
-            <Field
-              label="Not listed?"
-              {...field("address")}
-              placeholder="192.168.1.20"
-              hint="Nodes on other networks are not found automatically. Enter the host name or IP address."
-            />
-          </Form>
-        </section>
-        {may("create", "join-tokens") && (
-          <p class="muted">
-            Adding many nodes? Put a <a href={securityPath("join-tokens")}>join token</a> on their cards, and
-            they join automatically.
-          </p>
-        )}
-      </div>
-    </Dialog>
+    <AttentionItem severity="info" title={waitingSentence(nodes)} link={{ href: "nodes", text: "Review" }}>
+      {nodes.map(({ name }) => name).join(", ")}
+    </AttentionItem>
   );
 }
 
@@ -109,7 +60,7 @@ interface PendingListProperties {
 }
 
 /** Pending nodes, each with its fingerprint and an Approve button. */
-function PendingList({ nodes, onApprove }: PendingListProperties) {
+export function PendingList({ nodes, onApprove }: PendingListProperties) {
   const mayApprove = useMayWithAuthority()("approve", "pending-nodes");
   const approve = (node: PendingNode) => (
     <Button text="Approve" of={node.name} look="primary" onClick={() => onApprove(node)} />
@@ -142,7 +93,7 @@ function stateOf({ joinToken, problem }: PendingNode) {
 const EVERY_REFRESHES = 2;
 
 /** Polls the pending nodes. The list is empty for a user who may not see them. */
-function usePendingNodes(): Loaded<PendingNode[]> {
+export function usePendingNodes(): Loaded<PendingNode[]> {
   const may = useMay()("list", "pending-nodes");
   const round = Math.floor(useSession().refreshes.value / EVERY_REFRESHES);
   return useLoaded(

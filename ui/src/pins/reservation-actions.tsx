@@ -6,7 +6,7 @@ import {
   transferPin,
   transferSchema,
 } from "@pi-controller/pins/contract";
-import { MeshError, parseInput } from "@pi-controller/schema";
+import { MeshError, parseInput, userNameSchema } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -14,6 +14,7 @@ import { usePinRights } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 import { useTabLeases } from "./tab-leases.ts";
@@ -91,7 +92,7 @@ function TransferDialog({ view, ...dialog }: DialogProperties) {
         The pin keeps its state. Your token stops working
         {view.ttlMs === null ? "." : ", and the new holder must renew the lease."}
       </p>
-      <Field label="User name" {...field("to")} autoFocus placeholder="ann" />
+      <NameField label="User name" schema={userNameSchema} {...field("to")} autoFocus placeholder="ann" />
       <Field label="New purpose (optional)" {...field("purpose")} placeholder={view.purpose} />
     </FormDialog>
   );

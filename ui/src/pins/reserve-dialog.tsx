@@ -2,6 +2,7 @@ import type { HeaderPin, NodeGpio } from "@pi-controller/pins/contract";
 import { reservePin } from "@pi-controller/pins/contract";
 import { asChoices, Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { useProblems, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 import { formatFrequency } from "./pin-signal.ts";
@@ -66,7 +67,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
       {kind === "output" && <OutputFields field={field} />}
       {kind === "input" && <InputFields field={field} />}
       {kind === "pwm" && <PwmFields field={field} pwm={pwm} />}
-      <Field label="Name (optional)" {...field("name")} placeholder="garden-pump" />
+      <NameField label="Name (optional)" {...field("name")} placeholder="garden-pump" />
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
       <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
       {isTaken && (
@@ -238,7 +239,7 @@ function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
     <details class="more" open={isWrong || undefined}>
       <summary>More options: namespace, watchdog, priority, power</summary>
       <div class="stack">
-        <Field
+        <NameField
           label="Namespace"
           {...field("namespace")}
           code

@@ -33,6 +33,12 @@ export function navigate(path: string): void {
   window.scrollTo(0, 0);
 }
 
+/** Opens a page of the UI in place of the current history entry. */
+export function redirect(path: string): void {
+  window.history.replaceState(null, "", path);
+  href.value = window.location.href;
+}
+
 /** Changes the query without adding a history entry. Null removes a parameter. */
 export function replaceQuery(changes: Readonly<Record<string, string | null>>): void {
   const next = new URL(window.location.href);

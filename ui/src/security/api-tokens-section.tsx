@@ -30,6 +30,7 @@ import {
   FormDialog,
   PasswordDialog,
 } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { ownUrl, query, replaceQuery } from "../route/location.ts";
 import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
@@ -153,8 +154,9 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
       onSubmit={create}
       onClose={onClose}
     >
-      <Field
+      <NameField
         label="Name"
+        schema={apiTokenRequestSchema.shape.name}
         {...field("name")}
         autoFocus
         placeholder="backup script"

@@ -1,14 +1,17 @@
 import {
+  displayNameSchema,
   parseInput,
   restoreRequestSchema,
   type SessionStatus,
   setupRequestSchema,
   toNodeName,
+  userNameSchema,
 } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { useIdentity } from "../context.ts";
 import { Checkbox, Field, FileField, PasswordField, useDraft } from "../forms/fields.tsx";
 import { Form, Lockout, useLocked } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
@@ -63,14 +66,16 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
         autoFocus={code === ""}
         hint="You can find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
       />
-      <Field
+      <NameField
         label="Mesh name"
+        schema={displayNameSchema}
         {...field("meshName", "meshDisplayName")}
         hint="For example Home, Workshop or Greenhouse."
       />
-      <Field label="Node name" {...field("nodeName")} />
-      <Field
+      <NameField label="Node name" {...field("nodeName")} />
+      <NameField
         label="User name"
+        schema={userNameSchema}
         {...field("userName")}
         autoComplete="username"
         hint="For logging in on every node of the mesh."
@@ -135,7 +140,12 @@ export function RestoreForm() {
         onChoose={setFile}
       />
       <Field label="Emergency kit key" {...field("key")} code placeholder="AGE-SECRET-KEY-1…" />
-      <Field label="Admin user name" {...field("userName")} autoComplete="username" />
+      <NameField
+        label="Admin user name"
+        schema={userNameSchema}
+        {...field("userName")}
+        autoComplete="username"
+      />
       <Checkbox value={isForgotten} onChange={setForgotten}>
         I forgot the password and want to set a new one
       </Checkbox>

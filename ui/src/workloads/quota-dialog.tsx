@@ -2,6 +2,7 @@ import { type Quota, setQuota } from "@pi-controller/workloads/contract";
 import { useClient } from "../context.ts";
 import { Checkbox, Field, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
 
 const labels: ReadonlyMap<string, string> = new Map([
   ["requests.cpu", "CPU requests"],
@@ -67,7 +68,7 @@ export function QuotaDialog({ cluster, quota, ...dialog }: Properties) {
     >
       {quota === undefined && (
         <>
-          <Field
+          <NameField
             label="Namespace"
             hint="Apps run in the namespace “apps”."
             autoFocus

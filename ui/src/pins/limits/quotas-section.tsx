@@ -8,6 +8,7 @@ import { Section } from "../../components/panel.tsx";
 import { useClient, useMay } from "../../context.ts";
 import { Field, useDraft } from "../../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { NameField } from "../../forms/name-field.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 import { emptyQuota, quotaDraft, quotaFields, quotaOf, quotaUse } from "./quota-fields.ts";
 
@@ -96,7 +97,7 @@ function QuotaDialog({ quota, ...dialog }: DialogCallbacks & { readonly quota: G
       {...dialog}
     >
       {quota === "new" && (
-        <Field
+        <NameField
           label="Namespace"
           {...field("namespace")}
           autoFocus

@@ -20,8 +20,9 @@ import { Section } from "../../components/panel.tsx";
 import { FromNow } from "../../components/time.tsx";
 import { OwnOrAllChoice } from "../../components/toolbar.tsx";
 import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../../context.ts";
-import { Field, MultilineField, SelectField, useDraft } from "../../forms/fields.tsx";
+import { MultilineField, SelectField, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { NameField } from "../../forms/name-field.tsx";
 import { ownUrl } from "../../route/location.ts";
 import { useLoaded } from "../../session/session-context.ts";
 
@@ -136,7 +137,13 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
         On the machine that runs the program, create a key and a certificate request. Then paste the request
         below: <code class="block">{COMMAND}</code>
       </p>
-      <Field label="Name" {...field("name")} autoFocus placeholder="backup machine" />
+      <NameField
+        label="Name"
+        schema={clientCertificateRequestSchema.shape.name}
+        {...field("name")}
+        autoFocus
+        placeholder="backup machine"
+      />
       <SelectField label="User" {...field("userId")} choices={users} />
       <MultilineField
         label="Certificate request (client.csr)"

@@ -21,6 +21,7 @@ import {
 import { DeviceAccessField } from "../../devices/access/device-access-field.tsx";
 import { Field, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { NameField } from "../../forms/name-field.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { RuleEditor } from "./rule-editor.tsx";
 import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
@@ -142,7 +143,9 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
       onSubmit={save}
       {...dialog}
     >
-      {role === "new" && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
+      {role === "new" && (
+        <NameField label="Name" schema={roleNameSchema} {...field("name")} autoFocus placeholder="gardener" />
+      )}
       <Field label="Description (optional)" {...field("description")} />
       <DeviceAccessField value={deviceAccess} onChange={changeDeviceAccess} />
       <RuleEditor legend="Permissions" drafts={drafts} onChange={setDrafts} name="rules" />

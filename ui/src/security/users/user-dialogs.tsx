@@ -1,17 +1,20 @@
 import { createUser, listRoles, updateUser } from "@pi-controller/access/contract";
 import {
+  displayNameSchema,
   joinRules,
   parseInput,
   type UserChange,
   type UserView,
   userChangeSchema,
   userCreationSchema,
+  userNameSchema,
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient, useIdentity } from "../../context.ts";
 import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../../forms/fields.tsx";
 import { filledIn } from "../../forms/filled-in.ts";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { NameField } from "../../forms/name-field.tsx";
 import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { useLoaded } from "../../session/session-context.ts";
@@ -43,8 +46,8 @@ export function CreateUserDialog(dialog: DialogCallbacks) {
       onSubmit={create}
       {...dialog}
     >
-      <Field label="User name" {...field("name")} autoFocus placeholder="ann" />
-      <Field label="Full name (optional)" {...field("displayName")} />
+      <NameField label="User name" schema={userNameSchema} {...field("name")} autoFocus placeholder="ann" />
+      <NameField label="Full name (optional)" schema={displayNameSchema} {...field("displayName")} />
       <RoleChoice chosen={roles} onChange={setRoles} />
       <NewPassword label="Initial password" entry={entry} onChange={setEntry} context={[draft.name]} />
       <p class="hint">Give it to the user in person. They should change it after their first login.</p>
@@ -90,7 +93,7 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
       onSubmit={save}
       {...dialog}
     >
-      <Field label="Full name (optional)" {...field("displayName")} />
+      <NameField label="Full name (optional)" schema={displayNameSchema} {...field("displayName")} />
       <RoleChoice chosen={draft.roles} onChange={(roles) => setDraft({ ...draft, roles })} />
       <SelectField
         label="Login"

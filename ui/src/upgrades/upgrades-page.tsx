@@ -14,8 +14,8 @@ import { PackageTable, UploadPackageDialog } from "./packages.tsx";
 import { SystemsPanel } from "./systems-panel.tsx";
 import { type UpgradeCallbacks, UpgradeDialog } from "./upgrade-dialog.tsx";
 
-/** Shows and upgrades each node's Pi-Controller version. */
-export function UpgradesPanel() {
+/** Shows and upgrades each node's Pi-Controller version and operating system. */
+export function UpgradesPage() {
   const changeKey = useChangeKey();
   const latest = useLatestOperation(UPGRADE_SUBJECT);
   const loaded = useLoaded(
@@ -25,6 +25,9 @@ export function UpgradesPanel() {
   const isRunning = latest.value !== null && latest.value.endedAt === null;
   return (
     <>
+      <div class="title">
+        <h1>Upgrades</h1>
+      </div>
       <LatestOperation latest={latest} onChange={loaded.reload} />
       <Panel title="Pi-Controller versions" label="Versions">
         <LoadedContent loaded={loaded}>

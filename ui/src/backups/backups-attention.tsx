@@ -1,0 +1,38 @@
+import { listBackups } from "@pi-controller/backups/contract";
+import { AttentionItem } from "../overview/attention-item.tsx";
+import { useChanges, useLoaded } from "../session/session-context.ts";
+
+/** About once a minute, because a backup can become overdue without any event. */
+const POLL_EVERY_REFRESHES = 30;
+
+/** Reports missing or failing backups, and nodes that are left to replace after a restore. */
+export function BackupsAttention() {
+  const changes = useChanges(({ type }) => type.startsWith("backup"), POLL_EVERY_REFRESHES);
+  const list = useLoaded((client, call) => client.call(listBackups, {}, call), [changes]).value;
+  if (list === null) return null;
+  const { kit, lostNodes, problem } = list;
+  const link = (text: string) => ({ href: "backups", text });
+  return (
+    <>
+      {lostNodes.length > 0 && (
+        <AttentionItem
+          severity="warning"
+          title={`${lostNodes.length} ${lostNodes.length === 1 ? "node" : "nodes"} to replace`}
+          link={link("Replace")}
+        >
+          The mesh was restored from a backup. Choose the machine that takes over from each node.
+        </AttentionItem>
+      )}
+      {kit === null && (
+        <AttentionItem severity="warning" title="No backups" link={link("Set up")}>
+          Backups start as soon as you create an emergency kit.
+        </AttentionItem>
+      )}
+      {kit !== null && problem !== null && (
+        <AttentionItem severity="warning" title="Backups have a problem" link={link("Details")}>
+          {problem}.
+        </AttentionItem>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,14 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+
+const UpgradesPage = lazyPage(async () => (await import("./upgrades-page.tsx")).UpgradesPage);
+
+export const feature: UiFeature = {
+  page: {
+    title: "Upgrades",
+    group: "nodes",
+    order: 57,
+    needs: { verb: "list", resource: "upgrades" },
+    routes: [{ path: "upgrades", render: () => <UpgradesPage /> }],
+  },
+};

@@ -26,7 +26,7 @@ function PeerPill() {
   const { connection, now } = useSession();
   const { phase, lastAnswerAt } = connection.value;
   const name = usePeerDisplayName();
-  const href = useMay()("get", "mesh") ? "mesh" : undefined;
+  const href = useMay()("get", "mesh") ? "mesh" : "./";
   const words = {
     connecting: "connecting",
     connected: "connected",

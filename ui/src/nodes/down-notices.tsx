@@ -1,10 +1,10 @@
 import type { NodeView } from "@pi-controller/schema";
 import { Banner } from "../components/notices.tsx";
-import { Ago } from "../components/time.tsx";
 import { shownName } from "../format/names.ts";
+import { formatDuration } from "../format/time.ts";
 import { AttentionItem } from "../overview/attention-item.tsx";
 import { path } from "../route/location.ts";
-import { useNodes, useSession } from "../session/session-context.ts";
+import { useAge, useNodes, useSession } from "../session/session-context.ts";
 import { downNodes, downSentence } from "./down-nodes.ts";
 import { nodePath } from "./paths.ts";
 
@@ -43,16 +43,12 @@ export function NodesDownAttention() {
     title: downSentence(nodes.map(shownName)),
     link: { href: detailsPath(nodes), text: "Details" },
   });
-  const lastSeen = failed.length === 1 ? (failed[0]?.lastSeen ?? null) : null;
+  const silentMs = useAge(failed.length === 1 ? (failed[0]?.lastSeen ?? null) : null);
   return (
     <>
       {failed.length > 0 && (
         <AttentionItem severity="critical" {...about(failed)}>
-          {lastSeen !== null && (
-            <>
-              Last seen <Ago timestamp={lastSeen} />.{" "}
-            </>
-          )}
+          {silentMs !== null && `No response for ${formatDuration(silentMs)}. `}
           Check the power supply and the network.
         </AttentionItem>
       )}

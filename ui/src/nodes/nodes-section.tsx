@@ -17,11 +17,9 @@ export function NodesSection() {
   const nodes = sortNodes(useNodes(), { column: "state", descending: false });
   return (
     <section class="nodes-section" aria-labelledby="nodes-section-title">
-      <div class="title">
+      <div class="panel-title">
         <h2 id="nodes-section-title">Nodes</h2>
-        <div class="title-actions">
-          <AddNodeButton />
-        </div>
+        <AddNodeButton />
       </div>
       {nodes.length === 0 ? (
         <NoDataYet />

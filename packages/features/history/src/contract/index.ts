@@ -1,1 +1,102 @@
-export {};
+import { deviceNameSchema } from "@pi-controller/device-model";
+import { procedure } from "@pi-controller/procedures/contract";
+import { downloadProcedure } from "@pi-controller/procedures/download";
+import { nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { channelInfoSchema, historySchema, periodSchema } from "./series.ts";
+
+export * from "./series.ts";
+
+const name = deviceNameSchema.describe("The name of the device");
+const node = nodeIdSchema.describe("The node");
+
+const deviceQuerySchema = z.strictObject({
+  name,
+  ...periodSchema.shape,
+  node: nodeIdSchema.optional().describe("The node that the device was on, if it was deleted or moved"),
+});
+const nodeQuerySchema = z.strictObject({ node, ...periodSchema.shape });
+
+const POINTS =
+  "Each point has the minimum, time-weighted mean and maximum of one step, or the increase of a total. It is null where " +
+  "nothing was measured. Steps below an hour are kept for two days, and the others for 400 days.";
+const ROWS =
+  "One row for each step in which something was measured. The default step is the finest that is kept.";
+
+export const getDeviceHistory = procedure({
+  name: "history.device",
+  summary: "Show the history of a device",
+  description: POINTS,
+  input: deviceQuerySchema,
+  output: historySchema,
+  returns: "The history",
+  right: { verb: "get", resource: "devices", name: "name" },
+  at: (input) => input.node,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: "/api/v1/devices/{name}/history" },
+});
+
+export const getNodeHistory = procedure({
+  name: "history.node",
+  summary: "Show the history of a node's metrics",
+  description: POINTS,
+  input: nodeQuerySchema,
+  output: historySchema,
+  returns: "The history",
+  right: { verb: "get", resource: "metrics", name: "node" },
+  at: (input) => input.node,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: "/api/v1/nodes/{node}/history" },
+});
+
+export const exportDeviceHistory = downloadProcedure({
+  name: "history.export-device",
+  summary: "Download the history of a device as CSV",
+  description: ROWS,
+  input: deviceQuerySchema,
+  right: { verb: "get", resource: "devices", name: "name" },
+  http: { method: "GET", path: "/api/v1/devices/{name}/history/csv" },
+  mediaType: "text/csv",
+});
+
+export const exportNodeHistory = downloadProcedure({
+  name: "history.export-node",
+  summary: "Download the history of a node's metrics as CSV",
+  description: ROWS,
+  input: nodeQuerySchema,
+  right: { verb: "get", resource: "metrics", name: "node" },
+  http: { method: "GET", path: "/api/v1/nodes/{node}/history/csv" },
+  mediaType: "text/csv",
+});
+
+export const storedHistorySchema = z.object({
+  name: deviceNameSchema,
+  channels: z.array(channelInfoSchema),
+  /** False if the device was deleted, or moved to another node. */
+  isRecording: z.boolean(),
+});
+export type StoredHistory = z.infer<typeof storedHistorySchema>;
+
+export const listHistory = procedure({
+  name: "history.list",
+  summary: "List the devices whose history a node keeps, including deleted ones",
+  input: z.strictObject({ node }),
+  output: z.object({ items: z.array(storedHistorySchema) }),
+  returns: "The devices that the caller may see",
+  right: { verb: "list", resource: "devices", anyName: true },
+  at: (input) => input.node,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: "/api/v1/nodes/{node}/device-history" },
+});
+
+export const deleteHistory = procedure({
+  name: "history.delete",
+  summary: "Delete the history of a device from a node",
+  description: "If the device still exists, its history starts again. Backups are not affected.",
+  input: z.strictObject({ node, name }),
+  output: z.null(),
+  right: { verb: "delete", resource: "devices", name: "name" },
+  at: (input) => input.node,
+  errors: ["NOT_FOUND"],
+  http: { method: "DELETE", path: "/api/v1/nodes/{node}/device-history/{name}" },
+});

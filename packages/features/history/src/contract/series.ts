@@ -1,0 +1,82 @@
+import { channelSchema } from "@pi-controller/device-model";
+import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const RANGE_SECONDS = {
+  hour: 3_600,
+  day: 86_400,
+  week: 7 * 86_400,
+  month: 30 * 86_400,
+  year: 365 * 86_400,
+} as const;
+export const rangeSchema = z.enum(["hour", "day", "week", "month", "year"]);
+export type Range = z.infer<typeof rangeSchema>;
+
+export const STEP_SECONDS = { "1m": 60, "5m": 300, "1h": 3_600, "6h": 21_600, "1d": 86_400 } as const;
+export const stepSchema = z.enum(["1m", "5m", "1h", "6h", "1d"]);
+export type Step = z.infer<typeof stepSchema>;
+
+/** With `MAX_CHANNELS`, this keeps a response below the limit for calls between nodes. */
+export const MAX_POINTS = 3_000;
+/** A device has at most 16 channels, but its history also has those that it had before. */
+export const MAX_CHANNELS = 24;
+
+export const periodSchema = z.strictObject({
+  range: rangeSchema.optional().describe("How far to go back from the end. The default is a day"),
+  since: timestampSchema.optional().describe("The start, instead of a range"),
+  until: timestampSchema.optional().describe("The end. The default is now"),
+  step: stepSchema.optional().describe("The time that each point covers. The default suits the range"),
+  utcOffset: z.coerce
+    .number()
+    .int()
+    .min(-12)
+    .max(14)
+    .optional()
+    .describe("Start days at midnight in the time zone this many hours ahead of UTC"),
+});
+export type Period = z.infer<typeof periodSchema>;
+
+export const channelInfoSchema = channelSchema.pick({ name: true, type: true, unit: true, decimals: true });
+export type ChannelInfo = z.infer<typeof channelInfoSchema>;
+
+/** One value for each step, or null where nothing was measured. */
+const valuesSchema = z.array(z.number().nullable()).max(MAX_POINTS);
+
+export const channelHistorySchema = z.discriminatedUnion("type", [
+  channelInfoSchema.extend({
+    type: z.enum(["binary", "gauge"]),
+    min: valuesSchema,
+    /** Weighted by time. For a binary channel, this is the share of time that it was on. */
+    mean: valuesSchema,
+    max: valuesSchema,
+  }),
+  channelInfoSchema.extend({ type: z.literal("total"), increase: valuesSchema }),
+]);
+export type ChannelHistory = z.infer<typeof channelHistorySchema>;
+
+export const historySchema = z.object({
+  /** The node that measured it. */
+  node: nodeIdSchema,
+  /** The start of the first point. */
+  since: timestampSchema,
+  /** The end of the last point, which may not be over yet. */
+  until: timestampSchema,
+  stepSeconds: z.int().min(60),
+  channels: z.array(channelHistorySchema).max(MAX_CHANNELS),
+  /** Why the node is not saving new values. */
+  problem: z.string().max(500).optional(),
+});
+export type History = z.infer<typeof historySchema>;
+
+/** The start of each point, as Unix time in ms. */
+export function timesOf({ channels, since, stepSeconds }: History): number[] {
+  const [first] = channels;
+  const values = first === undefined ? [] : mainValues(first);
+  const sinceMs = Date.parse(since);
+  return values.map((_, index) => sinceMs + index * stepSeconds * 1_000);
+}
+
+/** A total's increases, or any other channel's means. */
+export function mainValues(channel: ChannelHistory): readonly (number | null)[] {
+  return channel.type === "total" ? channel.increase : channel.mean;
+}

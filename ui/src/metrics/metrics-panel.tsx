@@ -1,4 +1,3 @@
-import "./metrics.css";
 import { getNodeMetrics } from "@pi-controller/nodes/contract";
 import {
   MeshError,
@@ -9,52 +8,62 @@ import {
 } from "@pi-controller/schema";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { knownFlags, RemoteValue, ThrottlingFlags, throttlingFlags } from "../components/measurements.tsx";
+import { lazyPage } from "../components/pages.tsx";
 import { Facts } from "../components/panel.tsx";
 import { type PeerClock, peerTime } from "../connection/peer-clock.ts";
-import { formatByteRate, formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts";
+import { formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts";
 import { formatDuration } from "../format/time.ts";
 import { InlineSelect } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
+import { rangeChoices } from "../history/ranges.ts";
 import { useSession } from "../session/session-context.ts";
-import { Chart, type ChartShape } from "./chart.tsx";
+import { Chart } from "./chart.tsx";
 import { mergeSamples, metricsSeries } from "./series.ts";
+import { networkShape, percentShape, temperatureShape } from "./shapes.ts";
 
-const percentShape: ChartShape = {
-  format: (percent) => `${percent.toFixed(0)} %`,
-  formatAxis: (percent) => `${percent} %`,
-  atLeast: [0, 100],
-};
-const temperatureShape: ChartShape = {
-  format: formatCelsius,
-  formatAxis: (celsius) => `${celsius} °C`,
-  // The firmware throttles a Pi above 85 °C.
-  atLeast: [20, 85],
-};
-const networkShape: ChartShape = {
-  format: formatByteRate,
-  formatAxis: formatBytes,
-  atLeast: [0, 1024],
-  // Powers of two from 256 B to 4 GiB, so that ticks fall on whole binary units.
-  steps: Array.from({ length: 25 }, (_, power) => 2 ** (power + 8)),
-};
+const NodeHistory = lazyPage(async () => (await import("../history/node-history.tsx")).NodeHistory);
 
-/** In minutes. */
-const spans = [
-  ["5", "5 min"],
-  ["15", "15 min"],
-  ["60", "1 h"],
-] as const;
+/** The spans that the serving peer has in memory, in minutes. They remain available when the node is down. */
+const LIVE_MINUTES = { "5": 5, "15": 15, hour: 60 } as const;
+const spans = [["5", "5 min"], ["15", "15 min"], ...rangeChoices] as const;
+type Span = (typeof spans)[number][0];
 
 /** A node's current metrics and their history. */
 export function MetricsPanel({ node }: { readonly node: NodeView }) {
-  const session = useSession();
   const history = useMetricsHistory(node.id);
-  const [minutes, setMinutes] = useState<string>(spans[0][0]);
+  const [span, setSpan] = useState<Span>("5");
+  const live = (key: keyof typeof LIVE_MINUTES) => (
+    <LiveCharts node={node} history={history} minutes={LIVE_MINUTES[key]} />
+  );
+  return (
+    <section class="panel" aria-label="Metrics">
+      <div class="panel-title">
+        <h2>Metrics</h2>
+        <InlineSelect label="Show" value={span} choices={spans} onChange={setSpan} />
+      </div>
+      <CurrentValues node={node} />
+      {span === "5" || span === "15" ? (
+        live(span)
+      ) : (
+        <NodeHistory node={node.id} range={span} fallback={span === "hour" ? live(span) : undefined} />
+      )}
+    </section>
+  );
+}
+
+interface LiveProperties {
+  readonly node: NodeView;
+  readonly history: MetricsHistory;
+  readonly minutes: number;
+}
+
+function LiveCharts({ node, history, minutes }: LiveProperties) {
+  const session = useSession();
   const { nodeClock, samples } = history;
   const lastTime = timeOf(samples.at(-1)) ?? session.wallClock();
   // The charts keep scrolling while no samples arrive, so that the gap is visible.
   const to = nodeClock === null ? lastTime : Math.max(peerTime(nodeClock, session.now.value), lastTime);
-  const from = to - Number(minutes) * 60_000;
+  const from = to - minutes * 60_000;
   const series = useMemo(
     () => metricsSeries(samples.filter((sample) => (timeOf(sample) ?? 0) >= from)),
     [samples, from],
@@ -79,12 +88,7 @@ export function MetricsPanel({ node }: { readonly node: NodeView }) {
     window: [from / 1000, to / 1000] as const,
   };
   return (
-    <section class="panel" aria-label="Metrics">
-      <div class="panel-title">
-        <h2>Metrics</h2>
-        <InlineSelect label="Show" value={minutes} choices={spans} onChange={setMinutes} />
-      </div>
-      <CurrentValues node={node} />
+    <>
       {history.problem !== null && <p class="problem">Could not load the history: {history.problem}</p>}
       {history.loaded && samples.length === 0 ? (
         <p class="muted">No metrics from this node yet.</p>
@@ -95,7 +99,7 @@ export function MetricsPanel({ node }: { readonly node: NodeView }) {
           ))}
         </div>
       )}
-    </section>
+    </>
   );
 }
 

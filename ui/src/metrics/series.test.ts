@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { sampleOf } from "../testing/samples.ts";
-import { mergeSamples, metricsSeries, networkRate, rangeText } from "./series.ts";
+import { mergeSamples, metricsSeries, rangeText } from "./series.ts";
 
 const start = Date.UTC(2026, 10, 21);
 const at = (second: number, changes = {}) =>

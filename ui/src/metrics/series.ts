@@ -1,4 +1,4 @@
-import type { MetricsSample } from "@pi-controller/schema";
+import { type MetricsSample, memoryPercent, networkRate } from "@pi-controller/schema";
 
 /** Columns for the charts, all of one length; null where nothing is known. */
 interface MetricsSeries {
@@ -51,11 +51,6 @@ export function metricsSeries(samples: readonly MetricsSample[]): MetricsSeries 
   return { times, cpu, temperature, memory, received, sent };
 }
 
-/** How much of the memory is in use, in percent; null when the total is not known. */
-function memoryPercent(sample: MetricsSample): number | null {
-  return sample.memoryTotalBytes > 0 ? (sample.memoryUsedBytes / sample.memoryTotalBytes) * 100 : null;
-}
-
 /** The shortest interval that counts as a gap, in ms. Based on the median, since the sampling interval is configurable. */
 function gapThresholdMs(samples: readonly MetricsSample[]): number {
   const intervals = samples
@@ -77,34 +72,6 @@ export function mergeSamples(
     .sort(([left], [right]) => left - right)
     .map(([, sample]) => sample)
     .slice(-limit);
-}
-
-/** Bytes per second over all interfaces except loopback. */
-interface NetworkRate {
-  readonly received: number;
-  readonly sent: number;
-}
-
-/**
- * The network rate between two samples from one node. Returns null if a counter was reset, by a reboot or an interface
- * restart, or if time did not advance. Ignores interfaces that are in only one of the samples.
- */
-export function networkRate(previous: MetricsSample, current: MetricsSample): NetworkRate | null {
-  const seconds = (Date.parse(current.time) - Date.parse(previous.time)) / 1000;
-  if (!(seconds > 0) || current.uptimeSeconds < previous.uptimeSeconds) return null;
-  const before = new Map(previous.network.map((counters) => [counters.name, counters]));
-  let received = 0;
-  let sent = 0;
-  let compared = 0;
-  for (const counters of current.network) {
-    const earlier = before.get(counters.name);
-    if (earlier === undefined || counters.name === "lo") continue;
-    if (counters.receivedBytes < earlier.receivedBytes || counters.sentBytes < earlier.sentBytes) return null;
-    received += counters.receivedBytes - earlier.receivedBytes;
-    sent += counters.sentBytes - earlier.sentBytes;
-    compared += 1;
-  }
-  return compared === 0 ? null : { received: received / seconds, sent: sent / seconds };
 }
 
 /**

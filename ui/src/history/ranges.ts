@@ -1,0 +1,14 @@
+import type { Period, Range } from "@pi-controller/history/contract";
+
+export const rangeChoices = [
+  ["hour", "1 hour"],
+  ["day", "1 day"],
+  ["week", "1 week"],
+  ["month", "1 month"],
+  ["year", "1 year"],
+] as const satisfies readonly (readonly [Range, string])[];
+
+/** A range whose days start at the browser's midnight, to the nearest hour. */
+export function periodOf(range: Range): Period {
+  return { range, utcOffset: Math.round(-new Date().getTimezoneOffset() / 60) };
+}

@@ -7,6 +7,7 @@ import { machineActions } from "@pi-controller/machine/root";
 import { addressActions } from "@pi-controller/mesh-address/root";
 import { powerActions } from "@pi-controller/power/root";
 import { provisioningActions } from "@pi-controller/provisioning/root";
+import { sensorActions } from "@pi-controller/sensors/root";
 import { upgradeActions } from "@pi-controller/upgrades/root";
 
 /** Everything that the peer can have done as root. The root helper and the simulated machine run nothing else. */
@@ -21,4 +22,5 @@ export const allowList: readonly RootActionSet[] = [
   imageActions,
   powerActions,
   jobActions,
+  sensorActions,
 ];

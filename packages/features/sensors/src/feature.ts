@@ -55,6 +55,14 @@ async function createDriver(
   ports: SensorsPorts,
   { simulationFile }: SensorsOptions,
 ): Promise<SensorDriver> {
-  const { simulatedDriver } = await import("./simulated/simulated-driver.ts");
-  return simulatedDriver(context.clock, simulationFile);
+  if (context.isSimulated) {
+    const { simulatedDriver } = await import("./simulated/simulated-driver.ts");
+    return simulatedDriver(context.clock, simulationFile);
+  }
+  const [{ LinuxDriver }, { sensorActions }] = await Promise.all([
+    import("./linux/linux-driver.ts"),
+    import("./root/index.ts"),
+  ]);
+  const { clock, random, rootClient } = context;
+  return new LinuxDriver({ ...ports, clock, random, root: rootClient(sensorActions) });
 }

@@ -1658,9 +1658,6 @@ importers:
       '@pi-controller/device-model':
         specifier: workspace:*
         version: link:../../core/device-model
-      '@pi-controller/document':
-        specifier: workspace:*
-        version: link:../../core/document
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
@@ -1670,24 +1667,15 @@ importers:
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
-      '@pi-controller/mesh':
-        specifier: workspace:*
-        version: link:../../core/mesh
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
-      '@pi-controller/roster':
-        specifier: workspace:*
-        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../../core/telemetry
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -25,6 +25,14 @@ export interface BackupPart<Saved = unknown> {
    * an error or a restart, so it must be idempotent.
    */
   restore?(saved: Saved): Promise<void>;
+  /**
+   * Gives this machine what `restore` has kept for a lost node, which an admin has chosen it to replace. It must be idempotent.
+   *
+   * @returns a message for each object that could not be restored; the node then stays listed as lost
+   */
+  replaceNode?(lost: SavedNode): Promise<readonly string[]>;
+  /** Discards what `restore` has kept for a lost node that will not be replaced. */
+  forgetNode?(lost: SavedNode): Promise<void>;
   /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */
   compare?(saved: Saved, request: PartRestoreRequest): PartComparison | Promise<PartComparison>;
 }

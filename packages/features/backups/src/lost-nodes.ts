@@ -1,6 +1,6 @@
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { SavedNode } from "@pi-controller/feature/backup";
+import type { BackupPart, SavedNode } from "@pi-controller/feature/backup";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { LostNode, ReplacementResult } from "./contract/index.ts";
@@ -12,6 +12,7 @@ export interface LostNodesComponents {
   readonly nodes: Pick<FeatureContext["nodes"], "self">;
   readonly roster: Pick<FeatureContext["roster"], "update">;
   readonly pins: Pick<PinRestores, "restoreReservation">;
+  readonly parts: () => readonly BackupPart[];
   readonly logger: Logger;
 }
 
@@ -40,13 +41,13 @@ export class LostNodes {
   }
 
   /**
-   * Gives this machine a lost node's name, labels and reservations. A reservation that fails, for example because its bus is
+   * Gives this machine a lost node's name, labels, reservations and devices. A reservation that fails, for example because its bus is
    * disabled, stays listed so that the user can try again.
    *
    * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name
    */
   async replaceWithSelf(name: string, correlationId: string): Promise<ReplacementResult> {
-    const { logger, mesh, nodes, pins, roster } = this.#components;
+    const { logger, mesh, nodes, parts, pins, roster } = this.#components;
     const node = this.#get(name);
     const { displayName, labels } = node;
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
@@ -66,6 +67,7 @@ export class LostNodes {
         problems.push(`${reservation.name ?? reservation.resource}: ${error.message}`);
       }
     }
+    for (const part of parts()) problems.push(...((await part.replaceNode?.(node)) ?? []));
     if (problems.length === 0) await mesh.collection(lostNodesCollection).delete(node.id);
     else
       logger.warn(
@@ -78,6 +80,7 @@ export class LostNodes {
   /** Discards a lost node and its reservations. @throws MeshError NOT_FOUND */
   async forget(name: string): Promise<void> {
     const node = this.#get(name);
+    for (const part of this.#components.parts()) await part.forgetNode?.(node);
     const ids = this.#reservationsOf(node).map(([id]) => id);
     await this.#components.mesh.transact((transaction) => {
       for (const id of ids) transaction.delete(lostReservationsCollection, id);

@@ -29,6 +29,7 @@ import { upgradesFeature } from "@pi-controller/upgrades";
 import { workloadsFeature } from "@pi-controller/workloads";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { peerSetup } from "./doctor/peer-setup.ts";
+import { createHomeFeatures } from "./home-features.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
 import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
@@ -122,6 +123,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       pins: jobPinsPorts(member, pins.local),
     }),
     ...createApps(member, context, { clusters, pins }),
+    ...createHomeFeatures(member, context, { pins: pins.local }),
     address,
     flags,
     topologyFeature(context(manifests.topology), {

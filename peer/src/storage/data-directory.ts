@@ -27,6 +27,10 @@ export const LOCK_VOTER = "lock-voter";
 export const IDENTITY_CONTEST = "identity-contest";
 /** The jobs that this node knows, its runs, and their secrets and files. */
 export const JOBS = "jobs";
+/** The devices that are wired to this node. */
+export const DEVICES = "devices.json";
+/** The totals of this node's counters, and the states that its outputs return to after a restart. */
+export const DEVICE_STATES = "device-states.json";
 /** Large files, each under its hash. */
 export const FILES = "files";
 /** What remains to be applied from the backup that this node was restored from. */
@@ -73,6 +77,8 @@ export const KEPT = [
   IDENTITY_CONTEST,
   FILES,
   JOBS,
+  DEVICES,
+  DEVICE_STATES,
   RESTORED,
   TARGETS,
   SCHEDULE,

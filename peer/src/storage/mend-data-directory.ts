@@ -10,6 +10,8 @@ import {
   AUTHORITY_KEY,
   BOOT_EPOCH,
   CLUSTER_KEYS,
+  DEVICE_STATES,
+  DEVICES,
   DOCUMENT_CLOCKS,
   DOCUMENTS,
   FILES,
@@ -36,6 +38,8 @@ const REPLACED: Readonly<Record<string, string>> = {
   "audit.db": "its audit log begins anew",
   "events.db": "its event log begins anew",
   [IDENTITY_CONTEST]: "another machine with this identity is looked for again",
+  [DEVICES]: "this node's devices have to be restored from a backup, or added again",
+  [DEVICE_STATES]: "counters start again, and outputs forget their last state",
   [FILES]: "files are fetched from other nodes again",
   [RESTORED]: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
   [SCHEDULE]: "the backup schedule is taken from the mesh again",
@@ -44,6 +48,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   [ACCEPTED]: "users' signatures are checked again",
   [LOG_FORWARDING]: "log forwarding continues with new lines",
 };
+const JSON_FILES: ReadonlySet<string> = new Set([RESTORED, DEVICES, DEVICE_STATES]);
 const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
 /** LevelDB's subdirectory in the documents' directory. */
 const LEVEL = "level";
@@ -168,7 +173,7 @@ async function problemOf(directory: string, name: string, keys: KeyCipher): Prom
     if (problem !== undefined) return part === name ? problem : `${part}: ${problem}`;
   }
   if (name === AUTHORITY_KEY) return problemOfKey(join(directory, name), keys);
-  if (name === RESTORED) return problemOfJson(join(directory, name));
+  if (JSON_FILES.has(name)) return problemOfJson(join(directory, name));
   return name === DOCUMENTS ? problemOfDocuments(join(directory, name)) : undefined;
 }
 

@@ -1,1 +1,2 @@
-export {};
+export { type DevicesFeature, devicesFeature } from "./feature.ts";
+export { textFile } from "./text-file.ts";

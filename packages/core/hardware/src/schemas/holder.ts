@@ -3,6 +3,9 @@ import type { GpioView } from "./reservation.ts";
 /** Marks a cluster as the holder of a reservation. No user name can start with it. */
 const CLUSTER_PREFIX = "kubernetes:";
 
+/** The holder of the reservations of devices, which belong to the mesh. It is not a valid user name. */
+export const DEVICE_HOLDER = "mesh:devices";
+
 /** The holder name under which a cluster reserves pins. */
 export function holderOf(cluster: string): string {
   return `${CLUSTER_PREFIX}${cluster}`;
@@ -27,6 +30,7 @@ export function shownHolder({
   name,
   purpose,
 }: Pick<GpioView, "holder" | "name" | "purpose">): ShownHolder {
+  if (holder.userName === DEVICE_HOLDER) return { who: "Device", name, cluster: undefined };
   const cluster = holder.userId === null ? clusterOf(holder.userName) : undefined;
   // A cluster names its reservations by ids, which mean nothing to people.
   return cluster === undefined || purpose === ""

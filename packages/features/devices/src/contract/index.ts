@@ -6,6 +6,7 @@ import { deviceSettingsSchema, durationSecondsSchema } from "./settings.ts";
 
 export * from "./rights.ts";
 export * from "./settings.ts";
+export * from "./text.ts";
 
 export const deviceSchema = deviceInfoSchema.extend({
   nodeName: z.string(),

@@ -6,7 +6,7 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import { type Holder, isDriven } from "@pi-controller/hardware/schemas";
+import { DEVICE_HOLDER, type Holder, isDriven } from "@pi-controller/hardware/schemas";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
@@ -110,6 +110,8 @@ function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPar
             ({ onlyInBoot, state, ttlMs }) =>
               state === "granted" && ttlMs === null && onlyInBoot === undefined,
           )
+          // Devices are saved by themselves, and reserve their pins again.
+          .filter(({ holder }) => holder.userName !== DEVICE_HOLDER)
           // An output that was turned into an input still has `keep`, which a new input may not ask for.
           .map((record) => ({ ...record, node, keep: record.keep && isDriven(record.mode) })),
       ),

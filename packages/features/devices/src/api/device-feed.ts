@@ -1,0 +1,94 @@
+import { createHash } from "node:crypto";
+import { type Batch, type CallContext, type Poll, pollState } from "@pi-controller/procedures";
+import { Emitter, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import type { DeviceCatalog, Namesakes } from "../catalog.ts";
+import type { DeviceChange, DeviceFilter } from "../contract/index.ts";
+import type { MeshDirectory } from "../directory.ts";
+import type { DevicesContext } from "../ports.ts";
+import { viewOf, visibleDevices } from "./views.ts";
+
+export interface DeviceFeedComponents
+  extends Pick<DevicesContext, "clock" | "logger" | "membership" | "newId"> {
+  readonly catalog: DeviceCatalog;
+  readonly directory: MeshDirectory;
+}
+
+/** How long the states are still followed after a poll has begun. Clients poll at least every few seconds. */
+const LINGER_MS = 15_000;
+
+/** Answers the polls of `devices.watch`. A cursor says which list and which changes a client has, so nothing is kept per client. */
+export class DeviceFeed {
+  readonly #components: DeviceFeedComponents;
+  readonly #changed: Emitter<void>;
+  readonly #subscriptions = new Subscriptions();
+  readonly #idle: SingleTimer;
+  /** The number of each device's latest change. */
+  readonly #versions = new Map<string, number>();
+  #latest = 0;
+  /** Set while the states are followed. */
+  #session: string | undefined;
+
+  constructor(components: DeviceFeedComponents) {
+    this.#components = components;
+    this.#changed = new Emitter((error) => components.logger.error({ error }, "Waking a watcher failed"));
+    this.#idle = new SingleTimer(components.clock, () => this.stop());
+  }
+
+  async poll(query: DeviceFilter & Poll, { requester, signal }: CallContext): Promise<Batch<DeviceChange>> {
+    const { catalog, clock, directory } = this.#components;
+    this.#follow();
+    // Otherwise a page would first show the devices of other nodes as unknown.
+    if (query.cursor === undefined) await directory.settled();
+    const read = async (cursor: string | undefined) =>
+      this.#read(visibleDevices(catalog, query, { requester, verb: "watch" }), cursor);
+    return pollState({ read, observe: (listener) => this.#changed.on(listener) }, query, { clock, signal });
+  }
+
+  stop(): void {
+    this.#idle.cancel();
+    this.#subscriptions.end();
+    this.#versions.clear();
+    this.#session = undefined;
+  }
+
+  #follow(): void {
+    const { catalog, directory, newId } = this.#components;
+    this.#idle.set(LINGER_MS);
+    if (this.#session !== undefined) return;
+    this.#session = newId();
+    this.#subscriptions.add(
+      directory.watch("all", (name) => {
+        if (catalog.find(name) === undefined) this.#versions.delete(name);
+        else this.#versions.set(name, ++this.#latest);
+        this.#changed.emit();
+      }),
+      catalog.observe(() => this.#changed.emit()),
+    );
+  }
+
+  #read(devices: readonly Namesakes[], cursor = ""): { cursor: string; change: DeviceChange } {
+    const { directory, membership } = this.#components;
+    const names = devices.map(([{ info }]) => info.name);
+    const versionOf = (name: string) => this.#versions.get(name) ?? 0;
+    const list = this.#fingerprintOf(devices);
+    const next = `${list}.${names.reduce((latest, name) => Math.max(latest, versionOf(name)), 0)}`;
+    const [seenList, seenVersion] = cursor.split(".");
+    if (seenList !== list) {
+      const views = devices.map((each) => viewOf(each, directory.stateOf(each[0].info.name), membership));
+      return { cursor: next, change: { devices: views, states: {} } };
+    }
+    const changed = names.filter((name) => versionOf(name) > Number(seenVersion));
+    const states = Object.fromEntries(changed.map((name) => [name, directory.stateOf(name)]));
+    return { cursor: next, change: { states } };
+  }
+
+  #fingerprintOf(devices: readonly Namesakes[]): string {
+    const { membership } = this.#components;
+    const parts = devices
+      .flat()
+      .map(({ node, record }) => [record.id, record.revision, membership.nameOf(node)]);
+    return createHash("sha256")
+      .update(JSON.stringify([this.#session, parts]))
+      .digest("base64url");
+  }
+}

@@ -1,0 +1,191 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import { type Batch, type CallContext, demand, isGone, type Poll } from "@pi-controller/procedures";
+import { type Service, sleepUntilWoken } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { CatalogEntry, Namesakes } from "../catalog.ts";
+import type * as contract from "../contract/index.ts";
+import { requestDeletion } from "../deletions.ts";
+import {
+  createAtOwner,
+  deleteAtOwner,
+  type OwnedDevice,
+  setAtOwner,
+  updateAtOwner,
+} from "../owner-procedures.ts";
+import type { DevicesContext } from "../ports.ts";
+import { infoOf } from "../records.ts";
+import { requestStates, unreachableState } from "../remote/protocol.ts";
+import { updatedSettings } from "../settings-update.ts";
+import { deviceNotFound, UNKNOWN } from "../states.ts";
+import { DeviceFeed, type DeviceFeedComponents } from "./device-feed.ts";
+import { viewOf, visibleDevices } from "./views.ts";
+
+export type DevicesApiComponents = DevicesContext & DeviceFeedComponents;
+
+/** How long a change waits to appear in this node's copy of the owner's document, so that the next request sees it. */
+const VISIBLE_WITHIN_MS = 2_000;
+
+/** The public procedures, on the node that the user talks to. They find a device's node, which then decides. */
+export class DevicesApi implements Service {
+  readonly name = "devices API";
+  readonly #components: DevicesApiComponents;
+  readonly #feed: DeviceFeed;
+
+  constructor(components: DevicesApiComponents) {
+    this.#components = components;
+    this.#feed = new DeviceFeed(components);
+  }
+
+  async start(): Promise<void> {}
+
+  async stop(): Promise<void> {
+    this.#feed.stop();
+  }
+
+  async list(
+    filter: contract.DeviceFilter,
+    { requester }: CallContext,
+  ): Promise<{ items: contract.Device[] }> {
+    const { catalog } = this.#components;
+    return { items: await this.#withStates(visibleDevices(catalog, filter, { requester, verb: "list" })) };
+  }
+
+  async get(name: string): Promise<contract.Device> {
+    const found = this.#components.catalog.all().get(name);
+    const [device] = await this.#withStates(found === undefined ? [] : [found]);
+    if (device === undefined) throw deviceNotFound(name);
+    return device;
+  }
+
+  watch(query: contract.DeviceFilter & Poll, call: CallContext): Promise<Batch<contract.DeviceChange>> {
+    return this.#feed.poll(query, call);
+  }
+
+  set(command: z.infer<typeof contract.setDevice.input>, call: CallContext): Promise<DeviceState> {
+    const { node } = this.#resolve(command.name, command.node);
+    return this.#components.calls.call(setAtOwner, { ...command, node }, call);
+  }
+
+  async create(device: contract.NewDevice, call: CallContext): Promise<contract.Device> {
+    call.tell?.({ target: device.name });
+    return this.#shown(device.node, await this.#createAt(device, call));
+  }
+
+  async update(update: contract.DeviceUpdate, call: CallContext): Promise<contract.Device> {
+    const { calls, catalog } = this.#components;
+    const { name } = update;
+    const named = catalog
+      .all()
+      .get(name)
+      ?.find(({ node }) => node === update.node);
+    const current = named ?? this.#resolve(name, undefined);
+    const { node = current.node } = update;
+    if (node === current.node)
+      return this.#shown(node, await calls.call(updateAtOwner, { ...update, node }, call));
+
+    // Checked first, so that a move never ends halfway for lack of a right.
+    demand(call.requester, { verb: "delete", resource: "devices", name });
+    const settings = updatedSettings(current.record.settings, update);
+    const moved = await this.#createAt({ ...settings, name, node, movedFrom: current.node }, call);
+    await this.#remove(current, true, call);
+    return this.#shown(node, moved);
+  }
+
+  delete(
+    { force, name, node }: z.infer<typeof contract.deleteDevice.input>,
+    call: CallContext,
+  ): Promise<void> {
+    return this.#remove(this.#resolve(name, node), force === true, call);
+  }
+
+  async #createAt(device: z.input<typeof createAtOwner.input>, call: CallContext): Promise<OwnedDevice> {
+    const { calls, membership } = this.#components;
+    return calls.call(createAtOwner, device, call).catch((error: unknown) => {
+      const isTooOld = error instanceof MeshError && error.code === "UNIMPLEMENTED";
+      if (!isTooOld) throw error;
+      const message = `${membership.nameOf(device.node)} runs a version without devices: upgrade it first`;
+      throw new MeshError("FAILED_PRECONDITION", message);
+    });
+  }
+
+  async #remove(entry: CatalogEntry, isForced: boolean, call: CallContext): Promise<void> {
+    const { calls, membership } = this.#components;
+    const { node, record } = entry;
+    try {
+      await calls.call(deleteAtOwner, { name: record.name, node }, call);
+    } catch (error) {
+      // UNIMPLEMENTED: the node went back to a version without devices.
+      const codes = ["UNAVAILABLE", "UNIMPLEMENTED"];
+      if (!(error instanceof MeshError) || !codes.includes(error.code)) throw error;
+      if (!isForced) {
+        if (!isGone(membership, node)) throw error;
+        const advice = "Use force to delete it anyway: the node then removes it when it is back";
+        throw new MeshError(
+          "UNAVAILABLE",
+          `${record.name} is on ${membership.nameOf(node)}, which is down. ${advice}`,
+        );
+      }
+      await requestDeletion(this.#components, entry, call);
+    }
+    await this.#until(record.name, (namesakes) => !namesakes.some((each) => each.record.id === record.id));
+  }
+
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if the name could mean devices on several nodes that are up */
+  #resolve(name: string, node: NodeId | undefined): CatalogEntry {
+    const { catalog, membership } = this.#components;
+    const namesakes = catalog.all().get(name) ?? [];
+    const candidates = namesakes.filter((each) => node === undefined || each.node === node);
+    const [first] = candidates;
+    if (first === undefined) throw deviceNotFound(name);
+    const reachable = candidates.filter((each) => !isGone(membership, each.node));
+    if (reachable.length <= 1) return first;
+    const nodes = reachable.map((each) => membership.nameOf(each.node)).sort();
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${nodes.join(" and ")} each have a device called ${name}. Say which node you mean, and delete one of them`,
+    );
+  }
+
+  /** Asks each node once, and all of them at the same time. */
+  async #withStates(devices: readonly Namesakes[]): Promise<contract.Device[]> {
+    const { membership } = this.#components;
+    const nodes = [...new Set(devices.map(([{ node }]) => node))];
+    const readers = new Map(
+      await Promise.all(nodes.map(async (node) => [node, await this.#statesOf(node)] as const)),
+    );
+    return devices.map((each) =>
+      viewOf(each, readers.get(each[0].node)?.(each[0].info.name) ?? UNKNOWN, membership),
+    );
+  }
+
+  async #statesOf(node: NodeId): Promise<(name: string) => DeviceState | undefined> {
+    const { directory, logger, network } = this.#components;
+    if (node === network.self) return (name) => directory.stateOf(name);
+    try {
+      const states = new Map((await requestStates(this.#components, node)).states);
+      return (name) => states.get(name);
+    } catch (error) {
+      logger.debug({ error, node }, "No device states from a node");
+      return () => unreachableState(this.#components, node);
+    }
+  }
+
+  async #shown(node: NodeId, { record, state }: OwnedDevice): Promise<contract.Device> {
+    await this.#until(record.name, (namesakes) =>
+      namesakes.some((each) => each.record.id === record.id && each.record.revision >= record.revision),
+    );
+    return viewOf([{ node, record, info: infoOf(record, node) }], state, this.#components.membership);
+  }
+
+  async #until(name: string, holds: (namesakes: readonly CatalogEntry[]) => boolean): Promise<void> {
+    const { catalog, clock } = this.#components;
+    const isDone = () => holds(catalog.all().get(name) ?? []);
+    if (isDone()) return;
+    await sleepUntilWoken(clock, VISIBLE_WITHIN_MS, (wake) =>
+      catalog.observe(() => {
+        if (isDone()) wake();
+      }),
+    );
+  }
+}

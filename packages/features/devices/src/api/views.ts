@@ -1,0 +1,35 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import type { MeshNodes, Requester } from "@pi-controller/procedures";
+import type { DeviceCatalog, Namesakes } from "../catalog.ts";
+import type { Device, DeviceFilter } from "../contract/index.ts";
+
+export function viewOf(
+  [{ info, node, record }, ...duplicates]: Namesakes,
+  state: DeviceState,
+  nodes: Pick<MeshNodes, "nameOf">,
+): Device {
+  return {
+    ...info,
+    nodeName: nodes.nameOf(node),
+    settings: record.settings,
+    state,
+    ...(duplicates.length > 0 && { duplicates: duplicates.map((each) => each.node) }),
+  };
+}
+
+/** The devices that match a filter, and for which the user has the right. */
+export function visibleDevices(
+  catalog: Pick<DeviceCatalog, "all">,
+  filter: DeviceFilter,
+  { requester, verb }: { readonly requester: Requester; readonly verb: "list" | "watch" },
+): Namesakes[] {
+  const matches = (wanted: string | undefined, actual: string | undefined) =>
+    wanted === undefined || wanted === actual;
+  return [...catalog.all().values()].filter(
+    ([{ info }]) =>
+      matches(filter.name, info.name) &&
+      matches(filter.node, info.node) &&
+      matches(filter.room, info.room) &&
+      requester.refusal({ verb, resource: "devices", name: info.name }) === undefined,
+  );
+}

@@ -1,0 +1,18 @@
+import type { BackupPart } from "@pi-controller/feature/backup";
+import * as z from "zod";
+import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+
+/** Saves the definitions of all devices, including those of nodes that are down. States and counts are not saved. */
+export function devicesBackupPart(components: BackupComponents): BackupPart<SavedDevice[]> {
+  const restoring = () => import("./restoring.ts");
+  return {
+    name: "devices",
+    description: "Devices and their settings",
+    schema: z.array(savedDeviceSchema),
+    save: async () => (await restoring()).devicesToSave(components),
+    restore: async (saved) => (await restoring()).keepAsLost(components, saved),
+    replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
+    forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),
+    compare: async (saved, request) => (await restoring()).compareDevices(components, saved, request),
+  };
+}

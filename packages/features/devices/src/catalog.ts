@@ -1,0 +1,145 @@
+import type { DeviceInfo } from "@pi-controller/device-model";
+import { isGone } from "@pi-controller/procedures";
+import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { DevicesContext } from "./ports.ts";
+import { type DeviceRecord, deletionsCollection, devicesCollection, infoOf } from "./records.ts";
+
+export interface CatalogEntry {
+  readonly node: NodeId;
+  readonly record: DeviceRecord;
+  readonly info: DeviceInfo;
+}
+
+/** The devices of one name. There are several only if the name was given twice while the mesh was split. */
+export type Namesakes = readonly [preferred: CatalogEntry, ...duplicates: CatalogEntry[]];
+
+type Index = ReadonlyMap<string, Namesakes>;
+
+export interface CatalogComponents
+  extends Pick<DevicesContext, "documents" | "logger" | "membership" | "network" | "trust"> {
+  /** This node's devices, from its own file. */
+  readonly ownRecords: () => readonly DeviceRecord[];
+}
+
+/** The devices of all nodes. It follows the documents only while somebody observes it. */
+export class DeviceCatalog {
+  readonly #components: CatalogComponents;
+  readonly #changed: Emitter<void>;
+  readonly #sources = new Subscriptions();
+  readonly #nodeSources = new Map<NodeId, Unsubscribe>();
+  /** Records are immutable, so an unchanged device keeps its entry, and entries can be compared by identity. */
+  readonly #entries = new WeakMap<DeviceRecord, CatalogEntry>();
+  #observers = 0;
+  #cached: Index | undefined;
+
+  constructor(components: CatalogComponents) {
+    this.#components = components;
+    this.#changed = new Emitter((error) => components.logger.error({ error }, "A device observer failed"));
+  }
+
+  /** In order of name. */
+  all(): Index {
+    return this.#cached ?? this.#read();
+  }
+
+  /** The device that a name refers to: this node's own, else one whose node is up, else the oldest. */
+  find(name: string): CatalogEntry | undefined {
+    return this.all().get(name)?.[0];
+  }
+
+  observe(listener: () => void): Unsubscribe {
+    if (this.#observers++ === 0) this.#follow();
+    const subscriptions = new Subscriptions();
+    subscriptions.add(this.#changed.on(listener), () => {
+      if (--this.#observers === 0) this.#unfollow();
+    });
+    return () => subscriptions.end();
+  }
+
+  /** Tells observers if anything has changed. Call it after a change of this node's own devices. */
+  refresh(): void {
+    const before = this.#cached;
+    if (before === undefined) return;
+    this.#followNodes(this.#components.membership.all());
+    this.#cached = this.#read();
+    if (!isSame(before, this.#cached)) this.#changed.emit();
+  }
+
+  #follow(): void {
+    const { documents, membership, trust } = this.#components;
+    const refresh = () => this.refresh();
+    this.#sources.add(
+      trust.observe(refresh),
+      membership.observe(refresh),
+      documents.mesh.collection(deletionsCollection).observe(refresh),
+    );
+    this.#followNodes(membership.all());
+    this.#cached = this.#read();
+  }
+
+  #unfollow(): void {
+    this.#sources.end();
+    this.#followNodes([]);
+    this.#cached = undefined;
+  }
+
+  #followNodes(nodes: readonly NodeId[]): void {
+    const { documents, network } = this.#components;
+    const wanted = new Set(nodes);
+    for (const [node, unsubscribe] of this.#nodeSources) {
+      if (wanted.has(node)) continue;
+      unsubscribe();
+      this.#nodeSources.delete(node);
+    }
+    for (const node of wanted) {
+      if (node === network.self || this.#nodeSources.has(node)) continue;
+      const devices = documents.node(node).collection(devicesCollection);
+      const unsubscribe = devices.observe(() => this.refresh());
+      this.#nodeSources.set(node, unsubscribe);
+    }
+  }
+
+  #read(): Index {
+    const { membership, network } = this.#components;
+    const rankOf = ({ node }: CatalogEntry) => (node === network.self ? 0 : isGone(membership, node) ? 2 : 1);
+    const entries = membership
+      .all()
+      .flatMap((node) => this.#recordsOf(node).map((record) => this.#entryOf(record, node)))
+      .sort(
+        (one, other) =>
+          compare(one.record.name, other.record.name) ||
+          rankOf(one) - rankOf(other) ||
+          compare(one.record.id, other.record.id),
+      );
+    const index = new Map<string, Namesakes>();
+    for (const entry of entries) {
+      const earlier = index.get(entry.record.name);
+      index.set(entry.record.name, earlier === undefined ? [entry] : [...earlier, entry]);
+    }
+    return index;
+  }
+
+  #recordsOf(node: NodeId): readonly DeviceRecord[] {
+    const { documents, network, ownRecords } = this.#components;
+    if (node === network.self) return ownRecords();
+    const deletions = documents.mesh.collection(deletionsCollection);
+    const published = documents.node(node).collection(devicesCollection).all();
+    return published.filter(({ id }) => deletions.get(id)?.node !== node);
+  }
+
+  #entryOf(record: DeviceRecord, node: NodeId): CatalogEntry {
+    const entry = this.#entries.get(record) ?? { node, record, info: infoOf(record, node) };
+    this.#entries.set(record, entry);
+    return entry;
+  }
+}
+
+function compare(one: string, other: string): number {
+  return one < other ? -1 : Number(one > other);
+}
+
+function isSame(one: Index, other: Index): boolean {
+  const [before, after] = [[...one.values()].flat(), [...other.values()].flat()];
+  return before.length === after.length && before.every((entry, index) => entry === after[index]);
+}

@@ -1,0 +1,141 @@
+import type {
+  Actor,
+  DeviceCommand,
+  DeviceDirectory,
+  DeviceInfo,
+  DeviceState,
+  StateListener,
+} from "@pi-controller/device-model";
+import type { LazyService } from "@pi-controller/feature/lazy-service";
+import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { DeviceCatalog } from "./catalog.ts";
+import type { LocalDevices } from "./local/local-devices.ts";
+import type { DevicesContext } from "./ports.ts";
+import type { RemoteStates } from "./remote/remote-states.ts";
+import { deviceNotFound, UNKNOWN } from "./states.ts";
+
+export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "network"> {
+  readonly catalog: DeviceCatalog;
+  readonly local: LazyService<LocalDevices>;
+  readonly remote: LazyService<RemoteStates>;
+}
+
+interface Update {
+  readonly node: NodeId;
+  readonly name: string;
+  readonly state: DeviceState;
+}
+
+/** Joins the catalog with the states of this node's devices and those of other nodes. */
+export class MeshDirectory implements DeviceDirectory {
+  readonly #components: DirectoryComponents;
+  readonly #updates: Emitter<Update>;
+  readonly #watched = new Set<{ readonly names: readonly string[] | "all" }>();
+
+  constructor(components: DirectoryComponents) {
+    this.#components = components;
+    this.#updates = new Emitter((error) => components.logger.error({ error }, "A device watcher failed"));
+  }
+
+  list(): readonly DeviceInfo[] {
+    return Array.from(this.#components.catalog.all().values(), ([{ info }]) => info);
+  }
+
+  get(name: string): DeviceInfo | undefined {
+    return this.#components.catalog.find(name)?.info;
+  }
+
+  observe(listener: () => void): Unsubscribe {
+    return this.#components.catalog.observe(listener);
+  }
+
+  stateOf(name: string): DeviceState {
+    const { catalog, local, remote } = this.#components;
+    const own = local.loaded?.stateOf(name);
+    if (own !== undefined) return own;
+    const node = catalog.find(name)?.node;
+    return node === undefined ? UNKNOWN : (remote.loaded?.stateOf(node, name) ?? UNKNOWN);
+  }
+
+  watchLocal(listener: StateListener): Unsubscribe {
+    const { self } = this.#components.network;
+    return this.#updates.on(({ node, name, state }) => {
+      if (node === self) listener(name, state);
+    });
+  }
+
+  watch(names: readonly string[] | "all", listener: StateListener): Unsubscribe {
+    const { catalog } = this.#components;
+    const watcher = { names };
+    const delivered = new Map<string, DeviceState>();
+    const deliver = (name: string, state: DeviceState) => {
+      if (!this.#watched.has(watcher) || delivered.get(name) === state) return;
+      delivered.set(name, state);
+      listener(name, state);
+    };
+    // Also covers a device that appears, moves or is deleted, and a state that arrives before its device.
+    const catchUp = () => {
+      this.#followNodes();
+      const current = names === "all" ? new Set([...catalog.all().keys(), ...delivered.keys()]) : names;
+      for (const name of current) {
+        deliver(name, this.stateOf(name));
+        if (names === "all" && catalog.find(name) === undefined) delivered.delete(name);
+      }
+    };
+    const subscriptions = new Subscriptions();
+    this.#watched.add(watcher);
+    subscriptions.add(
+      catalog.observe(catchUp),
+      this.#updates.on(({ node, name, state }) => {
+        if ((names === "all" || names.includes(name)) && catalog.find(name)?.node === node)
+          deliver(name, state);
+      }),
+      () => {
+        this.#watched.delete(watcher);
+        this.#followNodes();
+      },
+    );
+    catchUp();
+    return () => subscriptions.end();
+  }
+
+  async operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState> {
+    const devices = this.#components.local.loaded;
+    if (devices === undefined) throw deviceNotFound(name);
+    return devices.operate(name, command, actor);
+  }
+
+  /** Passes a device's new state on to the watchers. */
+  publish(node: NodeId, name: string, state: DeviceState): void {
+    this.#updates.emit({ node, name, state });
+  }
+
+  /** Resolves once every watched node has answered or failed to. */
+  async settled(): Promise<void> {
+    if (this.#watchedNodes().size > 0) await (await this.#components.remote.load()).settled();
+  }
+
+  #followNodes(): void {
+    const { logger, remote } = this.#components;
+    if (remote.loaded !== undefined) remote.loaded.follow(this.#watchedNodes());
+    else if (this.#watchedNodes().size > 0) {
+      remote.load().then(
+        (states) => states.follow(this.#watchedNodes()),
+        (error: unknown) => logger.debug({ error }, "Cannot watch the devices of other nodes now"),
+      );
+    }
+  }
+
+  #watchedNodes(): ReadonlySet<NodeId> {
+    const { catalog, network } = this.#components;
+    const nodes = new Set<NodeId>();
+    for (const { names } of this.#watched) {
+      for (const name of names === "all" ? catalog.all().keys() : names) {
+        nodes.add(catalog.find(name)?.node ?? network.self);
+      }
+    }
+    nodes.delete(network.self);
+    return nodes;
+  }
+}

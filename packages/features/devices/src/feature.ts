@@ -1,0 +1,99 @@
+import type { DeviceDirectory } from "@pi-controller/device-model";
+import type { Feature } from "@pi-controller/feature";
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import { type Implementation, implement } from "@pi-controller/procedures";
+import { backgroundService } from "@pi-controller/runtime";
+import type { DevicesApi } from "./api/devices-api.ts";
+import { devicesBackupPart } from "./backup-part.ts";
+import { DeviceCatalog } from "./catalog.ts";
+import * as contract from "./contract/index.ts";
+import { MeshDirectory } from "./directory.ts";
+import type { LocalDevices } from "./local/local-devices.ts";
+import { createAtOwner, deleteAtOwner, setAtOwner, updateAtOwner } from "./owner-procedures.ts";
+import type { DevicesContext, DevicesPorts } from "./ports.ts";
+import { devicesCollection } from "./records.ts";
+import type { RemoteStates } from "./remote/remote-states.ts";
+import { STATES_METHOD } from "./states.ts";
+
+export interface DevicesFeature extends Feature {
+  readonly directory: DeviceDirectory;
+}
+
+/** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
+export function devicesFeature(context: DevicesContext, ports: DevicesPorts): DevicesFeature {
+  const { documents, logger, network } = context;
+  const catalog: DeviceCatalog = new DeviceCatalog({
+    ...context,
+    ownRecords: () => local.loaded?.records() ?? [],
+  });
+  const local = new LazyService<LocalDevices>("devices", async () => {
+    const { LocalDevices } = await import("./local/local-devices.ts");
+    return new LocalDevices({
+      ...context,
+      ...ports,
+      catalog,
+      onState: (name, state) => directory.publish(network.self, name, state),
+    });
+  });
+  const remote = new LazyService<RemoteStates>("remote device states", async () => {
+    const { RemoteStates } = await import("./remote/remote-states.ts");
+    return new RemoteStates({ ...context, onState: (...update) => directory.publish(...update) });
+  });
+  const directory: MeshDirectory = new MeshDirectory({ ...context, catalog, local, remote });
+  const api = new LazyService<DevicesApi>("devices API", async () => {
+    const { DevicesApi } = await import("./api/devices-api.ts");
+    return new DevicesApi({ ...context, catalog, directory });
+  });
+
+  const startup = backgroundService("devices startup", async (subscriptions) => {
+    subscriptions.add(
+      network.handle(STATES_METHOD, async (request) => (await local.load()).answerStates(request)),
+    );
+    try {
+      // Records in the document without a file are left over from a lost one, and have to be cleaned up.
+      const isPublished = documents.own.collection(devicesCollection).all().length > 0;
+      if (!isPublished && (await ports.definitionsFile.read()) === undefined) return;
+      await local.load();
+      catalog.refresh();
+    } catch (error) {
+      logger.error({ error }, "Cannot read this node's devices");
+    }
+  });
+
+  return {
+    directory,
+    procedures: [...publicProcedures(api), ...ownerProcedures(local)],
+    services: [local, remote, api, startup],
+    backupParts: [devicesBackupPart({ ...context, catalog, local })],
+    metrics: () => local.loaded?.metrics() ?? [],
+  };
+}
+
+function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {
+  return [
+    implement(contract.listDevices, async (filter, call) => (await api.load()).list(filter, call)),
+    implement(contract.getDevice, async ({ name }) => (await api.load()).get(name)),
+    implement(contract.createDevice, async (input, call) => (await api.load()).create(input, call)),
+    implement(contract.updateDevice, async (input, call) => (await api.load()).update(input, call)),
+    implement(contract.deleteDevice, async (input, call) => (await api.load()).delete(input, call)),
+    implement(contract.setDevice, async (input, call) => (await api.load()).set(input, call)),
+    implement(contract.watchDevices, async (input, call) => (await api.load()).watch(input, call)),
+  ];
+}
+
+function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
+  return [
+    implement(createAtOwner, async ({ name, node: _node, movedFrom, ...settings }, { requester }) =>
+      (await local.load()).create(name, settings, { by: requester.userName, movedFrom }),
+    ),
+    implement(updateAtOwner, async (update, { requester }) =>
+      (await local.load()).update(update, requester.userName),
+    ),
+    implement(deleteAtOwner, async ({ name }, { requester }) =>
+      (await local.load()).delete(name, requester.userName),
+    ),
+    implement(setAtOwner, async ({ name, value, forSeconds }, { requester }) =>
+      (await local.load()).operate(name, { value, forSeconds }, { type: "user", name: requester.userName }),
+    ),
+  ];
+}

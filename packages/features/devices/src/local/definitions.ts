@@ -1,0 +1,57 @@
+import { errorCode, errorMessage } from "@pi-controller/runtime";
+import { MeshError, parseJson } from "@pi-controller/schema";
+import * as z from "zod";
+import type { TextFile } from "../ports.ts";
+import { type DeviceRecord, deviceRecordSchema } from "../records.ts";
+
+const fileSchema = z.object({ devices: z.array(z.unknown()) });
+
+/** The authoritative list of this node's devices. */
+export class Definitions {
+  readonly #file: TextFile;
+  readonly #onSaved: () => void;
+  #records: readonly DeviceRecord[] = [];
+  /** Devices that a newer release wrote and this one cannot run. They are kept for when that release returns. */
+  #unreadable: readonly unknown[] = [];
+  #exists = false;
+
+  constructor(file: TextFile, onSaved: () => void) {
+    this.#onSaved = onSaved;
+    this.#file = file;
+  }
+
+  get records(): readonly DeviceRecord[] {
+    return this.#records;
+  }
+
+  /** @throws MeshError DATA_LOSS if the file is damaged; file system errors */
+  async load(): Promise<void> {
+    const text = await this.#file.read();
+    if (text === undefined) return;
+    const stored = fileSchema.safeParse(parseJson(text)).data;
+    if (stored === undefined) throw new MeshError("DATA_LOSS", "This node's list of devices is damaged");
+    const parsed = stored.devices.map((device) => deviceRecordSchema.safeParse(device).data);
+    this.#records = parsed.filter((record) => record !== undefined);
+    this.#unreadable = stored.devices.filter((_, index) => parsed[index] === undefined);
+    this.#exists = true;
+  }
+
+  /** Creates the file. Its existence makes the next start look for reservations that a crash has left behind. */
+  async ensureFile(): Promise<void> {
+    if (!this.#exists) await this.save(this.#records);
+  }
+
+  /** @throws MeshError RESOURCE_EXHAUSTED if the disk is full, otherwise UNAVAILABLE; nothing has changed then */
+  async save(records: readonly DeviceRecord[]): Promise<void> {
+    try {
+      await this.#file.write(JSON.stringify({ devices: [...records, ...this.#unreadable] }));
+    } catch (error) {
+      const code = errorCode(error) === "ENOSPC" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
+      const reason = errorCode(error) ?? errorMessage(error);
+      throw new MeshError(code, `Cannot save the devices on their node's disk: ${reason}`, { cause: error });
+    }
+    this.#records = records;
+    this.#exists = true;
+    this.#onSaved();
+  }
+}

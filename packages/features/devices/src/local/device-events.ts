@@ -1,0 +1,71 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import { RateLimiter, SingleTimer } from "@pi-controller/runtime";
+import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import { describeActor, formatValue } from "../contract/text.ts";
+import type { DevicesContext } from "../ports.ts";
+import type { DeviceRecord } from "../records.ts";
+
+/** Per device. Every node stores each event, so a blinking lamp or a loose wire must not flood the mesh. */
+const OPERATED = { burst: 20, perSecond: 1 / 60, maxSenders: MAX_DEVICES_PER_NODE };
+const FAILED = { burst: 5, perSecond: 1 / 600, maxSenders: MAX_DEVICES_PER_NODE };
+
+type Components = Pick<DevicesContext, "clock" | "events" | "network">;
+
+/** Turns changes of this node's devices into events. */
+export class DeviceEvents {
+  readonly #components: Components;
+  readonly #operated = new RateLimiter(OPERATED);
+  readonly #failed = new RateLimiter(FAILED);
+  /** The ids of the devices whose failure was announced, and whose recovery has to be. */
+  readonly #failing = new Set<string>();
+  readonly #pending: (() => void)[] = [];
+  readonly #timer: SingleTimer;
+
+  constructor(components: Components) {
+    this.#components = components;
+    this.#timer = new SingleTimer(components.clock, () => this.flush());
+  }
+
+  configured(what: "created" | "updated" | "deleted", { id, name }: DeviceRecord, by: string): void {
+    const { events, network } = this.#components;
+    if (what === "deleted") this.#failing.delete(id);
+    this.flush();
+    events.emit(`devices.device.${what}`, { node: network.self, data: { name, by } });
+  }
+
+  stateChanged(
+    { channels: [channel], id, name }: DeviceRecord,
+    state: DeviceState,
+    before: DeviceState,
+  ): void {
+    const { clock, events, network } = this.#components;
+    const { changedBy, problem = "", status, values } = state;
+    const node = network.self;
+    if (status === "failed" && !this.#failing.has(id) && this.#failed.take(id, clock.monotonic()) === 0) {
+      this.#failing.add(id);
+      this.#later(() => events.emit("devices.device.failed", { node, data: { name, problem } }));
+    }
+    if (status === "ok" && this.#failing.delete(id)) {
+      this.#later(() => events.emit("devices.device.recovered", { node, data: { name } }));
+    }
+    if (status !== "ok" || before.status === "unknown" || changedBy === undefined || channel === undefined)
+      return;
+    const value = values[channel.name];
+    if (value === undefined || value === before.values[channel.name]) return;
+    if (this.#operated.take(id, clock.monotonic()) > 0) return;
+    const data = { name, to: formatValue(channel, value), by: describeActor(changedBy) };
+    this.#later(() => events.emit("devices.device.operated", { node, data }));
+  }
+
+  /** Emits the events that are still waiting. */
+  flush(): void {
+    this.#timer.cancel();
+    for (const emit of this.#pending.splice(0)) emit();
+  }
+
+  /** Storing and signing an event takes time, which must not delay the rules that react to the same change. */
+  #later(emit: () => void): void {
+    this.#pending.push(emit);
+    this.#timer.ensure(0);
+  }
+}

@@ -1,0 +1,267 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Actor, DeviceState, StateListener } from "@pi-controller/device-model";
+import type { MetricFamily } from "@pi-controller/feature/metrics";
+import type { IncomingRequest } from "@pi-controller/mesh";
+import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { DeviceCatalog } from "../catalog.ts";
+import { type DeviceSettings, type DeviceUpdate, MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import type { OwnedDevice } from "../owner-procedures.ts";
+import type { DevicesContext, DevicesPorts } from "../ports.ts";
+import type { DeviceRecord } from "../records.ts";
+import { updatedSettings } from "../settings-update.ts";
+import { deviceNotFound, UNKNOWN } from "../states.ts";
+import { Definitions } from "./definitions.ts";
+import { DeviceEvents } from "./device-events.ts";
+import { deviceMetrics } from "./metrics.ts";
+import type { OutputCommand } from "./output-position.ts";
+import { checkWiring, planDevice } from "./plan.ts";
+import { Publisher } from "./publisher.ts";
+import { Reservations } from "./reservations.ts";
+import { RunningDevice } from "./running-device.ts";
+import { SavedStates } from "./saved-states.ts";
+import { termsOf } from "./signals.ts";
+import { StateLog } from "./state-log.ts";
+
+export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
+  readonly catalog: Pick<DeviceCatalog, "all" | "refresh">;
+  readonly onState: StateListener;
+}
+
+interface Creation {
+  readonly by: string;
+  /** The node whose device of this name is about to be deleted. */
+  readonly movedFrom?: NodeId | undefined;
+}
+
+/** The devices that are wired to this node. Their definitions change one at a time, and commands never wait for that. */
+export class LocalDevices implements Service {
+  readonly name = "devices";
+  readonly #components: LocalDevicesComponents;
+  readonly #running = new Map<string, RunningDevice>();
+  readonly #changes = new SerialQueue({
+    maxWaiting: MAX_DEVICES_PER_NODE,
+    refusal: () =>
+      new MeshError("RESOURCE_EXHAUSTED", "Too many changes of devices are waiting on this node"),
+  });
+  readonly #stopping = new AbortController();
+  readonly #definitions: Definitions;
+  readonly #saved: SavedStates;
+  readonly #reservations: Reservations;
+  readonly #events: DeviceEvents;
+  readonly #log: StateLog;
+  readonly #publisher: Publisher;
+
+  constructor(components: LocalDevicesComponents) {
+    // The pins may take seconds to start, and a stop must not wait for that.
+    const owner = () => abortable(components.pins.owner(), this.#stopping.signal);
+    this.#components = components;
+    this.#definitions = new Definitions(components.definitionsFile, () => components.catalog.refresh());
+    this.#saved = new SavedStates(components);
+    this.#reservations = new Reservations({ ...components, pins: { ...components.pins, owner } });
+    this.#events = new DeviceEvents(components);
+    this.#log = new StateLog({
+      ...components,
+      currentStates: () => Array.from(this.#running, ([name, { state }]) => [name, state]),
+    });
+    this.#publisher = new Publisher({
+      ...components,
+      records: () => this.records(),
+      remove: ({ name }) => this.delete(name, "a user, while it was down"),
+    });
+  }
+
+  /** Returns once the devices are known. They show as `unknown` until the pins are ready. */
+  async start(): Promise<void> {
+    await this.#definitions.load();
+    await this.#saved.load(this.records().map(({ id }) => id));
+    for (const record of this.records()) void this.#add(record).start("restart");
+    void this.#changes.always(() => this.#releaseUnused());
+    this.#publisher.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is stopping"));
+    this.#publisher.stop();
+    const stopDevices = () => Promise.all(Array.from(this.#running.values(), (device) => device.stop()));
+    await stopDevices();
+    // A change that was under way may have started one more.
+    await this.#changes.always(stopDevices);
+    this.#reservations.stop();
+    this.#events.flush();
+    await this.#saved.stop();
+  }
+
+  records(): readonly DeviceRecord[] {
+    return this.#definitions.records;
+  }
+
+  /** @returns undefined if this node has no such device */
+  stateOf(name: string): DeviceState | undefined {
+    return this.#running.get(name)?.state;
+  }
+
+  metrics(): MetricFamily[] {
+    return deviceMetrics(this.records().map((record) => this.#owned(record)));
+  }
+
+  answerStates(request: IncomingRequest): Promise<Uint8Array> {
+    return this.#log.answer(request);
+  }
+
+  async operate(name: string, command: OutputCommand, actor: Actor): Promise<DeviceState> {
+    const device = this.#running.get(name);
+    if (device === undefined) throw deviceNotFound(name);
+    return device.operate(command, actor);
+  }
+
+  /** A new output is off, whatever it does after a restart. @throws MeshError as `devices.create` */
+  create(name: string, settings: DeviceSettings, { by, movedFrom }: Creation): Promise<OwnedDevice> {
+    return this.#change(async () => {
+      const { newId, sensors } = this.#components;
+      this.#checkRoomFor(name, movedFrom);
+      const record = { id: newId(), name, revision: 1, ...(await planDevice(settings, sensors)) };
+      await this.#checkWiring(record);
+      await this.#definitions.ensureFile();
+      try {
+        await this.#reservations.hold(name, record);
+        await this.#definitions.save([...this.records(), record]);
+      } catch (error) {
+        await this.#releaseUnused();
+        throw error;
+      }
+      await this.#add(record).start("off");
+      await this.#announce("created", record, by);
+      return this.#owned(record);
+    });
+  }
+
+  /** An output keeps its state unless its wiring changes. @throws MeshError as `devices.update` */
+  update(update: DeviceUpdate, by: string): Promise<OwnedDevice> {
+    return this.#change(async () => {
+      const [before, device] = this.#require(update.name);
+      const settings = updatedSettings(before.settings, update);
+      if (isDeepStrictEqual(settings, before.settings)) return this.#owned(before);
+      const plan = await planDevice(settings, this.#components.sensors);
+      const record = { id: before.id, name: before.name, revision: before.revision + 1, ...plan };
+      if (isDeepStrictEqual(withoutLabels(settings), withoutLabels(before.settings)))
+        await this.#replace(record);
+      else await this.#reconfigure(device, before, record);
+      await this.#announce("updated", record, by);
+      return this.#owned(record);
+    });
+  }
+
+  /** Its pin goes to the safe state. @throws MeshError NOT_FOUND */
+  delete(name: string, by: string): Promise<void> {
+    return this.#change(async () => {
+      const [record, device] = this.#require(name);
+      await this.#definitions.save(this.records().filter((other) => other !== record));
+      await device.stop();
+      this.#running.delete(name);
+      await this.#releaseUnused();
+      this.#saved.delete(record.id);
+      this.#log.reset();
+      this.#components.onState(name, UNKNOWN);
+      await this.#announce("deleted", record, by);
+    });
+  }
+
+  async #reconfigure(device: RunningDevice, before: DeviceRecord, record: DeviceRecord): Promise<void> {
+    await this.#checkWiring(record);
+    const isSameWiring =
+      before.settings.kind === record.settings.kind && isDeepStrictEqual(termsOf(before), termsOf(record));
+    // Other wiring on another pin is tried first, so that a refusal leaves the device undisturbed.
+    const isSamePin = before.resource === record.resource;
+    let isStopped = false;
+    try {
+      if (isSamePin && !isSameWiring) {
+        isStopped = true;
+        await device.stop();
+      }
+      await this.#reservations.hold(record.name, record);
+      await this.#replace(record);
+    } catch (error) {
+      await this.#releaseUnused();
+      if (isStopped) await device.start("off");
+      throw error;
+    }
+    const position = await device.stop();
+    await this.#releaseUnused();
+    const isSameReading = isDeepStrictEqual(before.channels, record.channels) && isSamePin;
+    if (!isSameReading) device.forgetState();
+    await device.start(isSameWiring ? (position ?? "off") : "off", record);
+    // A counter's new start count must not be undone by a power cut.
+    await this.#saved.saveNow();
+  }
+
+  #change<T>(work: () => Promise<T>): Promise<T> {
+    return this.#changes.run(() => {
+      this.#stopping.signal.throwIfAborted();
+      return work();
+    });
+  }
+
+  #add(record: DeviceRecord): RunningDevice {
+    const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
+      this.#components.onState(current.name, state);
+      this.#log.add(current.name, state);
+      this.#events.stateChanged(current, state, before);
+    };
+    const parts = { reservations: this.#reservations, saved: this.#saved, report };
+    const device = new RunningDevice({ ...this.#components, ...parts }, record);
+    this.#running.set(record.name, device);
+    return device;
+  }
+
+  #replace(record: DeviceRecord): Promise<void> {
+    return this.#definitions.save(this.records().map((other) => (other.id === record.id ? record : other)));
+  }
+
+  #require(name: string): readonly [DeviceRecord, RunningDevice] {
+    const record = this.records().find((each) => each.name === name);
+    const device = this.#running.get(name);
+    if (record === undefined || device === undefined) throw deviceNotFound(name);
+    return [record, device];
+  }
+
+  #checkRoomFor(name: string, movedFrom: NodeId | undefined): void {
+    const { catalog, membership, network } = this.#components;
+    const namesakes = catalog.all().get(name) ?? [];
+    const taken = namesakes.find(({ node }) => node === network.self || node !== movedFrom);
+    if (taken !== undefined) {
+      const message = `There is already a device called ${name}, on ${membership.nameOf(taken.node)}`;
+      throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "name", message }] });
+    }
+    if (this.records().length >= MAX_DEVICES_PER_NODE) {
+      throw new MeshError("RESOURCE_EXHAUSTED", `A node can have at most ${MAX_DEVICES_PER_NODE} devices`);
+    }
+  }
+
+  async #checkWiring(record: DeviceRecord): Promise<void> {
+    const others = this.records().filter(({ id }) => id !== record.id);
+    checkWiring(record, others);
+    await this.#reservations.checkDataPin(record.name, record);
+  }
+
+  /** Never rejects: what is left over is released by the next change or start. */
+  async #releaseUnused(): Promise<void> {
+    await this.#reservations.releaseOthers(this.records()).catch((error: unknown) => {
+      if (!this.#stopping.signal.aborted)
+        this.#components.logger.warn({ error }, "Could not release a device's pin");
+    });
+  }
+
+  async #announce(what: "created" | "updated" | "deleted", record: DeviceRecord, by: string): Promise<void> {
+    this.#events.configured(what, record, by);
+    await this.#publisher.publish();
+  }
+
+  #owned(record: DeviceRecord): OwnedDevice {
+    return { record, state: this.stateOf(record.name) ?? UNKNOWN };
+  }
+}
+
+function withoutLabels({ displayName: _displayName, room: _room, ...settings }: DeviceSettings): object {
+  return settings;
+}

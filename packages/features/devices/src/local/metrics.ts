@@ -1,0 +1,54 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
+import type { OwnedDevice } from "../owner-procedures.ts";
+
+/** A failed device has no value, so that Prometheus shows a gap. */
+export function deviceMetrics(devices: readonly OwnedDevice[]): MetricFamily[] {
+  const labelsOf = ({ record: { name, settings } }: OwnedDevice) => ({
+    device: name,
+    kind: settings.kind,
+    room: settings.room ?? "",
+  });
+  const values = (isTotal: boolean): MetricSample[] =>
+    devices.flatMap((device) =>
+      device.record.channels.flatMap(({ name, type, unit }) => {
+        const value = device.state.values[name];
+        if (value === undefined || (type === "total") !== isTotal) return [];
+        return { labels: { ...labelsOf(device), channel: name, unit }, value };
+      }),
+    );
+  const perDevice = (read: (state: DeviceState) => number | undefined): MetricSample[] =>
+    devices.flatMap((device) => {
+      const value = read(device.state);
+      return value === undefined ? [] : { labels: labelsOf(device), value };
+    });
+  const families: MetricFamily[] = [
+    {
+      name: "picontroller_device_value",
+      help: "The current value of a device's channel, in the unit that its label names.",
+      type: "gauge",
+      samples: values(false),
+    },
+    {
+      name: "picontroller_device_counted_total",
+      help: "The total of a pulse counter, in the unit that its label names.",
+      type: "counter",
+      samples: values(true),
+    },
+    {
+      name: "picontroller_device_up",
+      help: "1 if the device works, and 0 if it has failed, is stopped or has not been read yet.",
+      type: "gauge",
+      samples: perDevice(({ status }) => Number(status === "ok")),
+    },
+    {
+      name: "picontroller_device_value_timestamp_seconds",
+      help: "When the device's values were read or set, as Unix time.",
+      type: "gauge",
+      samples: perDevice(({ at, status }) =>
+        status === "ok" && at !== undefined ? Date.parse(at) / 1_000 : undefined,
+      ),
+    },
+  ];
+  return families.filter(({ samples }) => samples.length > 0);
+}

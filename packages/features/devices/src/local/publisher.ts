@@ -1,0 +1,86 @@
+import { canonicalJson } from "@pi-controller/document";
+import { Reconciler, Subscriptions } from "@pi-controller/runtime";
+import { isAuthorized } from "../deletions.ts";
+import type { DevicesContext } from "../ports.ts";
+import { type DeviceRecord, deletionsCollection, devicesCollection } from "../records.ts";
+
+export interface PublisherComponents
+  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "signatures"> {
+  readonly records: () => readonly DeviceRecord[];
+  readonly remove: (record: DeviceRecord) => Promise<void>;
+}
+
+/** Keeps this node's document equal to its file, and carries out the deletions that users made while it was down. */
+export class Publisher {
+  readonly #components: PublisherComponents;
+  readonly #subscriptions = new Subscriptions();
+  readonly #publishing: Reconciler;
+  readonly #deleting: Reconciler;
+
+  constructor(components: PublisherComponents) {
+    this.#components = components;
+    this.#publishing = this.#reconciler("publish this node's devices", () => this.#publish());
+    this.#deleting = this.#reconciler("delete a device as requested", () => this.#takeDeletions());
+  }
+
+  start(): void {
+    const { mesh, own } = this.#components.documents;
+    this.#subscriptions.add(
+      own.collection(devicesCollection).observe(() => this.#publishing.trigger()),
+      mesh.collection(deletionsCollection).observe(() => this.#deleting.trigger()),
+    );
+    this.#publishing.trigger();
+    this.#deleting.trigger();
+  }
+
+  stop(): void {
+    this.#subscriptions.end();
+    this.#publishing.stop();
+    this.#deleting.stop();
+  }
+
+  /** Never rejects: the file is what counts, and a failed write is retried. */
+  async publish(): Promise<void> {
+    this.#publishing.trigger();
+    await this.#publishing.settled();
+  }
+
+  #reconciler(what: string, pass: () => Promise<void>): Reconciler {
+    const { clock, logger } = this.#components;
+    const reconciler: Reconciler = new Reconciler(clock, () =>
+      pass().catch((error: unknown) => {
+        if (!reconciler.isStopped) logger.warn({ error }, `Could not ${what}; trying again`);
+        reconciler.retryLater();
+      }),
+    );
+    return reconciler;
+  }
+
+  async #publish(): Promise<void> {
+    const { documents, records } = this.#components;
+    const byName = (list: readonly DeviceRecord[]) =>
+      Object.fromEntries(list.map((each) => [each.name, each]));
+    const published = documents.own.collection(devicesCollection).all();
+    if (canonicalJson(byName(published)) === canonicalJson(byName(records()))) return;
+    await documents.own.transact((transaction) => {
+      const names = new Set(records().map(({ name }) => name));
+      for (const { name } of transaction.all(devicesCollection)) {
+        if (!names.has(name)) transaction.delete(devicesCollection, name);
+      }
+      for (const record of records()) transaction.put(devicesCollection, record.name, record);
+    });
+  }
+
+  async #takeDeletions(): Promise<void> {
+    const { documents, logger, network, records, remove } = this.#components;
+    const deletions = documents.mesh.collection(deletionsCollection);
+    for (const deletion of deletions.all().filter(({ node }) => node === network.self)) {
+      const record = records().find(({ id }) => id === deletion.id);
+      if (record !== undefined) {
+        if (await isAuthorized(this.#components, deletion, record.name)) await remove(record);
+        else logger.warn({ device: record.name }, "Keeping a device: its deletion has no valid signature");
+      }
+      await deletions.delete(deletion.id);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import type { GpioChange } from "@pi-controller/hardware/schemas";
+import { repeat, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { settingDefaults } from "../contract/index.ts";
+import { type Driver, type DriverComponents, tidy, timestamp } from "./driver.ts";
+import type { HeldPin } from "./reservations.ts";
+
+const MS_PER = { second: 1_000, minute: 60_000, hour: 3_600_000 } as const;
+/** A pulse shows within this time, however long the interval is. */
+const SHOW_WITHIN_MS = 1_000;
+/** The rate drops to zero when this many pulses in a row fail to come. */
+const OVERDUE_PULSES = 2;
+
+/** Counts pulses, and derives their rate from the time between them, so that it is also right for a slow meter. */
+export class PulseCounter implements Driver {
+  readonly #components: DriverComponents;
+  readonly #pin: HeldPin;
+  readonly #timers = new Subscriptions();
+  readonly #showTimer: SingleTimer;
+  readonly #startCount: number;
+  readonly #intervalMs: number;
+  #pulses: number;
+  #lastPulseMs: number | undefined;
+  /** The last pulse that the rate accounts for. */
+  #measured: { readonly pulses: number; readonly atMs: number | undefined };
+  #pulsesPerMs = 0;
+
+  constructor(components: DriverComponents, pin: HeldPin) {
+    const { clock, record, saved } = components;
+    const { counter } = saved.get(record.id);
+    this.#components = components;
+    this.#pin = pin;
+    this.#startCount = record.settings.startCount ?? 0;
+    this.#intervalMs = (record.intervalSeconds ?? settingDefaults.intervalSeconds.counter) * 1_000;
+    // A new start count is how users match the counter to their meter.
+    this.#pulses = counter?.startCount === this.#startCount ? counter.pulses : 0;
+    this.#measured = { pulses: this.#pulses, atMs: undefined };
+    this.#showTimer = new SingleTimer(clock, () => this.#show());
+  }
+
+  async start(): Promise<void> {
+    const { clock, logger } = this.#components;
+    // Fails if the pin has a fault, which would otherwise look like a meter that stands still.
+    await this.#pin.isActive();
+    this.#remember();
+    this.#show();
+    const measure = () => {
+      this.#measureRate();
+      this.#show();
+    };
+    this.#timers.add(
+      repeat(clock, this.#intervalMs, measure, (error) => logger.error({ error }, "A counter failed")),
+    );
+  }
+
+  stop(): void {
+    this.#timers.end();
+    this.#showTimer.cancel();
+  }
+
+  onPinChange({ cause }: GpioChange, missed: number): void {
+    if (cause !== "edge") return;
+    this.#pulses += 1 + missed;
+    this.#lastPulseMs = this.#components.clock.monotonic();
+    this.#remember();
+    this.#showTimer.ensure(SHOW_WITHIN_MS);
+  }
+
+  #remember(): void {
+    const { record, saved } = this.#components;
+    const { counter } = saved.get(record.id);
+    const isSaved = (counter?.pulses ?? 0) === this.#pulses;
+    if (!isSaved) saved.set(record.id, { counter: { pulses: this.#pulses, startCount: this.#startCount } });
+  }
+
+  #measureRate(): void {
+    const lastMs = this.#lastPulseMs;
+    if (lastMs === undefined) return;
+    const pulses = this.#pulses - this.#measured.pulses;
+    if (pulses === 0) {
+      const silenceMs = this.#components.clock.monotonic() - lastMs;
+      if (silenceMs * this.#pulsesPerMs > OVERDUE_PULSES) this.#pulsesPerMs = 0;
+      return;
+    }
+    // Several pulses after a standstill are a new flow, which the length of the standstill says nothing about.
+    const isNewFlow = this.#pulsesPerMs === 0 && pulses > 1;
+    const { atMs } = this.#measured;
+    const spanMs = atMs === undefined || isNewFlow ? this.#intervalMs : Math.max(1, lastMs - atMs);
+    this.#pulsesPerMs = pulses / spanMs;
+    this.#measured = { pulses: this.#pulses, atMs: lastMs };
+  }
+
+  #show(): void {
+    const { now, record, report } = this.#components;
+    const { ratePer = settingDefaults.ratePer, unitsPerPulse = settingDefaults.unitsPerPulse } =
+      record.settings;
+    this.#showTimer.cancel();
+    const count = tidy(this.#startCount + this.#pulses * unitsPerPulse);
+    const rate = Number((this.#pulsesPerMs * MS_PER[ratePer] * unitsPerPulse).toPrecision(4));
+    report({ status: "ok", values: { count, rate }, at: timestamp(now()) });
+  }
+}

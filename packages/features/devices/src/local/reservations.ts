@@ -1,0 +1,198 @@
+import { isDeepStrictEqual } from "node:util";
+import {
+  DEVICE_HOLDER,
+  type GpioChange,
+  type GpioValue,
+  type ReservationRecord,
+} from "@pi-controller/hardware/schemas";
+import type { CallOrigin } from "@pi-controller/procedures";
+import { Reconciler, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { DevicePins, DevicesContext, PinOwner } from "../ports.ts";
+import { type DevicePlan, fieldOf } from "./plan.ts";
+import { type PinTerms, termsOf } from "./signals.ts";
+
+/** A device's reserved pin or bus address. */
+export interface HeldPin {
+  /** @throws MeshError FAILED_PRECONDITION during an emergency stop; otherwise as the pin's owner */
+  write(value: GpioValue): Promise<void>;
+  isActive(): Promise<boolean>;
+  /** Takes one listener at a time. */
+  listen(listener: PinListener): Unsubscribe;
+}
+
+export interface PinListener {
+  /** @param missed how many edges the kernel dropped just before this change */
+  onChange(change: GpioChange, missed: number): void;
+  /** Somebody has released the reservation by force. */
+  onLost(): void;
+}
+
+const NAMESPACE = "devices";
+const CHANGES_PER_READ = 256;
+
+/** Rights were checked when the device was created. */
+const origin: CallOrigin = {
+  requester: { userName: DEVICE_HOLDER, userId: null, refusal: () => undefined },
+  correlationId: "devices",
+  idempotencyKey: undefined,
+};
+
+/** The reservations of this node's devices. They have no lease, and outlast the peer, so nobody can take a pin during a restart. */
+export class Reservations {
+  readonly #components: Pick<DevicesContext, "logger"> & { readonly pins: DevicePins };
+  readonly #listeners = new Map<string, PinListener>();
+  readonly #subscriptions = new Subscriptions();
+  readonly #lossCheck: Reconciler;
+  #isFollowing = false;
+
+  constructor(components: Pick<DevicesContext, "clock" | "logger"> & { readonly pins: DevicePins }) {
+    this.#components = components;
+    this.#lossCheck = new Reconciler(components.clock, () =>
+      this.#findLost().catch((error: unknown) =>
+        components.logger.debug({ error }, "Cannot list the pins now"),
+      ),
+    );
+  }
+
+  stop(): void {
+    this.#lossCheck.stop();
+    this.#subscriptions.end();
+  }
+
+  /**
+   * Reserves what a device needs, unless it already has that. A reservation of another pin stays until `releaseOthers`.
+   *
+   * @returns undefined if the device needs no reservation
+   * @throws MeshError as the pins' owner: ALREADY_EXISTS, RESOURCE_EXHAUSTED, FAILED_PRECONDITION and others
+   */
+  async hold(name: string, plan: DevicePlan): Promise<HeldPin | undefined> {
+    const terms = termsOf(plan);
+    if (terms === undefined) return undefined;
+    const owner = await this.#components.pins.owner();
+    this.#followChanges();
+    const present = (await heldRecords(owner)).find(
+      (record) => record.name === name && record.resource === terms.resource,
+    );
+    if (present !== undefined && hasTerms(present, terms)) return this.#heldPin(owner, present);
+    if (present !== undefined) await release(owner, present);
+    return this.#heldPin(owner, await reserve(owner, name, terms));
+  }
+
+  /** Refuses a sensor's data pin that is reserved or missing, for sensors that hold no reservation. */
+  async checkDataPin(name: string, plan: DevicePlan): Promise<void> {
+    const { gpio } = plan.settings;
+    if (gpio === undefined || termsOf(plan) !== undefined) return;
+    const owner = await this.#components.pins.owner();
+    const taken = (await owner.list(undefined, origin))
+      .map(({ record }) => record)
+      .find((record) => record.resource === `GPIO${gpio}` && !(isOfDevice(record) && record.name === name));
+    if (taken === undefined) return;
+    const message = `GPIO${gpio} is reserved by ${taken.holder.userName}`;
+    throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "gpio", message }] });
+  }
+
+  /** Releases every reservation that none of these devices needs. */
+  async releaseOthers(devices: readonly (DevicePlan & { readonly name: string })[]): Promise<void> {
+    const owner = await this.#components.pins.owner();
+    for (const record of await heldRecords(owner)) {
+      const device = devices.find(({ name }) => name === record.name);
+      if (device === undefined || termsOf(device)?.resource !== record.resource) await release(owner, record);
+    }
+  }
+
+  /** When the latest emergency stop was set, in ms since 1970, even if this node was off at the time. 0 if there was none. */
+  async lastStopMs(): Promise<number> {
+    const { lastStopAt } = await (await this.#components.pins.owner()).describe();
+    return lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
+  }
+
+  #heldPin(owner: PinOwner, { id, token }: ReservationRecord): HeldPin {
+    return {
+      async write(value) {
+        const [result] = await owner.write([{ id, token: token ?? "", value }], origin);
+        if (result !== undefined && "error" in result)
+          throw new MeshError(result.error.code, result.error.detail);
+      },
+      async isActive() {
+        const [observed] = await owner.read([id], origin);
+        if (observed?.fault === null && observed.level !== null) return observed.level === "high";
+        throw new MeshError("UNAVAILABLE", observed?.fault ?? "The pin cannot be read");
+      },
+      listen: (listener) => {
+        this.#listeners.set(id, listener);
+        return () => void this.#listeners.delete(id);
+      },
+    };
+  }
+
+  /** Reads each change in the turn in which it happens, which is what keeps rules fast. */
+  #followChanges(): void {
+    if (this.#isFollowing || this.#lossCheck.isStopped) return;
+    this.#isFollowing = true;
+    const { pins } = this.#components;
+    const feed = pins.changes();
+    let cursor = feed.cursor();
+    const readChanges = () => {
+      const batch = feed.read(cursor, CHANGES_PER_READ);
+      cursor = batch.cursor;
+      // The count of dropped edges is for all pins, so it can only be attributed to a change that comes alone.
+      const missed = batch.changes.length === 1 ? batch.coalesced : 0;
+      for (const change of batch.changes)
+        this.#listeners.get(change.reservation ?? "")?.onChange(change, missed);
+    };
+    this.#subscriptions.add(
+      feed.observe(readChanges),
+      pins.observe(() => this.#lossCheck.trigger()),
+    );
+  }
+
+  async #findLost(): Promise<void> {
+    const ids = [...this.#listeners.keys()];
+    const present = await (await this.#components.pins.owner()).list(ids, origin);
+    for (const id of ids) {
+      if (!present.some(({ record }) => record.id === id)) this.#listeners.get(id)?.onLost();
+    }
+  }
+}
+
+function isOfDevice({ holder }: ReservationRecord): boolean {
+  return holder.userId === null && holder.userName === DEVICE_HOLDER;
+}
+
+async function heldRecords(owner: PinOwner): Promise<ReservationRecord[]> {
+  return (await owner.list(undefined, origin)).map(({ record }) => record).filter(isOfDevice);
+}
+
+function hasTerms(
+  { mode, onExpire, powerMilliwatts, resource }: ReservationRecord,
+  terms: PinTerms,
+): boolean {
+  // The owner records the PWM method that it chose.
+  const asked = mode.kind === "pwm" ? { ...mode, method: "auto" } : mode;
+  return isDeepStrictEqual({ mode: asked, onExpire, powerMilliwatts, resource }, terms);
+}
+
+function release(owner: PinOwner, { id, token }: ReservationRecord): Promise<void> {
+  return owner.release(id, { token: token ?? undefined, force: false }, origin);
+}
+
+async function reserve(owner: PinOwner, name: string, terms: PinTerms): Promise<ReservationRecord> {
+  // Without `keep`, a write never waits for the disk, and only the device decides what happens after a restart.
+  const lasting = { ttlMs: null, watchdogMs: null, keep: false, preemptible: false };
+  const request = { ...terms, ...lasting, namespace: NAMESPACE, name, purpose: "" };
+  try {
+    return (await owner.reserve({ ...request, priority: 0, waitMs: 0, preempt: false }, origin)).record;
+  } catch (error) {
+    throw error instanceof MeshError ? inDeviceTerms(error, terms.resource) : error;
+  }
+}
+
+/** The owner's errors refer to the fields of a reservation, which a device does not have. */
+function inDeviceTerms({ code, details, message }: MeshError, resource: string): MeshError {
+  const text = message.replace(". To join the queue, set waitMs", "");
+  const isAboutWiring = code === "ALREADY_EXISTS" || details.fields?.[0]?.field === "resource";
+  const fields = isAboutWiring ? { fields: [{ field: fieldOf(resource), message: text }] } : {};
+  // To other nodes, UNIMPLEMENTED would mean that this one is too old for devices.
+  return new MeshError(code === "UNIMPLEMENTED" ? "FAILED_PRECONDITION" : code, text, fields);
+}

@@ -1,0 +1,135 @@
+import type { Actor, DeviceState } from "@pi-controller/device-model";
+import { abortable, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import { isOutput } from "../contract/index.ts";
+import type { DeviceRecord } from "../records.ts";
+import { UNKNOWN } from "../states.ts";
+import { binaryInput } from "./binary-input.ts";
+import { type Driver, type DriverComponents, failedState } from "./driver.ts";
+import { Output, type OutputStart } from "./output.ts";
+import type { OutputCommand, Position } from "./output-position.ts";
+import { PulseCounter } from "./pulse-counter.ts";
+import type { HeldPin, Reservations } from "./reservations.ts";
+import { SensorPoller } from "./sensor-poller.ts";
+
+export interface RunningDeviceComponents extends Omit<DriverComponents, "record" | "report"> {
+  readonly reservations: Pick<Reservations, "hold" | "lastStopMs">;
+  readonly report: (device: DeviceRecord, state: DeviceState, before: DeviceState) => void;
+}
+
+/** Long enough for whoever released the pin by force to reserve it. */
+const RETRY_MS = 30_000;
+
+/** One device of this node: holds its pin, runs its driver, and tries again when either fails. */
+export class RunningDevice {
+  readonly #components: RunningDeviceComponents;
+  readonly #queue = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
+  readonly #retry: SingleTimer;
+  #record: DeviceRecord;
+  #state: DeviceState = UNKNOWN;
+  #driver: Driver | undefined;
+  #running = new AbortController();
+
+  constructor(components: RunningDeviceComponents, record: DeviceRecord) {
+    this.#components = components;
+    this.#record = record;
+    this.#retry = new SingleTimer(components.clock, () => void this.#queue.always(() => this.#open("off")));
+  }
+
+  get state(): DeviceState {
+    return this.#state;
+  }
+
+  /** Never rejects: a device that cannot start shows why in its state. It may be started again after `stop`. */
+  start(start: OutputStart, record = this.#record): Promise<void> {
+    this.#record = record;
+    this.#running = new AbortController();
+    return this.#queue.always(() => this.#open(start));
+  }
+
+  /** Leaves the pin reserved and as it is. @returns where an output stands */
+  async stop(): Promise<Position | undefined> {
+    this.#running.abort();
+    return this.#queue.always(async () => {
+      this.#retry.cancel();
+      const driver = await this.#close();
+      return driver instanceof Output ? driver.position : undefined;
+    });
+  }
+
+  /** For a device whose next reading will mean something else than its last. */
+  forgetState(): void {
+    this.#show(UNKNOWN);
+  }
+
+  async operate(command: OutputCommand, actor: Actor): Promise<DeviceState> {
+    const { name, settings } = this.#record;
+    if (!isOutput(settings.kind)) {
+      throw fieldError(`${name} is a ${settings.kind}`, "name", "only a switch, dimmer or servo can be set");
+    }
+    // Refused rather than queued, because the pins can take many seconds to start, and a late command surprises people.
+    if (!(this.#driver instanceof Output)) {
+      throw new MeshError("UNAVAILABLE", `${name} is not ready: ${this.#state.problem ?? "it is starting"}`);
+    }
+    return this.#driver.operate(command, actor);
+  }
+
+  async #open(start: OutputStart): Promise<void> {
+    const { reservations } = this.#components;
+    const { signal } = this.#running;
+    if (signal.aborted) return;
+    try {
+      const pin = await abortable(reservations.hold(this.#record.name, this.#record), signal);
+      const driver = this.#createDriver(pin, start);
+      this.#driver = driver;
+      if (pin !== undefined) this.#listenTo(pin, driver);
+      await driver.start();
+    } catch (error) {
+      await this.#fail(error);
+    }
+  }
+
+  #createDriver(pin: HeldPin | undefined, start: OutputStart): Driver {
+    const record = this.#record;
+    const { kind } = record.settings;
+    const components = { ...this.#components, record, report: (state: DeviceState) => this.#show(state) };
+    if (kind === "sensor" || pin === undefined) return new SensorPoller(components);
+    if (isOutput(kind)) return new Output(components, pin, start);
+    return kind === "counter" ? new PulseCounter(components, pin) : binaryInput(components, pin);
+  }
+
+  #listenTo(pin: HeldPin, driver: Driver): void {
+    const lost = `The reservation of ${this.#record.resource} was released by force`;
+    const unsubscribe = pin.listen({
+      onChange: (change, missed) => driver.onPinChange?.(change, missed),
+      onLost: () => {
+        void this.#queue.always(async () => {
+          if (this.#driver === driver) await this.#fail(new MeshError("ABORTED", lost));
+        });
+      },
+    });
+    this.#subscriptions.add(unsubscribe);
+  }
+
+  async #fail(error: unknown): Promise<void> {
+    await this.#close();
+    if (this.#running.signal.aborted) return;
+    this.#show(failedState(error, this.#components.now()));
+    this.#retry.set(RETRY_MS);
+  }
+
+  async #close(): Promise<Driver | undefined> {
+    const driver = this.#driver;
+    this.#driver = undefined;
+    this.#subscriptions.end();
+    await driver?.stop();
+    return driver;
+  }
+
+  #show(state: DeviceState): void {
+    const before = this.#state;
+    this.#state = state;
+    this.#components.report(this.#record, state, before);
+  }
+}

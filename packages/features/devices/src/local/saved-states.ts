@@ -1,0 +1,107 @@
+import { actorSchema } from "@pi-controller/device-model";
+import { RateLimiter, Reconciler, SingleTimer } from "@pi-controller/runtime";
+import { parseJson, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import type { DevicesContext, TextFile } from "../ports.ts";
+
+const savedOutputSchema = z.object({
+  value: z.number().nullable(),
+  /** How long it had been on. */
+  onForMs: z.number(),
+  /** What was left of a timed command. */
+  leftMs: z.number().optional(),
+  changedBy: actorSchema.optional(),
+  changedAt: timestampSchema.optional(),
+  /** When this was noted, by the wall clock and by the machine's monotonic clock. */
+  at: z.object({ wallMs: z.number(), bootId: z.string(), uptimeMs: z.number() }),
+  /** The latest emergency stop until then. */
+  lastStopMs: z.number(),
+});
+export type SavedOutput = z.infer<typeof savedOutputSchema>;
+
+const savedStateSchema = z.object({
+  output: savedOutputSchema.optional(),
+  counter: z.object({ pulses: z.number(), startCount: z.number() }).optional(),
+});
+export type SavedState = z.infer<typeof savedStateSchema>;
+
+const fileSchema = z.record(z.string(), savedStateSchema.catch({}));
+
+/** Memory cards wear out, so a power cut may lose this much of a count. */
+const LAZY_SAVE_MS = 5 * 60_000;
+/** More than people ever switch. Beyond that, a busy rule's changes are saved together. */
+const PROMPT_SAVES = { burst: 100, perSecond: 0.2, maxSenders: 1 };
+
+export interface SavedStatesComponents extends Pick<DevicesContext, "clock" | "logger"> {
+  readonly statesFile: TextFile;
+}
+
+/** What this node's devices remember across restarts, by device id. */
+export class SavedStates {
+  readonly #components: SavedStatesComponents;
+  readonly #limiter = new RateLimiter(PROMPT_SAVES);
+  readonly #writer: Reconciler;
+  readonly #lazyTimer: SingleTimer;
+  readonly #throttleTimer: SingleTimer;
+  #states = new Map<string, SavedState>();
+  #isDirty = false;
+
+  constructor(components: SavedStatesComponents) {
+    const { clock } = components;
+    this.#components = components;
+    this.#writer = new Reconciler(clock, () => this.#write());
+    this.#lazyTimer = new SingleTimer(clock, () => this.#writer.trigger());
+    this.#throttleTimer = new SingleTimer(clock, () => this.#writer.trigger());
+  }
+
+  /** Drops the states of all other devices. */
+  async load(ids: readonly string[]): Promise<void> {
+    const { logger, statesFile } = this.#components;
+    const stored = fileSchema.safeParse(parseJson((await statesFile.read()) ?? "{}")).data;
+    if (stored === undefined) logger.warn({}, "The saved states of devices are damaged: they start afresh");
+    this.#states = new Map(Object.entries(stored ?? {}).filter(([id]) => ids.includes(id)));
+  }
+
+  get(id: string): SavedState {
+    return this.#states.get(id) ?? {};
+  }
+
+  /** It is saved within minutes, and when the peer stops. */
+  set(id: string, state: SavedState): void {
+    this.#states.set(id, state);
+    this.#isDirty = true;
+    this.#lazyTimer.ensure(LAZY_SAVE_MS);
+  }
+
+  delete(id: string): void {
+    this.#states.delete(id);
+  }
+
+  /** Resolves when everything is on the disk, unless saves are being throttled. Never rejects: a failed save is retried. */
+  async saveNow(): Promise<void> {
+    const waitMs = this.#limiter.take("", this.#components.clock.monotonic());
+    if (waitMs > 0) return this.#throttleTimer.ensure(waitMs);
+    this.#writer.trigger();
+    return this.#writer.settled();
+  }
+
+  async stop(): Promise<void> {
+    this.#lazyTimer.cancel();
+    this.#throttleTimer.cancel();
+    this.#writer.stop();
+    await this.#writer.settled();
+    await this.#write();
+  }
+
+  async #write(): Promise<void> {
+    if (!this.#isDirty) return;
+    this.#isDirty = false;
+    try {
+      await this.#components.statesFile.write(JSON.stringify(Object.fromEntries(this.#states)));
+    } catch (error) {
+      this.#components.logger.warn({ error }, "Could not save the states of devices");
+      this.#isDirty = true;
+      this.#writer.retryLater();
+    }
+  }
+}

@@ -1,0 +1,48 @@
+// What a node asks of the node that a device is wired to. The public procedures find that node by the device's name.
+import { deviceStateSchema } from "@pi-controller/device-model";
+import { procedure } from "@pi-controller/procedures";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { createDevice, deleteDevice, setDevice, updateDevice } from "./contract/index.ts";
+import { deviceRecordSchema } from "./records.ts";
+
+const node = nodeIdSchema;
+const at = (input: { readonly node: NodeId }): NodeId => input.node;
+const ownedSchema = z.object({ record: deviceRecordSchema, state: deviceStateSchema });
+export type OwnedDevice = z.infer<typeof ownedSchema>;
+
+export const createAtOwner = procedure({
+  name: "device-owner.create",
+  summary: "Add a device to this node",
+  input: createDevice.input.extend({ movedFrom: node.optional() }),
+  output: ownedSchema,
+  right: createDevice.right,
+  at,
+});
+
+export const updateAtOwner = procedure({
+  name: "device-owner.update",
+  summary: "Change a device of this node",
+  input: updateDevice.input.extend({ node }),
+  output: ownedSchema,
+  right: updateDevice.right,
+  at,
+});
+
+export const deleteAtOwner = procedure({
+  name: "device-owner.delete",
+  summary: "Delete a device of this node",
+  input: z.strictObject({ name: deleteDevice.input.shape.name, node }),
+  output: z.null(),
+  right: deleteDevice.right,
+  at,
+});
+
+export const setAtOwner = procedure({
+  name: "device-owner.set",
+  summary: "Operate a device of this node",
+  input: setDevice.input.extend({ node }),
+  output: deviceStateSchema,
+  right: setDevice.right,
+  at,
+});

@@ -1,0 +1,52 @@
+import { deviceNameSchema, deviceStateSchema } from "@pi-controller/device-model";
+import { encodeJson, readPayload } from "@pi-controller/mesh";
+import { invalidResponse, isGone, whileAlive } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import * as z from "zod";
+import type { DevicesContext } from "../ports.ts";
+import { STATES_METHOD } from "../states.ts";
+
+/** How long a node holds a request with a cursor, if nothing changes. */
+export const WAIT_MS = 5_000;
+/** How many changes a node keeps for readers that lag behind. */
+export const MAX_CHANGES = 512;
+const ANSWER_WITHIN_MS = 2_000;
+const MAX_ANSWER_BYTES = 1024 * 1024;
+
+export const statesRequestSchema = z.object({ cursor: z.string().max(64).optional() });
+
+const statesAnswerSchema = z.object({
+  cursor: z.string().max(64),
+  /** True if `states` has every device once, and false if it has each change since the cursor, in order. */
+  isComplete: z.boolean(),
+  states: z.array(z.tuple([deviceNameSchema, deviceStateSchema])).max(MAX_CHANGES),
+});
+export type StatesAnswer = z.infer<typeof statesAnswerSchema>;
+
+/**
+ * Asks a node for the states of its devices, or with a cursor waits for their changes.
+ *
+ * @throws MeshError if the node is down, or does not give a valid answer in time
+ */
+export async function requestStates(
+  { membership, network }: Pick<DevicesContext, "membership" | "network">,
+  node: NodeId,
+  { cursor, signal }: { readonly cursor?: string | undefined; readonly signal?: AbortSignal } = {},
+): Promise<StatesAnswer> {
+  if (isGone(membership, node)) throw new MeshError("UNAVAILABLE", `${membership.nameOf(node)} is down`);
+  const timeoutMs = ANSWER_WITHIN_MS + (cursor === undefined ? 0 : WAIT_MS);
+  const ask = (aborted: AbortSignal) =>
+    network.request(node, STATES_METHOD, encodeJson({ cursor }), { timeoutMs, signal: aborted });
+  const answer = readPayload(
+    statesAnswerSchema,
+    await whileAlive(membership, node, ask, signal),
+    MAX_ANSWER_BYTES,
+  );
+  if (answer === undefined) throw invalidResponse(node);
+  return answer;
+}
+
+/** The state of every device of a node that does not answer. */
+export function unreachableState({ membership }: Pick<DevicesContext, "membership">, node: NodeId) {
+  return { status: "unknown", values: {}, problem: `${membership.nameOf(node)} is unreachable` } as const;
+}

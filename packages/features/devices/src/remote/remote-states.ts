@@ -1,0 +1,121 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import { type Service, sleep, sleepUntilWoken } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import type { DevicesContext } from "../ports.ts";
+import { requestStates, type StatesAnswer, unreachableState } from "./protocol.ts";
+
+export interface RemoteStatesComponents
+  extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network"> {
+  readonly onState: (node: NodeId, name: string, state: DeviceState) => void;
+}
+
+/** Limits the rate of requests to a node whose devices change all the time. Its changes are then sent in batches. */
+const MIN_INTERVAL_MS = 20;
+const RETRY_MS = 1_000;
+
+interface Followed {
+  readonly node: NodeId;
+  readonly states: Map<string, DeviceState>;
+  readonly ended: AbortController;
+  readonly firstOutcome: PromiseWithResolvers<void>;
+  /** Set while the node does not answer. */
+  unreachable?: DeviceState | undefined;
+}
+
+/** The states of other nodes' devices. One long poll per node serves all watchers, and runs only while there are any. */
+export class RemoteStates implements Service {
+  readonly name = "remote device states";
+  readonly #components: RemoteStatesComponents;
+  readonly #followed = new Map<NodeId, Followed>();
+  #isStopped = false;
+
+  constructor(components: RemoteStatesComponents) {
+    this.#components = components;
+  }
+
+  async start(): Promise<void> {}
+
+  async stop(): Promise<void> {
+    this.follow(new Set());
+    this.#isStopped = true;
+  }
+
+  /** @returns undefined if the node is not followed, or has not reported on this device */
+  stateOf(node: NodeId, name: string): DeviceState | undefined {
+    const followed = this.#followed.get(node);
+    return followed?.unreachable ?? followed?.states.get(name);
+  }
+
+  /** Follows exactly these nodes from now on. */
+  follow(nodes: ReadonlySet<NodeId>): void {
+    if (this.#isStopped) return;
+    for (const { ended, firstOutcome, node } of this.#followed.values()) {
+      if (nodes.has(node)) continue;
+      ended.abort();
+      firstOutcome.resolve();
+      this.#followed.delete(node);
+    }
+    for (const node of nodes) if (!this.#followed.has(node)) this.#begin(node);
+  }
+
+  /** Resolves once every followed node has answered or failed to. */
+  async settled(): Promise<void> {
+    await Promise.all(Array.from(this.#followed.values(), ({ firstOutcome }) => firstOutcome.promise));
+  }
+
+  #begin(node: NodeId): void {
+    const ended = new AbortController();
+    const followed: Followed = { node, states: new Map(), ended, firstOutcome: Promise.withResolvers() };
+    this.#followed.set(node, followed);
+    this.#poll(followed).catch((error: unknown) => {
+      if (!ended.signal.aborted) this.#components.logger.error({ error, node }, "Watching devices failed");
+    });
+  }
+
+  async #poll(followed: Followed): Promise<never> {
+    const { clock, logger, membership } = this.#components;
+    const { ended, firstOutcome, node } = followed;
+    const { signal } = ended;
+    let cursor: string | undefined;
+    for (;;) {
+      const startedMs = clock.monotonic();
+      const answer = await requestStates(this.#components, node, { cursor, signal }).catch(
+        (error: unknown) => {
+          if (followed.unreachable === undefined)
+            logger.debug({ error, node }, "No device states from a node");
+          return undefined;
+        },
+      );
+      signal.throwIfAborted();
+      // After a gap only the current states count: a button press from minutes ago must not trigger a rule now.
+      cursor = answer?.cursor;
+      if (answer === undefined) this.#lose(followed);
+      else this.#take(followed, answer);
+      firstOutcome.resolve();
+      const leftMs = MIN_INTERVAL_MS - (clock.monotonic() - startedMs);
+      if (answer === undefined)
+        await sleepUntilWoken(clock, RETRY_MS, (wake) => membership.observe(wake), signal);
+      else if (leftMs > 0) await sleep(clock, leftMs, signal);
+    }
+  }
+
+  #take(followed: Followed, answer: StatesAnswer): void {
+    const { node, states } = followed;
+    followed.unreachable = undefined;
+    if (answer.isComplete) states.clear();
+    for (const [name, state] of answer.states) {
+      if (!states.has(name) && states.size >= MAX_DEVICES_PER_NODE) continue;
+      states.set(name, state);
+      this.#components.onState(node, name, state);
+    }
+  }
+
+  #lose(followed: Followed): void {
+    if (followed.unreachable !== undefined) return;
+    followed.unreachable = unreachableState(this.#components, followed.node);
+    for (const name of followed.states.keys()) {
+      this.#components.onState(followed.node, name, followed.unreachable);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+// How devices get into a backup, and out of it again.
+import { isDeepStrictEqual } from "node:util";
+import { defineCollection } from "@pi-controller/document";
+import {
+  type Difference,
+  describeChanges,
+  type PartComparison,
+  type PartRestoreRequest,
+} from "@pi-controller/feature/backup";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { createDevice, updateDevice } from "./contract/index.ts";
+import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+
+/** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
+const lostDevicesCollection = defineCollection({ name: "lost-devices", schema: savedDeviceSchema });
+
+/** @returns undefined if there are none */
+export function devicesToSave({
+  catalog,
+  documents,
+  membership,
+}: BackupComponents): SavedDevice[] | undefined {
+  const present = Array.from(catalog.all().values(), ([{ node, record }]) => ({
+    name: record.name,
+    node,
+    nodeName: membership.nameOf(node),
+    settings: record.settings,
+  }));
+  // Otherwise the backups of a half-restored mesh would push out the last ones that have these devices.
+  const lost = documents.mesh.collection(lostDevicesCollection).all();
+  const saved = [...present, ...lost.filter(({ name }) => !present.some((each) => each.name === name))];
+  return saved.length === 0 ? undefined : saved;
+}
+
+export async function keepAsLost(
+  { documents }: BackupComponents,
+  saved: readonly SavedDevice[],
+): Promise<void> {
+  await documents.mesh.transact((transaction) => {
+    for (const device of saved) transaction.put(lostDevicesCollection, device.name, device);
+  });
+}
+
+/**
+ * Creates a lost node's devices on this node, which an admin has chosen to replace it. Outputs begin off.
+ *
+ * @returns why some of them could not be created; those stay lost, so that the admin can try again
+ * @throws MeshError UNAVAILABLE while this node is starting
+ */
+export async function adoptLost(
+  { catalog, documents, local }: BackupComponents,
+  node: NodeId,
+): Promise<string[]> {
+  const lost = documents.mesh.collection(lostDevicesCollection);
+  const problems: string[] = [];
+  for (const { name, settings } of lost.all().filter((each) => each.node === node)) {
+    try {
+      const devices = await local.load();
+      if (catalog.find(name) === undefined) await devices.create(name, settings, { by: "a restore" });
+      await lost.delete(name);
+    } catch (error) {
+      if (!(error instanceof MeshError) || error.code === "UNAVAILABLE") throw error;
+      problems.push(`${name}: ${error.message}`);
+    }
+  }
+  return problems;
+}
+
+export async function forgetLost({ documents }: BackupComponents, node: NodeId): Promise<void> {
+  await documents.mesh.transact((transaction) => {
+    for (const device of transaction.all(lostDevicesCollection)) {
+      if (device.node === node) transaction.delete(lostDevicesCollection, device.name);
+    }
+  });
+}
+
+export function compareDevices(
+  components: BackupComponents,
+  saved: readonly SavedDevice[],
+  request: PartRestoreRequest,
+): PartComparison {
+  const differences = saved.flatMap((device) => differenceOf(components, device, request) ?? []);
+  return { names: saved.map(({ name }) => name), differences };
+}
+
+function differenceOf(
+  { catalog, membership }: BackupComponents,
+  { name, node: savedNode, nodeName, settings }: SavedDevice,
+  { calls, context }: PartRestoreRequest,
+): Difference | undefined {
+  const current = catalog.find(name);
+  // A node that was set up again has a new id, but usually its old name.
+  const members = membership.all();
+  const node = members.includes(savedNode)
+    ? savedNode
+    : (members.find((id) => membership.nameOf(id) === nodeName) ?? current?.node);
+  if (node === undefined) {
+    const problem = `Its node is not in the mesh. Name the replacement ${nodeName}, and try again`;
+    return { name, change: "Create the device", problem };
+  }
+  const device = { ...settings, name, node };
+  if (current === undefined) {
+    const change = `Create the device on ${membership.nameOf(node)}`;
+    return { name, change, apply: () => calls.call(createDevice, device, context) };
+  }
+  if (current.node === node && isDeepStrictEqual(current.record.settings, settings)) return undefined;
+  const now = { ...current.record.settings, node: membership.nameOf(current.node) };
+  const removed = Object.fromEntries(Object.keys(now).map((setting) => [setting, undefined]));
+  const change = describeChanges(now, { ...removed, ...settings, node: membership.nameOf(node) });
+  const apply = () => calls.call(updateDevice, { ...device, replace: true }, context);
+  return { name, change: change ?? "Restore its settings", apply };
+}

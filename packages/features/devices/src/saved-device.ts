@@ -1,0 +1,21 @@
+import { deviceNameSchema } from "@pi-controller/device-model";
+import type { LazyService } from "@pi-controller/feature/lazy-service";
+import { nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import type { DeviceCatalog } from "./catalog.ts";
+import { deviceSchema } from "./contract/index.ts";
+import type { LocalDevices } from "./local/local-devices.ts";
+import type { DevicesContext } from "./ports.ts";
+
+export const savedDeviceSchema = z.object({
+  name: deviceNameSchema,
+  node: nodeIdSchema,
+  nodeName: z.string(),
+  settings: deviceSchema.shape.settings,
+});
+export type SavedDevice = z.infer<typeof savedDeviceSchema>;
+
+export interface BackupComponents extends Pick<DevicesContext, "documents" | "membership"> {
+  readonly catalog: Pick<DeviceCatalog, "all" | "find">;
+  readonly local: Pick<LazyService<LocalDevices>, "load">;
+}

@@ -1,0 +1,16 @@
+import {
+  type DeviceSettings,
+  type DeviceUpdate,
+  type SettingName,
+  settingsOfKind,
+} from "./contract/index.ts";
+
+/** Applies an update. When the kind changes, earlier settings that the new kind lacks are dropped. */
+export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): DeviceSettings {
+  const { name: _name, node: _node, replace = false, unset = [], kind = current.kind, ...given } = update;
+  const isKept = (setting: SettingName) =>
+    !replace && !unset.includes(setting) && settingsOfKind[kind].includes(setting);
+  const kept = Object.entries(current).filter(([setting]) => isKept(setting as SettingName));
+  const changed = Object.entries(given).filter(([, value]) => value !== undefined);
+  return { ...Object.fromEntries([...kept, ...changed]), kind };
+}

@@ -1,0 +1,38 @@
+// The features for everyday use: sensors, devices, and what is built on them.
+import { join } from "node:path";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { devicesFeature, textFile } from "@pi-controller/devices";
+import type { PinsFeature } from "@pi-controller/pins";
+import { sensorsFeature } from "@pi-controller/sensors";
+import type { Member, openShared } from "./member/feature-context.ts";
+import type { MemberFeature } from "./member/member-feature.ts";
+import { DEVICE_STATES, DEVICES } from "./storage/data-directory.ts";
+
+type Context = ReturnType<typeof openShared>["context"];
+
+/** What they need from the other features. */
+export interface HomePorts {
+  readonly pins: PinsFeature["local"];
+}
+
+/** In the order in which their services start. */
+export function createHomeFeatures(
+  member: Member,
+  context: Context,
+  { pins }: HomePorts,
+): readonly MemberFeature[] {
+  const pathOf = (name: string) => join(member.config.dataDir, name);
+  const sensors = sensorsFeature(
+    context(manifests.sensors),
+    { pins: pins.owner },
+    { simulationFile: pathOf("simulated-sensors") },
+  );
+  const devices = devicesFeature(context(manifests.devices), {
+    pins,
+    sensors: sensors.sensors,
+    machineTime: member.hardware.pinMachine.time,
+    definitionsFile: textFile(pathOf(DEVICES)),
+    statesFile: textFile(pathOf(DEVICE_STATES)),
+  });
+  return [sensors, devices];
+}

@@ -49,7 +49,7 @@ export interface InputFields {
 }
 
 const ASKED = /password$|passphrase$|kitKey$/i;
-const IN_FILE = /privateKey$|^secrets$/;
+const IN_FILE = /privateKey$|^secrets$|^caCertificate$/;
 
 /** Maps a procedure's input to arguments and flags. The arguments are its path fields, followed by its other required fields. */
 export function fieldsOf(

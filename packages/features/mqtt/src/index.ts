@@ -1,1 +1,2 @@
-export {};
+export { mqttFeature } from "./feature.ts";
+export type { MqttPorts } from "./ports.ts";

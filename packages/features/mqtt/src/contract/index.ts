@@ -1,1 +1,133 @@
-export {};
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, roleNameSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const DEFAULT_ROLE = "operator";
+export const DEFAULT_DISCOVERY_PREFIX = "homeassistant";
+
+export function defaultBaseTopic(meshName: string): string {
+  return `pi-controller/${meshName}`;
+}
+
+function isBrokerUrl(text: string): boolean {
+  return /^mqtts?:\/\/([\w.-]+|\[[\da-f:.]+\])(:[1-9]\d*)?\/?$/i.test(text) && URL.canParse(text);
+}
+
+const urlSchema = z
+  .string()
+  .trim()
+  .max(300)
+  .refine((text) => !text.includes("@"), {
+    error: "must not contain a user name or password, which have their own fields",
+    abort: true,
+  })
+  .refine(
+    isBrokerUrl,
+    "must be an address such as mqtt://broker.local, or mqtts://broker.local:8883 for TLS",
+  );
+
+const topicSchema = z
+  .string()
+  .max(128)
+  .regex(
+    /^[\w-]+(\/[\w-]+)*$/,
+    "must be letters, digits, hyphens and underscores, with slashes between levels",
+  );
+
+const credentialSchema = z
+  .string()
+  .min(1, "must not be empty")
+  .max(1_024)
+  .regex(/^\P{Cc}*$/u, "must be one line of text");
+
+const caCertificateSchema = z
+  .string()
+  .max(12_000)
+  .refine((text) => !text.includes("PRIVATE KEY"), "must not contain a private key")
+  .refine((text) => text.includes("-----BEGIN CERTIFICATE-----"), "must be a certificate in PEM format");
+
+/** Everything about the connection except its password. */
+export const mqttSettingsSchema = z.object({
+  url: urlSchema,
+  userName: credentialSchema.optional(),
+  caCertificate: caCertificateSchema.optional(),
+  role: roleNameSchema,
+  discoveryPrefix: topicSchema,
+  baseTopic: topicSchema,
+});
+export type MqttSettings = z.infer<typeof mqttSettingsSchema>;
+
+export const mqttConnectionSchema = mqttSettingsSchema.extend({ hasPassword: z.boolean() });
+export type MqttConnection = z.infer<typeof mqttConnectionSchema>;
+
+export const bridgeStatusSchema = z.object({
+  /** `failed` keeps retrying. `off`: the node has no connection to make. `unknown`: it could not be asked. */
+  state: z.enum(["connected", "connecting", "failed", "off", "unknown"]),
+  /** Why it is not connected, or why it publishes nothing. */
+  problem: z.string().max(1_000).nullable(),
+  /** The number of devices that it publishes. */
+  devices: z.int().nonnegative(),
+  /** The last command that was refused or failed, since the connection was set or the peer started. */
+  lastRefusal: z.object({ at: timestampSchema, device: z.string(), reason: z.string().max(500) }).nullable(),
+});
+export type BridgeStatus = z.infer<typeof bridgeStatusSchema>;
+
+export const mqttNodeStatusSchema = bridgeStatusSchema.extend({ node: nodeIdSchema, name: z.string() });
+export type MqttNodeStatus = z.infer<typeof mqttNodeStatusSchema>;
+
+const path = "/api/v1/mqtt";
+
+export const getMqtt = procedure({
+  name: "mqtt.get",
+  summary: "Show the connection to the MQTT broker, and its status on each node",
+  input: z.strictObject({}),
+  output: z.object({ connection: mqttConnectionSchema.nullable(), nodes: z.array(mqttNodeStatusSchema) }),
+  right: { verb: "get", resource: "mqtt" },
+  http: { method: "GET", path },
+});
+export type MqttOverview = z.infer<typeof getMqtt.output>;
+
+export const setMqtt = procedure({
+  name: "mqtt.set",
+  summary: "Connect all nodes to an MQTT broker, so that Home Assistant finds their devices",
+  description:
+    "The connection is tested first. Settings that you leave out keep their values, and null removes one. The password is kept " +
+    "only while the URL, user name and CA certificate stay the same. You need the rights to see and operate all devices.",
+  input: z.strictObject({
+    url: urlSchema
+      .optional()
+      .describe("The broker, such as mqtt://broker.local, or mqtts://broker.local for TLS"),
+    userName: credentialSchema.nullish().describe("The user name at the broker"),
+    brokerPassword: credentialSchema.nullish().describe("The password at the broker"),
+    caCertificate: caCertificateSchema
+      .nullish()
+      .describe("The certificate of your own authority in PEM format, instead of the public ones"),
+    role: roleNameSchema
+      .optional()
+      .describe(`The role that decides what is published and may be operated; at first ${DEFAULT_ROLE}`),
+    discoveryPrefix: topicSchema
+      .optional()
+      .describe(`Home Assistant's discovery prefix; at first ${DEFAULT_DISCOVERY_PREFIX}`),
+    baseTopic: topicSchema
+      .optional()
+      .describe(`The start of all state and command topics; at first ${defaultBaseTopic("MESH")}`),
+    skipTest: z.boolean().optional().describe("Save it even if this node cannot connect now"),
+  }),
+  output: mqttConnectionSchema,
+  right: { verb: "update", resource: "mqtt" },
+  idempotency: "none",
+  errors: ["FAILED_PRECONDITION"],
+  meanings: { FAILED_PRECONDITION: "The test of the connection failed" },
+  http: { method: "PUT", path },
+});
+export type MqttChange = z.infer<typeof setMqtt.input>;
+
+export const deleteMqtt = procedure({
+  name: "mqtt.delete",
+  summary: "Disconnect from the MQTT broker, and remove all entities from Home Assistant",
+  input: z.strictObject({}),
+  output: z.null(),
+  right: { verb: "delete", resource: "mqtt" },
+  errors: ["NOT_FOUND"],
+  http: { method: "DELETE", path },
+});

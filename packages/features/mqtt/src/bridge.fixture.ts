@@ -1,0 +1,171 @@
+import type { DeviceInfo, DeviceState, StateListener } from "@pi-controller/device-model";
+import { demand } from "@pi-controller/procedures";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { type Rule, rulesAllow } from "@pi-controller/schema";
+import { Bridge, type BridgeComponents } from "./bridge.ts";
+import type { BrokerMessage, BrokerSession, ConnectOptions } from "./broker/broker.ts";
+
+export const settings = { url: "mqtt://broker", role: "family", discoveryPrefix: "ha", baseTopic: "pis" };
+const ALL_RIGHTS: readonly Rule[] = [{ verbs: ["*"], resources: ["*"] }];
+
+export function device(name: string, more: Partial<DeviceInfo> = {}): DeviceInfo {
+  const channels = [{ name: "on", type: "binary" as const, unit: "", decimals: 0 }];
+  return { name, displayName: name, node: "a", kind: "switch", channels, ...more };
+}
+
+/** The `ConnectBroker` port in memory. It records what is published, and sends it back unless it is frozen. */
+export class MemoryBroker {
+  readonly retained = new Map<string, string>();
+  readonly log: (readonly [topic: string, payload: string])[] = [];
+  isDown = false;
+  attempts = 0;
+  readonly #clients = new Map<ConnectOptions, (error: Error) => void>();
+  #held: (() => void)[] | undefined;
+
+  readonly connect = async (options: ConnectOptions): Promise<BrokerSession> => {
+    this.attempts++;
+    if (this.isDown) throw new Error("the connection was refused");
+    const { promise: closed, resolve } = Promise.withResolvers<Error>();
+    const end = (error: Error, will?: ConnectOptions["will"]) => {
+      if (this.#clients.delete(options) && will !== undefined) this.publish(will.topic, will.payload, true);
+      resolve(error);
+    };
+    this.#clients.set(options, (error) => end(error, options.will));
+    options.signal.addEventListener("abort", () => end(options.signal.reason as Error, options.will));
+    return {
+      closed,
+      publish: (topic, payload, { retain }) =>
+        void (this.#clients.has(options) && this.publish(topic, payload, retain)),
+      probe: async () => undefined,
+      subscribe: async (filter) => {
+        const pattern = new RegExp(`^${filter.replace("+", "[^/]+")}$`);
+        for (const [topic, payload] of this.retained) {
+          if (pattern.test(topic)) options.onMessage({ topic, payload, isRetained: true });
+        }
+      },
+      close: () => end(new Error("closed")),
+    };
+  };
+
+  publish(topic: string, payload: string, isRetained = false): void {
+    if (isRetained) {
+      this.log.push([topic, payload]);
+      if (payload === "") this.retained.delete(topic);
+      else this.retained.set(topic, payload);
+    }
+    const deliver = () => this.#deliver({ topic, payload, isRetained });
+    if (this.#held === undefined) queueMicrotask(deliver);
+    else this.#held.push(deliver);
+  }
+
+  freeze(): void {
+    this.#held = [];
+  }
+
+  thaw(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const deliver of held) deliver();
+  }
+
+  dropClients(): void {
+    for (const drop of this.#clients.values()) drop(new Error("the broker closed it"));
+  }
+
+  #deliver(message: BrokerMessage): void {
+    for (const client of this.#clients.keys()) client.onMessage(message);
+  }
+}
+
+/** A mesh of the nodes `a` and `b`, with its devices and one broker. */
+export class TestMesh {
+  readonly clock = new VirtualClock();
+  readonly broker = new MemoryBroker();
+  readonly standings = new Map<string, "member" | "removed">([
+    ["a", "member"],
+    ["b", "member"],
+  ]);
+  /** Such as `pump=1`. */
+  readonly operated: string[] = [];
+  devices: readonly DeviceInfo[];
+  rules = ALL_RIGHTS;
+  knowsOthers = true;
+  readonly #states = new Map<string, DeviceState>();
+  readonly #observers = new Set<() => void>();
+  readonly #watchers = new Set<StateListener>();
+
+  constructor(...devices: readonly DeviceInfo[]) {
+    this.devices = devices;
+  }
+
+  /** Starts a node's bridge, and gives it time to connect. */
+  async start(self = "a"): Promise<Bridge> {
+    const bridge = new Bridge(this.#components(self), { settings, password: undefined });
+    bridge.start();
+    await this.clock.advance(2_500);
+    return bridge;
+  }
+
+  /** Tells the bridges that devices, members or rights have changed. */
+  async changed(): Promise<void> {
+    for (const observer of this.#observers) observer();
+    await this.clock.advance(500);
+  }
+
+  report(name: string, state: DeviceState): void {
+    this.#states.set(name, state);
+    for (const watcher of this.#watchers) watcher(name, state);
+  }
+
+  async command(name: string, payload: string, isRetained = false): Promise<void> {
+    this.broker.publish(`pis/devices/${name}/set`, payload, isRetained);
+    await this.clock.advance(1);
+  }
+
+  topicsWith(text: string): string[] {
+    return [...this.broker.retained.keys()].filter((topic) => topic.includes(text));
+  }
+
+  #components(self: string): BridgeComponents {
+    const subscribe = <T>(listeners: Set<T>, listener: T) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    };
+    const stateOf = (name: string) => this.#states.get(name) ?? { status: "ok", values: { on: 0 } };
+    const operating = (name: string) => ({ verb: "update", resource: "device-controls", name }) as const;
+    return {
+      ...{ clock: this.clock, logger: silentLogger, random: seededRandom(1), now: () => this.clock.now() },
+      connect: this.broker.connect,
+      requester: {
+        userName: "mqtt",
+        userId: null,
+        refusal: (access) => (rulesAllow(this.rules, access) ? undefined : "no permission"),
+      },
+      operating,
+      seeing: (name) => ({ verb: "get", resource: "devices", name }),
+      async runCommand({ requester }, name, work) {
+        demand(requester, operating(name));
+        return work();
+      },
+      devices: {
+        list: () => this.devices,
+        get: (name) => this.devices.find((each) => each.name === name),
+        stateOf,
+        observe: (listener) => subscribe(this.#observers, listener),
+        watchLocal: (listener) => subscribe(this.#watchers, listener),
+        operate: async (name, { value }) => {
+          this.operated.push(`${name}=${value}`);
+          return stateOf(name);
+        },
+      },
+      mesh: {
+        self,
+        ownNode: () => ({ id: self, name: self, board: null, version: null, metrics: { value: null } }),
+        standingOf: (node) => this.standings.get(node),
+        knowsDevicesOf: () => this.knowsOthers,
+        observe: () => () => undefined,
+      },
+    };
+  }
+}

@@ -1,0 +1,46 @@
+import type { BrokerAccess } from "../connection/connection-store.ts";
+
+export interface BrokerMessage {
+  readonly topic: string;
+  readonly payload: string;
+  /** It was published with the retain flag, now or earlier. */
+  readonly isRetained: boolean;
+}
+
+export interface ConnectOptions extends BrokerAccess {
+  readonly clientId: string;
+  /** The retained message that the broker publishes if the connection breaks. */
+  readonly will?: { readonly topic: string; readonly payload: string };
+  readonly onMessage: (message: BrokerMessage) => void;
+  /** Breaks the connection at any time. Its reason is reported as the cause. */
+  readonly signal: AbortSignal;
+}
+
+/** One connection with a clean session. It never reconnects, and queues nothing once it is closed. */
+export interface BrokerSession {
+  /** Resolves with the cause when the connection has ended. */
+  readonly closed: Promise<Error>;
+  publish(topic: string, payload: string, options: { readonly retain: boolean }): void;
+  /** Publishes an empty message, and waits for the broker to accept it. @throws MeshError UNAVAILABLE */
+  probe(topic: string): Promise<void>;
+  /** @throws MeshError UNAVAILABLE */
+  subscribe(filter: string): Promise<void>;
+  /** Sends what is still buffered, and disconnects without the will. */
+  close(): void;
+}
+
+/** Port: connects to an MQTT broker. @throws MeshError UNAVAILABLE, with the cause in words */
+export type ConnectBroker = (options: ConnectOptions) => Promise<BrokerSession>;
+
+export interface BrokerAddress {
+  readonly host: string;
+  readonly port: number;
+  readonly isTls: boolean;
+}
+
+export function brokerAddress(url: string): BrokerAddress {
+  const { hostname, port, protocol } = new URL(url);
+  const isTls = protocol === "mqtts:";
+  const defaultPort = isTls ? 8883 : 1883;
+  return { host: hostname.replaceAll(/[[\]]/g, ""), port: port === "" ? defaultPort : Number(port), isTls };
+}

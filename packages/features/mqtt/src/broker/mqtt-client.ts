@@ -1,0 +1,99 @@
+import { connect as connectTcp, isIP, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { trustedAuthorities } from "@pi-controller/runtime";
+import { MqttClient } from "mqtt";
+import { type BrokerAddress, type BrokerSession, brokerAddress, type ConnectOptions } from "./broker.ts";
+import { brokerError, describeCause, describeConnectFailure } from "./broker-errors.ts";
+
+/** The broker publishes the will after one and a half times this much silence. */
+const KEEPALIVE_SECONDS = 10;
+/** The broker drops larger messages instead of sending them. Our largest discovery message has a third of this size. */
+const MAX_PACKET_BYTES = 32 * 1024;
+/** Several times what a full node sends when it connects. */
+const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
+
+/** The `ConnectBroker` adapter. It needs MQTT 5, because 3.1.1 hides the retain flag from clients that are already subscribed. */
+export async function connectBroker(options: ConnectOptions): Promise<BrokerSession> {
+  const { onMessage, settings, signal } = options;
+  const address = brokerAddress(settings.url);
+  const ca = address.isTls ? (settings.caCertificate ?? (await trustedAuthorities())) : undefined;
+  const socket = openSocket(address, ca);
+  const client = createClient(socket, options);
+  const ended = Promise.withResolvers<void>();
+  let isConnected = false;
+  let cause: unknown;
+  const fail = (error: unknown) => {
+    cause ??= error;
+    socket.destroy();
+  };
+  const abort = () => fail(signal.reason);
+  signal.addEventListener("abort", abort);
+  socket.on("error", fail).on("close", () => ended.resolve());
+  client.on("error", fail);
+  client.on("disconnect", ({ reasonCode }) => fail(reasonCode));
+  client.on("message", (topic, payload, { retain }) =>
+    onMessage({ topic, payload: payload.toString(), isRetained: retain }),
+  );
+  if (signal.aborted) abort();
+
+  const closed = ended.promise.then(() => {
+    signal.removeEventListener("abort", abort);
+    client.end(true);
+    if (!isConnected) {
+      return brokerError(`Cannot connect to ${settings.url}: ${describeConnectFailure(options, cause)}`);
+    }
+    const reason = cause === undefined ? "the broker closed it" : describeCause(cause);
+    return brokerError(`Lost the connection to ${settings.url}: ${reason}`);
+  });
+  const whileOpen = async (work: Promise<unknown>) => {
+    await Promise.race([work, closed.then((error) => Promise.reject(error))]);
+  };
+  const refused = (what: string) => async (error: unknown) => {
+    throw socket.destroyed
+      ? await closed
+      : brokerError(`The broker refuses ${what}: ${describeCause(error)}`);
+  };
+
+  await whileOpen(new Promise((resolve) => client.once("connect", resolve)));
+  isConnected = true;
+  return {
+    closed,
+    publish(topic, payload, { retain }) {
+      if (socket.writableLength > MAX_BUFFERED_BYTES)
+        fail(new Error("the broker does not read what is sent"));
+      if (socket.writable) client.publish(topic, payload, { retain });
+    },
+    probe: (topic) =>
+      whileOpen(client.publishAsync(topic, "", { qos: 1 }).catch(refused(`messages to ${topic}`))),
+    subscribe: (filter) =>
+      whileOpen(client.subscribeAsync(filter, { qos: 0, rap: true }).catch(refused(`to send ${filter}`))),
+    close: () => void client.end(),
+  };
+}
+
+function openSocket({ host, isTls, port }: BrokerAddress, ca: string | string[] | undefined): Socket {
+  if (!isTls) return connectTcp({ host, port }).setNoDelay();
+  // Node refuses an IP address as the server name.
+  const servername = isIP(host) === 0 ? host : undefined;
+  return connectTls({ host, port, servername, ca }).setNoDelay();
+}
+
+function createClient(socket: Socket, { clientId, password, settings, will }: ConnectOptions): MqttClient {
+  return new MqttClient(() => socket, {
+    clientId,
+    ...(settings.userName === undefined ? {} : { username: settings.userName }),
+    ...(password === undefined ? {} : { password }),
+    ...(will === undefined ? {} : { will: { ...will, retain: true, qos: 0 } }),
+    protocolVersion: 5,
+    keepalive: KEEPALIVE_SECONDS,
+    // The broker must not keep commands for us while we are away.
+    clean: true,
+    reconnectPeriod: 0,
+    queueQoSZero: false,
+    // The cache holds 65,536 buffers.
+    writeCache: false,
+    // The default logger prints the password when DEBUG is set.
+    log: () => undefined,
+    properties: { maximumPacketSize: MAX_PACKET_BYTES },
+  });
+}

@@ -1,0 +1,85 @@
+import { X509Certificate } from "node:crypto";
+import { fieldError, type MeshError } from "@pi-controller/schema";
+import { brokerAddress } from "../broker/broker.ts";
+import {
+  DEFAULT_DISCOVERY_PREFIX,
+  DEFAULT_ROLE,
+  defaultBaseTopic,
+  type MqttChange,
+  type MqttSettings,
+} from "../contract/index.ts";
+import type { AcceptedConnection, BrokerAccess } from "./connection-store.ts";
+
+export interface ChangeContext {
+  readonly meshName: string;
+  readonly hasRole: (name: string) => boolean;
+}
+
+/**
+ * Merges a user's change into the current connection.
+ *
+ * @throws MeshError INVALID_ARGUMENT, naming the field
+ */
+export function applyChange(
+  current: Omit<AcceptedConnection, "version"> | undefined,
+  change: MqttChange,
+  mesh: ChangeContext,
+): BrokerAccess {
+  const settings = mergeSettings(current?.settings, change, mesh.meshName);
+  if (!mesh.hasRole(settings.role))
+    throw invalid("role", `must be an existing role, but ${settings.role} is not`);
+  if (settings.caCertificate !== undefined) {
+    if (!brokerAddress(settings.url).isTls)
+      throw invalid("caCertificate", "needs a URL that starts with mqtts://");
+    parseCertificate(settings.caCertificate);
+  }
+  if (
+    change.brokerPassword === undefined &&
+    current !== undefined &&
+    isSameLogin(current.settings, settings)
+  ) {
+    if (current.lacksPassword)
+      throw invalid("brokerPassword", "must be given, as this node has not received it");
+    return { settings, password: current.password };
+  }
+  const password = change.brokerPassword ?? undefined;
+  if (password !== undefined && settings.userName === undefined) {
+    throw invalid("userName", "must be given together with a password");
+  }
+  return { settings, password };
+}
+
+function mergeSettings(before: MqttSettings | undefined, change: MqttChange, meshName: string): MqttSettings {
+  const url = change.url ?? before?.url;
+  if (url === undefined) throw invalid("url", "must be given, such as mqtt://broker.local");
+  const keptCertificate = brokerAddress(url).isTls ? before?.caCertificate : undefined;
+  const { caCertificate = keptCertificate, userName = before?.userName } = change;
+  return {
+    url,
+    ...(userName === null || userName === undefined ? {} : { userName }),
+    ...(caCertificate === null || caCertificate === undefined ? {} : { caCertificate }),
+    role: change.role ?? before?.role ?? DEFAULT_ROLE,
+    discoveryPrefix: change.discoveryPrefix ?? before?.discoveryPrefix ?? DEFAULT_DISCOVERY_PREFIX,
+    baseTopic: change.baseTopic ?? before?.baseTopic ?? defaultBaseTopic(meshName),
+  };
+}
+
+/** Otherwise somebody who may change the connection could have the stored password sent to a server of their own. */
+function isSameLogin(one: MqttSettings, other: MqttSettings): boolean {
+  return (
+    one.url === other.url && one.userName === other.userName && one.caCertificate === other.caCertificate
+  );
+}
+
+/** TLS would silently ignore a damaged certificate. */
+function parseCertificate(pem: string): X509Certificate {
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    throw invalid("caCertificate", "must be a complete certificate in PEM format");
+  }
+}
+
+function invalid(field: keyof MqttChange, message: string): MeshError {
+  return fieldError(`Invalid MQTT connection: ${field}`, field, message);
+}

@@ -1,0 +1,114 @@
+import type { Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
+import { type Announcement, type Component, keyedComponents, ORIGIN, type Values } from "./announcement.ts";
+import { sensorClass } from "./sensor-classes.ts";
+
+export interface DeviceExposure {
+  /** Without this right, an output appears as a sensor. */
+  readonly mayOperate: boolean;
+  /** Whether its node is published too. */
+  readonly showsNode: boolean;
+}
+
+export function announceDevice(
+  topics: Topics,
+  { info, state }: { readonly info: DeviceInfo; readonly state: DeviceState },
+  { mayOperate, showsNode }: DeviceExposure,
+): Announcement {
+  const subject = subjectOf(info);
+  const identifier = topics.identifier(subject);
+  const components = info.channels.map((channel, index): [string, Component] => {
+    const stateTopic = topics.state(subject, channel.name);
+    const name = index === 0 && info.kind !== "sensor" ? null : capitalised(channel.name);
+    const control =
+      mayOperate && index === 0 ? controlOf(info, channel, stateTopic, topics.command(info.name)) : undefined;
+    return [channel.name, control ?? { ...sensorOf(info, channel), name, state_topic: stateTopic }];
+  });
+  const config = {
+    device: {
+      identifiers: [identifier],
+      name: info.displayName,
+      manufacturer: ORIGIN.name,
+      model: capitalised(info.kind),
+      suggested_area: info.room,
+      via_device: showsNode ? topics.identifier({ type: "node", id: info.node }) : undefined,
+    },
+    origin: ORIGIN,
+    availability: [{ topic: topics.status(info.node) }, { topic: topics.availability(info.name) }],
+    availability_mode: "all",
+    components: keyedComponents(identifier, components),
+  } as const;
+  return { subject, config, values: deviceValues(topics, info, state) };
+}
+
+/** Availability comes after good values and before missing ones, so that no old value is ever shown as current. */
+export function deviceValues(topics: Topics, info: DeviceInfo, { status, values }: DeviceState): Values {
+  const availability = topics.availability(info.name);
+  const states: Values = info.channels.map((channel) => [
+    topics.state(subjectOf(info), channel.name),
+    payloadOf(channel, values[channel.name]),
+  ]);
+  const isAvailable = status === "ok" || status === "stopped";
+  return isAvailable ? [...states, [availability, ONLINE]] : [[availability, OFFLINE], ...states];
+}
+
+function subjectOf({ name }: DeviceInfo): Subject {
+  return { type: "device", id: name };
+}
+
+function payloadOf({ type }: Channel, value: number | undefined): string {
+  if (value === undefined) return NO_VALUE;
+  if (type === "binary") return value === 0 ? "OFF" : "ON";
+  return String(Number(value.toFixed(6)));
+}
+
+/** The entity that operates an output, or undefined for an input. */
+function controlOf(
+  { kind, momentary }: DeviceInfo,
+  { max, min, unit }: Channel,
+  stateTopic: string,
+  commandTopic: string,
+): Component | undefined {
+  const common = { name: null, state_topic: stateTopic, command_topic: commandTopic };
+  switch (kind) {
+    case "switch":
+      return momentary === true
+        ? { platform: "button", name: null, command_topic: commandTopic, payload_press: "ON" }
+        : { ...common, platform: "switch" };
+    case "dimmer":
+      return {
+        ...common,
+        platform: "light",
+        state_value_template: "{{ 'ON' if value | float(0) > 0 else 'OFF' }}",
+        brightness_state_topic: stateTopic,
+        brightness_value_template: "{{ value | float(0) }}",
+        brightness_command_topic: commandTopic,
+        brightness_scale: 100,
+        // Otherwise it sends ON before the level, and the lamp flashes.
+        on_command_type: "brightness",
+      };
+    case "servo":
+      return { ...common, platform: "number", min, max, unit_of_measurement: unit, mode: "slider" };
+    default:
+      return undefined;
+  }
+}
+
+function sensorOf({ kind }: DeviceInfo, channel: Channel) {
+  if (channel.type === "binary") {
+    // Our channel is `closed`, but Home Assistant's class is on while open.
+    const contact = { device_class: "opening", payload_on: "OFF", payload_off: "ON" };
+    return { platform: "binary_sensor", ...(kind === "contact" ? contact : {}) } as const;
+  }
+  return {
+    platform: "sensor",
+    device_class: sensorClass(channel),
+    state_class: channel.type === "total" ? "total_increasing" : "measurement",
+    unit_of_measurement: channel.unit === "" ? undefined : channel.unit,
+    suggested_display_precision: channel.decimals,
+  } as const;
+}
+
+function capitalised(name: string): string {
+  return name.charAt(0).toUpperCase() + name.slice(1).replaceAll("_", " ");
+}

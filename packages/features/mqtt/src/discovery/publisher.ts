@@ -1,0 +1,169 @@
+import type { DeviceInfo } from "@pi-controller/device-model";
+import type { Requester } from "@pi-controller/procedures";
+import { repeat, SingleTimer, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import type { Access } from "@pi-controller/schema";
+import type { BrokerMessage } from "../broker/broker.ts";
+import type { MqttComponents } from "../ports.ts";
+import { OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
+import { announceDevice, deviceValues } from "./device-entities.ts";
+import { announceNode, type NodeFacts } from "./node-entities.ts";
+import { type RetainedConfig, RetainedMessages } from "./retained-messages.ts";
+
+/** How often node metrics are published, and messages that somebody else has changed are put right. */
+const REFRESH_MS = 15_000;
+/** Changes within this time share one pass. */
+const GATHER_MS = 100;
+
+/** What the publisher needs to know about the mesh. */
+export interface MeshFacts {
+  readonly self: string;
+  ownNode(): NodeFacts | undefined;
+  /** `removed` has left or was revoked. Undefined for a node that was never in this mesh. */
+  standingOf(node: string): "member" | "removed" | undefined;
+  /** Whether this node has received another's document, and so knows its devices. */
+  knowsDevicesOf(node: string): boolean;
+  /** Calls back when members or roles may have changed. */
+  observe(listener: () => void): Unsubscribe;
+}
+
+export interface PublisherComponents
+  extends Pick<MqttComponents, "clock" | "devices" | "logger" | "operating" | "seeing"> {
+  readonly mesh: MeshFacts;
+  readonly topics: Topics;
+  readonly requester: Requester;
+  /** Publishes a retained message. An empty one deletes it. */
+  readonly publish: (topic: string, payload: string) => void;
+}
+
+/** Keeps the broker's retained messages about this node up to date for one session, and cleans up after nodes that cannot. */
+export class Publisher {
+  readonly #components: PublisherComponents;
+  readonly #retained: RetainedMessages;
+  readonly #subscriptions = new Subscriptions();
+  readonly #pass: SingleTimer;
+  /** The status that the broker retains for each of our nodes. */
+  readonly #statuses = new Map<string, string>();
+  #published = new Map<string, DeviceInfo>();
+  #isStarted = false;
+
+  constructor(components: PublisherComponents) {
+    const { clock, logger, mesh } = components;
+    this.#components = components;
+    this.#retained = new RetainedMessages({
+      ...components,
+      isOurs: (node) => mesh.standingOf(node) !== undefined,
+    });
+    this.#pass = new SingleTimer(clock, () => {
+      try {
+        this.#reconcile();
+      } catch (error) {
+        logger.warn({ error }, "Could not publish to the MQTT broker");
+      }
+    });
+  }
+
+  get deviceCount(): number {
+    return this.#published.size;
+  }
+
+  /** Call it once the broker has sent its retained messages. */
+  start(): void {
+    const { clock, devices, mesh, topics } = this.#components;
+    const schedule = () => this.#pass.ensure(GATHER_MS);
+    this.#isStarted = true;
+    this.#subscriptions.add(
+      this.#pass,
+      devices.observe(schedule),
+      mesh.observe(schedule),
+      repeat(clock, REFRESH_MS, schedule, () => undefined),
+      devices.watchLocal((name, state) => {
+        const info = this.#published.get(name);
+        if (info !== undefined) this.#retained.update(deviceValues(topics, info, state));
+      }),
+    );
+    this.#pass.set(0);
+  }
+
+  stop(): void {
+    this.#isStarted = false;
+    this.#subscriptions.end();
+  }
+
+  onMessage(message: BrokerMessage): void {
+    const { mesh, topics } = this.#components;
+    const node = topics.nodeOfStatus(message.topic);
+    if (node === undefined) return this.#retained.observe(message);
+    if (mesh.standingOf(node) === undefined) return;
+    if (message.payload === "") this.#statuses.delete(node);
+    else this.#statuses.set(node, message.payload === ONLINE ? ONLINE : OFFLINE);
+    if (this.#isStarted) this.#pass.ensure(GATHER_MS);
+  }
+
+  /** Removes this node from the broker, and with it all nodes that are not connected. */
+  withdrawAll(): void {
+    const { mesh } = this.#components;
+    this.#statuses.set(mesh.self, OFFLINE);
+    const configs = this.#retained.configs().filter(({ owner }) => !this.#isOnline(owner));
+    this.#withdraw(configs);
+    this.#clearStatuses(() => true);
+  }
+
+  #reconcile(): void {
+    const { devices, mesh, operating, publish, seeing, topics } = this.#components;
+    const node = this.#may({ verb: "get", resource: "nodes", name: mesh.self }) ? mesh.ownNode() : undefined;
+    const showsMetrics = this.#may({ verb: "get", resource: "metrics", name: mesh.self });
+    if (node !== undefined) this.#retained.announce(announceNode(topics, node, { showsMetrics }));
+    const own = devices.list().filter((info) => info.node === mesh.self && this.#may(seeing(info.name)));
+    this.#published = new Map(own.map((info) => [info.name, info]));
+    for (const info of own) {
+      const exposure = { mayOperate: this.#may(operating(info.name)), showsNode: node !== undefined };
+      this.#retained.announce(announceDevice(topics, { info, state: devices.stateOf(info.name) }, exposure));
+    }
+    this.#withdraw(this.#retained.configs().filter((config) => this.#isObsolete(config)));
+    this.#clearStatuses((each) => mesh.standingOf(each) === "removed");
+    // Last, so that values from before an outage never count as current.
+    if (!this.#isOnline(mesh.self)) publish(topics.status(mesh.self), ONLINE);
+  }
+
+  #isObsolete({ owner, subject }: RetainedConfig): boolean {
+    const { mesh } = this.#components;
+    if (owner === mesh.self) return !this.#isWanted(subject);
+    // A connected node looks after its own messages, and may know of devices that we have not heard of yet.
+    if (this.#isOnline(owner)) return false;
+    const isKnown = mesh.standingOf(owner) === "removed" || mesh.knowsDevicesOf(owner);
+    return isKnown && !this.#isWanted(subject);
+  }
+
+  /** A device that has moved stays, because its new node replaces the message. */
+  #isWanted({ id, type }: Subject): boolean {
+    const { devices, mesh, seeing } = this.#components;
+    const node = type === "node" ? id : devices.get(id)?.node;
+    const right: Access = type === "node" ? { verb: "get", resource: "nodes", name: id } : seeing(id);
+    return node !== undefined && mesh.standingOf(node) === "member" && this.#may(right);
+  }
+
+  /** Devices go before the nodes that they refer to. */
+  #withdraw(configs: readonly RetainedConfig[]): void {
+    const isNode = ({ subject }: RetainedConfig) => Number(subject.type === "node");
+    for (const config of configs.toSorted((one, other) => isNode(one) - isNode(other))) {
+      this.#retained.withdraw(config);
+    }
+  }
+
+  #clearStatuses(isObsolete: (node: string) => boolean): void {
+    const { publish, topics } = this.#components;
+    for (const [node, status] of this.#statuses) {
+      if (status === ONLINE || !isObsolete(node)) continue;
+      this.#statuses.delete(node);
+      publish(topics.status(node), "");
+    }
+  }
+
+  #isOnline(node: string): boolean {
+    return this.#statuses.get(node) === ONLINE;
+  }
+
+  #may(access: Access): boolean {
+    return this.#components.requester.refusal(access) === undefined;
+  }
+}

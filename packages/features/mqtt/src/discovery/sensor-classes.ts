@@ -1,0 +1,33 @@
+import type { Channel } from "@pi-controller/device-model";
+
+/** Home Assistant drops an entity whose unit does not fit its class, so these are its exact spellings. */
+const GAUGE_UNITS = {
+  temperature: ["°C", "°F", "K"],
+  pressure: ["Pa", "hPa", "kPa", "bar", "mbar", "psi"],
+  illuminance: ["lx"],
+  voltage: ["V", "mV"],
+  current: ["A", "mA"],
+  power: ["W", "mW", "kW"],
+  frequency: ["Hz", "kHz"],
+  distance: ["mm", "cm", "m"],
+  volume_flow_rate: ["L/s", "L/min", "L/h", "m³/h", "gal/min"],
+  precipitation_intensity: ["mm/h"],
+} as const;
+
+/** Cubic metres may be water or gas, so they get the neutral class. */
+const TOTAL_UNITS = {
+  energy: ["Wh", "kWh", "MWh"],
+  water: ["L", "gal"],
+  volume: ["m³", "ft³", "mL"],
+} as const;
+
+/** Returns Home Assistant's device class for a channel, or undefined if none fits its unit. */
+export function sensorClass({
+  name,
+  type,
+  unit,
+}: Pick<Channel, "name" | "type" | "unit">): string | undefined {
+  if (name === "humidity" && unit === "%") return "humidity";
+  const units: Readonly<Record<string, readonly string[]>> = type === "total" ? TOTAL_UNITS : GAUGE_UNITS;
+  return Object.keys(units).find((deviceClass) => units[deviceClass]?.includes(unit));
+}

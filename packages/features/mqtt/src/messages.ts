@@ -1,0 +1,38 @@
+// What nodes store in the mesh document, and what they ask each other.
+import { defineCollection } from "@pi-controller/document";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
+import * as z from "zod";
+import { type BridgeStatus, bridgeStatusSchema, getMqtt, mqttSettingsSchema } from "./contract/index.ts";
+
+export const connectionRecordSchema = z.object({
+  /** The higher one wins. */
+  version: z.int().positive(),
+  /** Null once the connection has been removed. */
+  settings: mqttSettingsSchema.nullable(),
+  /** Identifies the password. Its salt is as secret as the password, so the digest cannot be used to test a guess. */
+  secretDigest: sha256Schema.nullable(),
+  signature: z.string().max(8_192),
+});
+export type ConnectionRecord = z.infer<typeof connectionRecordSchema>;
+
+/** Holds one record, under `CONNECTION`. Any member can write there, so it counts only with a user's signature. */
+export const connectionCollection = defineCollection({ name: "mqtt", schema: connectionRecordSchema });
+export const CONNECTION = "connection";
+
+/** A request from node to node, because no user is present when a node joins or comes back. */
+export const SECRET_METHOD = "mqtt.secret";
+
+export const getBridgeStatus = procedure({
+  name: "mqtt-node.status",
+  summary: "Report one node's connection to the MQTT broker",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: bridgeStatusSchema,
+  right: getMqtt.right,
+  at: ({ node }) => node,
+});
+
+/** The status of a node that has no session with the broker. */
+export function idleStatus(state: BridgeStatus["state"], problem: string | null = null): BridgeStatus {
+  return { state, problem, devices: 0, lastRefusal: null };
+}

@@ -1,0 +1,195 @@
+import type { Collection } from "@pi-controller/document";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { Bridge } from "./bridge.ts";
+import { brokerAddress, type ConnectBroker } from "./broker/broker.ts";
+import { openSession } from "./broker/open-session.ts";
+import { applyChange } from "./connection/apply-change.ts";
+import { type BrokerAccess, ConnectionStore } from "./connection/connection-store.ts";
+import { hasRole, roleRequester } from "./connection/role-requester.ts";
+import type {
+  BridgeStatus,
+  MqttChange,
+  MqttConnection,
+  MqttOverview,
+  MqttSettings,
+} from "./contract/index.ts";
+import type { MeshFacts } from "./discovery/publisher.ts";
+import { type ConnectionRecord, getBridgeStatus, idleStatus } from "./messages.ts";
+import type { MqttComponents } from "./ports.ts";
+
+/** Both leave time to answer within a request's deadline. */
+const TEST_TIMEOUT_MS = 5_000;
+const STATUS_TIMEOUT_MS = 3_000;
+
+const NO_PASSWORD = "Waiting for the password from another node. If none has it any more, enter it again";
+const UNVERIFIED =
+  "The latest settings are not signed by a user who may still change them, so they are ignored. Save them again";
+
+interface MqttServiceComponents extends MqttComponents {
+  readonly records: Collection<ConnectionRecord>;
+}
+
+/** The library is not loaded on a node whose connection has been removed. */
+const connect: ConnectBroker = async (options) =>
+  (await import("./broker/mqtt-client.ts")).connectBroker(options);
+
+/** Runs a bridge for the connection that this node has accepted, and implements the procedures. */
+export class MqttService implements Service {
+  readonly name = "mqtt";
+  readonly #components: MqttServiceComponents;
+  readonly #store: ConnectionStore;
+  readonly #reconciler: Reconciler;
+  #active: { readonly bridge: Bridge; readonly version: number; readonly settings: MqttSettings } | undefined;
+
+  constructor(components: MqttServiceComponents, options: { readonly path: string }) {
+    this.#components = components;
+    this.#reconciler = new Reconciler(components.clock, () => this.#switchBridge());
+    this.#store = new ConnectionStore({ ...components, onChange: () => this.#reconciler.trigger() }, options);
+  }
+
+  async start(): Promise<void> {
+    await this.#store.start();
+    this.#reconciler.trigger();
+  }
+
+  async stop(): Promise<void> {
+    this.#reconciler.stop();
+    await Promise.all([this.#store.stop(), this.#reconciler.settled()]);
+    await this.#active?.bridge.stop({ withdraw: false });
+  }
+
+  connection(): MqttConnection | undefined {
+    const current = this.#store.current();
+    return (
+      current && { ...current.settings, hasPassword: current.lacksPassword || current.password !== undefined }
+    );
+  }
+
+  async overview(call: CallContext): Promise<MqttOverview> {
+    const { nodes } = this.#components;
+    const connection = this.connection() ?? null;
+    if (connection === null && !this.#store.hasRejected()) return { connection, nodes: [] };
+    const statuses = await Promise.all(
+      nodes
+        .all()
+        .map(async (node) => ({ node, name: nodes.nameOf(node), ...(await this.#statusOf(node, call)) })),
+    );
+    return { connection, nodes: statuses.toSorted((one, other) => one.name.localeCompare(other.name)) };
+  }
+
+  status(): BridgeStatus {
+    const current = this.#store.current();
+    const rejection = this.#store.hasRejected() ? UNVERIFIED : null;
+    if (current === undefined) return idleStatus("off", rejection);
+    if (current.lacksPassword) return idleStatus("connecting", NO_PASSWORD);
+    const status =
+      this.#active?.version === current.version ? this.#active.bridge.status() : idleStatus("connecting");
+    const { role } = current.settings;
+    const lostRole = hasRole(this.#components.trust.view, role)
+      ? null
+      : `The role ${role} has been deleted, so nothing is published`;
+    return { ...status, problem: status.problem ?? rejection ?? lostRole };
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED; FAILED_PRECONDITION if the test fails */
+  async set(change: MqttChange, call: CallContext): Promise<MqttConnection> {
+    const { operating, seeing, trust } = this.#components;
+    // Otherwise the caller could give the connection rights that they lack, and use them through the broker.
+    for (const { resource, verb } of [seeing(""), operating("")]) demand(call.requester, { verb, resource });
+    const access = applyChange(this.#store.current(), change, {
+      meshName: trust.view.meshName,
+      hasRole: (role) => hasRole(trust.view, role),
+    });
+    if (change.skipTest !== true) await this.#test(access);
+    await this.#store.set(access, call);
+    return { ...access.settings, hasPassword: access.password !== undefined };
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  async delete(call: CallContext): Promise<void> {
+    if (this.#store.current() === undefined && !this.#store.hasRejected()) {
+      throw new MeshError("NOT_FOUND", "There is no MQTT connection");
+    }
+    await this.#store.set(undefined, call);
+  }
+
+  answerSecret(payload: Uint8Array): Uint8Array {
+    return this.#store.answerSecret(payload);
+  }
+
+  async #test(access: BrokerAccess): Promise<void> {
+    const { clock, nodes } = this.#components;
+    const options = {
+      node: nodes.self,
+      clientId: `pi-controller-${nodes.self}-test`,
+      timeoutMs: TEST_TIMEOUT_MS,
+    };
+    // Also ends a session whose broker never confirms the disconnection.
+    const signal = AbortSignal.timeout(2 * TEST_TIMEOUT_MS);
+    try {
+      const session = await openSession(
+        { clock, connect },
+        { ...access, ...options, signal, onMessage() {} },
+      );
+      session.close();
+    } catch (error) {
+      throw new MeshError("FAILED_PRECONDITION", errorMessage(error));
+    }
+  }
+
+  async #statusOf(node: NodeId, call: CallContext): Promise<BridgeStatus> {
+    const { calls, nodes } = this.#components;
+    if (!nodes.isAlive(node)) return idleStatus("unknown", "The node is offline");
+    try {
+      return await calls.call(getBridgeStatus, { node }, { ...call, timeoutMs: STATUS_TIMEOUT_MS });
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      return error.code === "UNIMPLEMENTED"
+        ? idleStatus("off", "Its version does not support MQTT: upgrade it")
+        : idleStatus("unknown", error.message.slice(0, 1_000));
+    }
+  }
+
+  async #switchBridge(): Promise<void> {
+    const { trust } = this.#components;
+    const active = this.#active;
+    const next = this.#store.current();
+    if (active?.version === next?.version) return;
+    this.#active = undefined;
+    await active?.bridge.stop({
+      withdraw: next === undefined || !isSamePlace(active.settings, next.settings),
+    });
+    if (next === undefined || next.lacksPassword || this.#reconciler.isStopped) return;
+    const requester = roleRequester(trust, next.settings.role);
+    const bridge = new Bridge(
+      { ...this.#components, connect, requester, mesh: meshFacts(this.#components) },
+      next,
+    );
+    this.#active = { bridge, version: next.version, settings: next.settings };
+    bridge.start();
+  }
+}
+
+/** Whether new settings lead to the same entities, as when only TLS or the login changes. */
+function isSamePlace(one: MqttSettings, other: MqttSettings): boolean {
+  return (
+    brokerAddress(one.url).host === brokerAddress(other.url).host &&
+    one.discoveryPrefix === other.discoveryPrefix &&
+    one.baseTopic === other.baseTopic
+  );
+}
+
+function meshFacts({ boardOf, nodes, roster, trust }: MqttComponents): MeshFacts {
+  return {
+    self: nodes.self,
+    ownNode: () => roster.all().find(({ self }) => self),
+    standingOf(node) {
+      if (trust.view.members.has(node)) return "member";
+      return trust.view.revocations.has(node) ? "removed" : undefined;
+    },
+    knowsDevicesOf: (node) => boardOf(node) !== undefined,
+    observe: (listener) => trust.observe(listener),
+  };
+}

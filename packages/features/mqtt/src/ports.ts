@@ -1,0 +1,48 @@
+import type { DeviceDirectory } from "@pi-controller/device-model";
+import type { FeatureContext } from "@pi-controller/feature";
+import type { Vault } from "@pi-controller/feature/sealed-map";
+import type { Requester } from "@pi-controller/procedures";
+import type { Access } from "@pi-controller/schema";
+
+/** The origin of a command, for the audit log. */
+export interface CommandCaller {
+  readonly requester: Requester;
+  /** The broker's host. */
+  readonly address: string;
+}
+
+export interface MqttPorts {
+  readonly devices: Pick<DeviceDirectory, "get" | "list" | "observe" | "operate" | "stateOf" | "watchLocal">;
+  /** The right to see a device. */
+  readonly seeing: (device: string) => Access;
+  /** The right to set an output. */
+  readonly operating: (device: string) => Access;
+  /**
+   * Has the gateway authorize and audit `work` as a command to a device.
+   *
+   * @throws MeshError PERMISSION_DENIED, and whatever `work` throws
+   */
+  readonly runCommand: (
+    caller: CommandCaller,
+    device: string,
+    work: () => Promise<unknown>,
+  ) => Promise<unknown>;
+  readonly vault: Vault;
+}
+
+export type MqttComponents = MqttPorts &
+  Pick<
+    FeatureContext,
+    | "boardOf"
+    | "calls"
+    | "clock"
+    | "documents"
+    | "logger"
+    | "network"
+    | "nodes"
+    | "now"
+    | "random"
+    | "roster"
+    | "signatures"
+    | "trust"
+  >;

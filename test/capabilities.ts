@@ -4,6 +4,7 @@ import { latestRelease } from "./compatibility/releases.ts";
 import { fakeTimeLibrary } from "./support/fake-time.ts";
 import { findProgram } from "./support/find-program.ts";
 import { gpiozeroMissing } from "./support/gpiozero-build.ts";
+import { homeAssistantMissing } from "./support/home-assistant-build.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
 import { knativeCrdMissing, kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
@@ -205,6 +206,15 @@ export const capabilities = {
     missing: gpiozeroMissing() ?? programMissing("pigs", "pigpio-tools") ?? pigpiodMissing(),
   },
   syslog: { name: "journald and rsyslog", missing: syslogMissing() },
+  homeAssistant: {
+    name: "Home Assistant and mosquitto",
+    missing:
+      namespacesMissing() ??
+      programMissing("/usr/sbin/mosquitto", "mosquitto") ??
+      programMissing("mosquitto_pub", "mosquitto-clients") ??
+      programMissing("openssl", "openssl") ??
+      homeAssistantMissing(),
+  },
   porcupine: { name: "Porcupine", missing: porcupineMissing() },
   systemd: {
     name: "systemd",

@@ -75,6 +75,15 @@ export class Ethernet {
   }
 }
 
+/** Creates a host with nothing but loopback, for programs that would otherwise contact the outside. The caller removes it. */
+export function isolatedHost(name: string): Host {
+  const namespace = `pc${process.pid}-${name}`;
+  ip("netns", "add", namespace);
+  const setLink = (up: boolean) => ip("-n", namespace, "link", "set", "lo", up ? "up" : "down");
+  setLink(true);
+  return new Host(namespace, "127.0.0.1", setLink);
+}
+
 /** A machine on the Ethernet. */
 export class Host {
   readonly address: string;

@@ -325,6 +325,8 @@ export async function startMesh(
     readonly flags?: readonly string[];
     /** Environment variables for each peer, in peer order. */
     readonly env?: readonly Readonly<Record<string, string>>[];
+    /** The network namespace in which all of them run. */
+    readonly host?: Pick<Required<PeerProcessOptions>, "fetchJson" | "wrapper">;
   },
 ): Promise<PeerProcess[]> {
   const directory = cleanup.temporaryDirectory();
@@ -336,6 +338,7 @@ export async function startMesh(
         name,
         dataDirectory: join(directory, name),
         env: options.env?.[index] ?? {},
+        ...(options.host && { wrapper: options.host.wrapper, fetchJson: options.host.fetchJson }),
         ...more,
         flags: [...flags, ...(more.flags ?? [])],
       }),

@@ -51,6 +51,8 @@ export const ACCEPTED_FLAGS = "accepted-flag-signatures";
 export const ACCEPTED_DEPLOYMENTS = "accepted-deployment-signatures";
 /** How far the journal was forwarded to syslog. */
 export const LOG_FORWARDING = "log-forwarding";
+/** The MQTT connection that this node has accepted, and its password, encrypted. */
+export const MQTT_CONNECTION = "mqtt-connection";
 /** The data directory of the temporary peer that test-restores a backup. */
 export const TRIAL = "backup-trial";
 /** Files that users put there by hand. The peer does not own them. */
@@ -88,6 +90,7 @@ export const KEPT = [
   ACCEPTED_FLAGS,
   ACCEPTED_DEPLOYMENTS,
   LOG_FORWARDING,
+  MQTT_CONNECTION,
   TRIAL,
 ];
 /**

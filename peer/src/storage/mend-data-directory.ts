@@ -19,6 +19,7 @@ import {
   IDENTITY_CONTEST,
   KEPT,
   LOG_FORWARDING,
+  MQTT_CONNECTION,
   RESTORED,
   SCHEDULE,
   TARGETS,
@@ -45,6 +46,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   [SCHEDULE]: "the backup schedule is taken from the mesh again",
   [TARGETS]: "this node's backup targets have to be added again",
   [CLUSTER_KEYS]: "a cluster that was being restored has to be restored again",
+  [MQTT_CONNECTION]: "the MQTT connection is taken from other nodes again",
   [ACCEPTED]: "users' signatures are checked again",
   [LOG_FORWARDING]: "log forwarding continues with new lines",
 };

@@ -1451,6 +1451,9 @@ importers:
 
   packages/features/mqtt:
     dependencies:
+      '@pi-controller/access':
+        specifier: workspace:*
+        version: link:../../core/access
       '@pi-controller/cli-kit':
         specifier: workspace:*
         version: link:../../core/cli-kit
@@ -1469,18 +1472,12 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
-      '@pi-controller/roster':
-        specifier: workspace:*
-        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../../core/telemetry
       mqtt:
         specifier: 5.17.0
         version: 5.17.0(supports-color@10.2.2)

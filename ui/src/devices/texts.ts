@@ -1,4 +1,5 @@
 import type { Actor, Channel, DeviceInfo, DeviceKind, DeviceState } from "@pi-controller/device-model";
+import { formatValue } from "@pi-controller/devices/contract";
 
 export const kindNames: Readonly<Record<DeviceKind, string>> = {
   switch: "Switch",
@@ -12,20 +13,17 @@ export const kindNames: Readonly<Record<DeviceKind, string>> = {
 
 /** A channel's name for people, such as `Bus voltage` for `bus_voltage`. */
 export function channelTitle({ name }: Pick<Channel, "name">): string {
-  return name.charAt(0).toUpperCase() + name.slice(1).replaceAll("_", " ");
+  return capitalized(name.replaceAll("_", " "));
 }
 
-const binaryWords: Readonly<Record<string, readonly [off: string, on: string]>> = {
-  closed: ["Open", "Closed"],
-  pressed: ["Released", "Pressed"],
-};
-
 /** A value with its unit, such as `21.4 °C`, `90°` or `Closed`. */
-export function valueText({ name, type, unit, decimals }: Channel, value: number): string {
-  if (type === "binary") return (binaryWords[name] ?? ["Off", "On"])[value === 0 ? 0 : 1];
-  // Converting twice turns -0.0 into 0.0.
-  const number = Number(value.toFixed(decimals)).toFixed(decimals);
-  return unit === "" || unit === "°" ? number + unit : `${number} ${unit}`;
+export function valueText(channel: Channel, value: number): string {
+  // Rounding first turns -0.0 into 0.0.
+  return capitalized(formatValue(channel, Number(value.toFixed(channel.decimals))));
+}
+
+function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** The value of a device's first channel. Undefined unless the device is working. */
@@ -44,6 +42,8 @@ export function summaryOf(device: DeviceInfo, state: DeviceState): Summary {
   if (state.status === "stopped") return { look: "stopped", text: "Stopped" };
   const [main] = device.channels;
   const value = mainValue(device, state);
+  if (device.kind === "servo" && state.status === "ok" && value === undefined)
+    return { look: "idle", text: "Not driven" };
   if (main === undefined || value === undefined) return { look: "unknown", text: "Unknown" };
   const text = device.kind === "dimmer" && value === 0 ? "Off" : valueText(main, value);
   return { look: isActive(device.kind, value) ? "active" : "idle", text };
@@ -63,7 +63,7 @@ export function actorText({ type, name }: Actor): string {
     mqtt: "over MQTT",
     timer: "by its timer",
     restart: "after a restart",
-    stop: "by the emergency stop",
+    stop: "by a safety stop",
   };
   return texts[type];
 }

@@ -41,7 +41,7 @@ function outputOptions(kind: DeviceKind): readonly Option[] {
       label: "After a restart",
       fallback: defaults.afterRestart,
       choices: [
-        ["off", isServo ? "At 0°" : "Off"],
+        ["off", isServo ? "Not driven" : "Off"],
         ["on", isServo ? "At its largest angle" : "On"],
         ["last", "As it was before"],
       ],

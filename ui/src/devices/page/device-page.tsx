@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { BackLink, lazyPage } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
+import { HistoryChart } from "../../history/history-chart.tsx";
 import { useNameOf } from "../../session/session-context.ts";
 import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";
@@ -68,6 +69,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       </div>
       <DuplicatesWarning device={device} />
       <StatePanel device={device} />
+      <HistoryChart device={device} />
       {(mayEdit || may("list", "nodes")) && (
         <div class="columns">
           <SettingsPanel device={device} />

@@ -56,7 +56,7 @@ export function OutputControls({ device, status, value }: Properties) {
           />
         </div>
       )}
-      {kind !== "switch" && channel !== undefined && value !== undefined && (
+      {kind !== "switch" && channel !== undefined && status === "ok" && (
         <LevelSlider
           label={channelTitle(channel)}
           channel={channel}

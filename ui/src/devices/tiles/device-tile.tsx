@@ -32,8 +32,8 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
   const { look, text } = summaryOf(device, state);
   const value = mainValue(device, state);
   const [channel] = device.channels;
-  const operable = control.allowed && value !== undefined;
   const isOn = look === "active";
+  const operable = control.allowed && (isOn || look === "idle");
   const toggle = () => void control.send({ value: isOn && !momentary ? "off" : "on" });
   return (
     <li class={`device-tile device-${look}`} aria-busy={control.busy}>

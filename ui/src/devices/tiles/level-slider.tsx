@@ -5,7 +5,8 @@ import { valueText } from "../texts.ts";
 interface Properties {
   readonly label: string;
   readonly channel: Channel;
-  readonly value: number;
+  /** Undefined for a servo that has not been driven yet. */
+  readonly value: number | undefined;
   readonly onChoose: (value: number) => Promise<void>;
 }
 
@@ -13,7 +14,7 @@ interface Properties {
 export function LevelSlider({ label, channel, value, onChoose }: Properties) {
   const [chosen, setChosen] = useState<number | null>(null);
   const { min = 0, max = 100 } = channel;
-  const shown = chosen ?? value;
+  const shown = chosen ?? value ?? min;
   const choose = async (level: number): Promise<void> => {
     await onChoose(level);
     setChosen((latest) => (latest === level ? null : latest));
@@ -24,7 +25,7 @@ export function LevelSlider({ label, channel, value, onChoose }: Properties) {
       <input
         type="range"
         aria-label={label}
-        aria-valuetext={valueText(channel, shown)}
+        aria-valuetext={(chosen ?? value) === undefined ? "Not driven" : valueText(channel, shown)}
         min={min}
         max={max}
         value={shown}
@@ -33,7 +34,7 @@ export function LevelSlider({ label, channel, value, onChoose }: Properties) {
         onChange={(event) => void choose(event.currentTarget.valueAsNumber)}
         // The touch turned out to be a scroll, or the thumb went back to where it was.
         onPointerCancel={() => setChosen(null)}
-        onPointerUp={() => setChosen((latest) => (latest === value ? null : latest))}
+        onPointerUp={() => setChosen((latest) => (latest === (value ?? min) ? null : latest))}
       />
     </div>
   );

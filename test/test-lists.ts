@@ -13,6 +13,7 @@ export const datedTests: readonly string[] = [
 export const slowTests: readonly string[] = [
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
+  "test/e2e/home-assistant.test.ts",
   "test/e2e/jobs.test.ts",
   "test/e2e/nemesis.test.ts",
   "test/e2e/partition.test.ts",

@@ -1,0 +1,298 @@
+// Two peers, mosquitto and Home Assistant in one network namespace. The tests build on each other.
+import { globSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Device } from "@pi-controller/devices/contract";
+import type { MqttOverview } from "@pi-controller/mqtt/contract";
+import { ifThere } from "@pi-controller/runtime";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { nodeOf, revoke } from "../support/acts.ts";
+import { HomeAssistant } from "../support/home-assistant.ts";
+import { BROKER, LIMITED_USER, Mosquitto } from "../support/mosquitto.ts";
+import { isolatedHost } from "../support/namespaces.ts";
+import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { encodingsOf } from "../support/secrets.ts";
+import { setSensors } from "../support/sensors.ts";
+import { waitFor } from "../support/wait.ts";
+
+const PATIENTLY = { withinMs: 90_000 };
+const BASE = "pi-controller/house";
+const DEVICES_OF_A = {
+  pump: { kind: "switch", gpio: 17, displayName: 'Pump "{{ 1 }}"', room: "Küche" },
+  gate: { kind: "switch", gpio: 27, pulseMs: 200 },
+  lamp: { kind: "dimmer", gpio: 22 },
+  vent: { kind: "servo", gpio: 18 },
+  door: { kind: "contact", gpio: 23 },
+  bell: { kind: "button", gpio: 24 },
+  meter: { kind: "counter", gpio: 25, unit: "L", intervalSeconds: 1 },
+  air: { kind: "sensor", chip: "bme280", intervalSeconds: 1 },
+  light: { kind: "sensor", chip: "bh1750" },
+  battery: { kind: "sensor", chip: "ina219" },
+};
+const PUMP = "switch.kuche_pump_1";
+
+describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () => {
+  const cleanup = new Cleanup();
+  /** Every peer process, including those that have ended. */
+  const peers: PeerProcess[] = [];
+  let a: PeerProcess;
+  let b: PeerProcess;
+  let broker: Mosquitto;
+  let homeAssistant: HomeAssistant;
+  let homeAssistantReady: Promise<void>;
+
+  beforeAll(async () => {
+    const host = isolatedHost("hass");
+    cleanup.add(() => host.remove());
+    broker = new Mosquitto(cleanup, host);
+    await broker.run();
+    homeAssistant = new HomeAssistant(cleanup, host);
+    // The first tests run while it starts.
+    homeAssistantReady = homeAssistant.setUp();
+    homeAssistantReady.catch(() => undefined);
+    [a, b] = (await startMesh(cleanup, 2, { meshName: "house", host })) as [PeerProcess, PeerProcess];
+    peers.push(a, b);
+    setSensors(a, "bme280 temperature=21.5");
+    for (const [name, settings] of Object.entries(DEVICES_OF_A)) await addDevice(a, name, settings);
+    await addDevice(b, "heater", { kind: "switch", gpio: 17 });
+  });
+  afterAll(() => cleanup.run());
+
+  const connection = () => ({
+    url: `mqtts://127.0.0.1:${BROKER.tlsPort}`,
+    userName: BROKER.userName,
+    brokerPassword: BROKER.password,
+    caCertificate: broker.certificate,
+  });
+  const overview = async (peer = a) => (await peer.request("/api/v1/mqtt")).body as MqttOverview;
+  const stateOf = async (name: string) => ((await a.request(`/api/v1/devices/${name}`)).body as Device).state;
+  const lastRefusal = async () => (await overview()).nodes[0]?.lastRefusal;
+
+  async function addDevice(peer: PeerProcess, name: string, settings: object): Promise<void> {
+    const answer = await peer.send("POST", "/api/v1/devices", {
+      name,
+      node: await nodeOf(peer),
+      ...settings,
+    });
+    expect(answer).toMatchObject({ status: 201 });
+  }
+
+  /** An undefined state means that the entity does not exist. */
+  async function shows(expected: Readonly<Record<string, unknown>>): Promise<void> {
+    const states = async () => {
+      const entities = await homeAssistant.entities();
+      return Object.fromEntries(Object.keys(expected).map((id) => [id, entities[id]?.state]));
+    };
+    await expect.poll(states, { timeout: PATIENTLY.withinMs, interval: 200 }).toEqual(expected);
+  }
+
+  /** Repeats the action, because a peer that a busy machine has stalled rightly drops it. */
+  async function performUntil(
+    action: string,
+    data: { entity_id: string } & Record<string, unknown>,
+    state: string,
+  ) {
+    const hasWorked = async () => {
+      await homeAssistant.perform(action, data);
+      return (await homeAssistant.entities())[data.entity_id]?.state === state;
+    };
+    await waitFor(`${data.entity_id} is ${state}`, hasWorked, { ...PATIENTLY, everyMs: 200 });
+  }
+
+  it("says why a connection fails, and saves nothing", async () => {
+    const plain = { caCertificate: null, url: `mqtt://127.0.0.1:${BROKER.plainPort}` };
+    const failures: readonly (readonly [object, RegExp])[] = [
+      [{ brokerPassword: "wrong" }, /rejects the user name or password/],
+      [{ ...plain, userName: null, brokerPassword: null }, /requires a user name and password/],
+      [{ caCertificate: null }, /certificate is self-signed/],
+      [{ url: `mqtts://127.0.0.1:${BROKER.plainPort}` }, /If this port has no TLS|does not use TLS/],
+      [{ ...plain, url: `mqtt://127.0.0.1:${BROKER.tlsPort}` }, /If this port has TLS/],
+      [{ url: "mqtts://127.0.0.1:9" }, /connection was refused/],
+      [{ userName: LIMITED_USER }, /refuses messages to homeassistant\/.*access rules/],
+    ];
+    for (const [change, cause] of failures) {
+      const detail = async () =>
+        JSON.stringify((await a.send("PUT", "/api/v1/mqtt", { ...connection(), ...change })).body);
+      await expect.poll(detail, { timeout: PATIENTLY.withinMs }).toMatch(cause);
+    }
+    expect(await overview()).toEqual({ connection: null, nodes: [] });
+  });
+
+  it("connects every node, also one that was down, and ignores a retained command", async () => {
+    await broker.publish(`${BASE}/devices/pump/set`, "ON", "--retain");
+    await b.kill("SIGTERM");
+    const isSaved = async () => (await a.send("PUT", "/api/v1/mqtt", connection())).status === 200;
+    await waitFor("the connection is saved", isSaved, PATIENTLY);
+    b = cleanup.peer(await b.again(["--join", a.meshAddress]));
+    peers.push(b);
+    const states = async () => (await overview()).nodes.map(({ devices, state }) => `${state} ${devices}`);
+    await expect.poll(states, { timeout: PATIENTLY.withinMs }).toEqual(["connected 10", "connected 1"]);
+    await broker.publish(`${BASE}/devices/lamp/set`, "ON", "--retain");
+    await expect.poll(lastRefusal).toMatchObject({ device: "lamp", reason: "Retained commands are ignored" });
+    expect([(await stateOf("pump")).values, (await stateOf("lamp")).values]).toEqual([
+      { on: 0 },
+      { level: 0 },
+    ]);
+  });
+
+  it("shows every kind of device, and the nodes, with their classes, units and rooms", {
+    timeout: 360_000,
+  }, async () => {
+    await homeAssistantReady;
+    await shows({
+      ...{ [PUMP]: "off", "switch.heater": "off", "light.lamp": "off", "button.gate": "unknown" },
+      ...{ "binary_sensor.door": "on", "binary_sensor.bell": "off", "sensor.air_temperature": "21.5" },
+      ...{ "binary_sensor.pi_a_online": "on", "binary_sensor.pi_b_online": "on" },
+      ...{ "sensor.meter": "0", "sensor.pi_a_temperature": expect.stringMatching(/^\d/) },
+    });
+    const entities = await homeAssistant.entities();
+    const classOf = (id: string) => {
+      const { device_class, unit_of_measurement } = entities[`sensor.${id}`]?.attributes ?? {};
+      return [device_class, unit_of_measurement];
+    };
+    expect(
+      [
+        "air_temperature",
+        "air_humidity",
+        "air_pressure",
+        "light_illuminance",
+        "battery_voltage",
+        "meter",
+        "meter_rate",
+      ].map(classOf),
+    ).toEqual([
+      ["temperature", "°C"],
+      ["humidity", "%"],
+      ["pressure", "hPa"],
+      ["illuminance", "lx"],
+      ["voltage", "V"],
+      ["water", "L"],
+      ["volume_flow_rate", "L/min"],
+    ]);
+    expect(entities[PUMP]?.attributes.friendly_name).toBe(DEVICES_OF_A.pump.displayName);
+    expect(await homeAssistant.evaluate(`[area_name('${PUMP}')]`)).toEqual(["Küche"]);
+  });
+
+  it("operates outputs through the gateway", async () => {
+    await performUntil("switch.turn_on", { entity_id: PUMP }, "on");
+    await performUntil("light.turn_on", { entity_id: "light.lamp", brightness_pct: 40 }, "on");
+    await performUntil("number.set_value", { entity_id: "number.vent", value: 90 }, "90");
+    expect(await stateOf("pump")).toMatchObject({ values: { on: 1 }, changedBy: { type: "mqtt" } });
+    expect((await stateOf("lamp")).values).toEqual({ level: 40 });
+    await performUntil("switch.turn_off", { entity_id: PUMP }, "off");
+    await expect
+      .poll(async () => ((await a.request("/api/v1/audit")).body as { items: unknown[] }).items)
+      .toContainEqual(
+        expect.objectContaining({
+          actor: "mqtt:operator",
+          action: "devices.set",
+          target: "pump",
+          detail: "via mqtt",
+        }),
+      );
+  });
+
+  it("makes a failed sensor unavailable", async () => {
+    setSensors(a, "bme280 unplugged");
+    await shows({ "sensor.air_temperature": "unavailable" });
+    setSensors(a, "bme280 temperature=4");
+    await shows({ "sensor.air_temperature": "4" });
+  });
+
+  it("drops a command that waited while the peer or the broker was frozen", async () => {
+    for (const [frozen, name, action, entity, angle] of [
+      [a, "pump", "switch.turn_on", PUMP, 10],
+      [broker, "gate", "button.press", "button.gate", 20],
+    ] as const) {
+      const before = await stateOf(name);
+      frozen.signal("SIGSTOP");
+      const frozenAtMs = performance.now();
+      await homeAssistant.perform(action, { entity_id: entity });
+      await waitFor("the command is late", () => performance.now() - frozenAtMs > 3_200, PATIENTLY);
+      frozen.signal("SIGCONT");
+      // Commands arrive in order, so the late one has been handled once a later one works.
+      await performUntil("number.set_value", { entity_id: "number.vent", value: angle }, String(angle));
+      expect((await stateOf(name)).changedAt).toBe(before.changedAt);
+    }
+  });
+
+  it("recovers after the broker, a peer and Home Assistant restart", { timeout: 360_000 }, async () => {
+    await broker.kill();
+    await shows({ [PUMP]: "unavailable" });
+    await a.send("POST", "/api/v1/devices/pump/state", { value: "on" });
+    await broker.run();
+    await shows({ [PUMP]: "on", "switch.heater": "off" });
+
+    await b.kill("SIGKILL");
+    await shows({ "switch.heater": "unavailable", "binary_sensor.pi_b_online": "off", [PUMP]: "on" });
+    b = cleanup.peer(await b.again(["--join", a.meshAddress]));
+    peers.push(b);
+    await shows({ "switch.heater": "off", "binary_sensor.pi_b_online": "on" });
+
+    await homeAssistant.restart();
+    await shows({ [PUMP]: "on", "sensor.air_temperature": "4" });
+    await performUntil("switch.turn_on", { entity_id: "switch.heater" }, "on");
+  });
+
+  it("shows only sensors to a role that may not operate, and refuses its commands", async () => {
+    expect(await a.send("PUT", "/api/v1/mqtt", { role: "monitor", skipTest: true })).toMatchObject({
+      status: 200,
+    });
+    await shows({
+      [PUMP]: undefined,
+      "binary_sensor.kuche_pump_1": "on",
+      "light.lamp": undefined,
+      "sensor.lamp": "40",
+    });
+    const isRefused = async () => {
+      await broker.publish(`${BASE}/devices/pump/set`, "OFF");
+      return (await lastRefusal())?.reason.includes("mqtt:monitor has no permission");
+    };
+    await waitFor("the command is refused", isRefused, PATIENTLY);
+    expect((await stateOf("pump")).values).toEqual({ on: 1 });
+  });
+
+  it("keeps the password out of logs, files and answers", async () => {
+    const paths = [a, b]
+      .flatMap(({ dataDirectory }) => globSync("**", { cwd: dataDirectory, withFileTypes: true }))
+      .filter((entry) => entry.isFile())
+      .map(({ name, parentPath }) => join(parentPath, name));
+    // The peers are running, so a file may be gone by now.
+    const files = await Promise.all(
+      paths.map(async (path) => (await ifThere(readFile(path))) ?? Buffer.of()),
+    );
+    const texts = [...peers.map(({ log }) => log), JSON.stringify(await overview(b))];
+    const leftovers = Buffer.concat([...files, Buffer.from(texts.join())]);
+    expect(paths).toContain(join(b.dataDirectory, "mqtt-connection"));
+    expect(encodingsOf(BROKER.password).filter((form) => leftovers.includes(form))).toEqual([]);
+  });
+
+  it("removes a deleted device, a removed node, and with the connection everything", async () => {
+    await a.request("/api/v1/devices/door", { method: "DELETE" });
+    await shows({ "binary_sensor.door": undefined, "binary_sensor.heater": "on" });
+    const node = await nodeOf(b);
+    await b.kill("SIGKILL");
+    await revoke(a, node);
+    await shows({
+      "binary_sensor.heater": undefined,
+      "binary_sensor.pi_b_online": undefined,
+      "sensor.lamp": "40",
+    });
+    expect(await a.request("/api/v1/mqtt", { method: "DELETE" })).toMatchObject({ status: 204 });
+    const remaining = () => homeAssistant.evaluate("integration_entities('mqtt')");
+    await expect.poll(remaining, { timeout: PATIENTLY.withinMs }).toEqual([]);
+    await expect.poll(() => broker.retainedTopics(), { timeout: PATIENTLY.withinMs }).toEqual([]);
+  });
+
+  it("has logged no warning about our entities", () => {
+    const ours =
+      /components\.(mqtt|sensor|binary_sensor|switch|light|number|button)\b|helpers\.(entity|template|frame|device_registry)|pi-controller/;
+    // The broker was killed and frozen on purpose, and a busy machine makes everything slow.
+    const expected =
+      /Disconnected from MQTT|MQTT server|MQTT broker|No ACK|took [\d.]+ seconds|is taking (over|longer)/;
+    const warnings = homeAssistant.log.split("\n").filter((line) => / (WARNING|ERROR) /.test(line));
+    expect(warnings.filter((line) => ours.test(line) && !expected.test(line))).toEqual([]);
+    expect(homeAssistant.log).not.toContain("components/mqtt/");
+  });
+});

@@ -7,6 +7,8 @@ import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts
 
 const PAGES = [
   "",
+  "devices",
+  "home-assistant",
   "nodes",
   "upgrades",
   "events",
@@ -39,6 +41,12 @@ const PAGES = [
   ].map((section) => `security/${section}`),
 ];
 
+const DEVICES = [
+  { name: "pump", displayName: "Pump", room: "Garden", kind: "switch", gpio: 17 },
+  { name: "lamp", room: "Garden", kind: "dimmer", gpio: 18 },
+  { name: "door", kind: "contact", gpio: 27 },
+];
+
 /** In the page: a dialog opens in an effect, which runs after the next frame; what is asked for later comes after it. */
 const EFFECTS_ARE_DONE = "new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))";
 
@@ -66,15 +74,45 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
     const node = await page.getByRole("link", { name: "pi-a", exact: true }).getAttribute("href");
     const dialogs = new Set<string>();
     for (const path of [...PAGES, node ?? ""]) {
-      await page.goto(`${peer.url}/${path}`);
-      await page.getByRole("navigation", { name: "Pages" }).waitFor();
-      await page.getByRole("heading", { level: 1 }).waitFor();
-      await expectAccessible(page, path);
-      for (const name of await openDialogs(page, path)) dialogs.add(name);
+      for (const name of await checkPage(page, path)) dialogs.add(name);
     }
     expect(dialogs.size, [...dialogs].join(", ")).toBeGreaterThan(10);
-  }, 360_000);
+  }, 480_000);
+
+  it("has nothing for axe to find on the pages of devices, nor in their dialogs", async () => {
+    const { node } = await peer.mesh();
+    for (const device of DEVICES) {
+      expect(await peer.send("POST", "/api/v1/devices", { ...device, node })).toMatchObject({ status: 201 });
+    }
+    const { page } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
+    const dialogs: string[] = [];
+    for (const path of ["", "devices?view=list", "devices/pump"])
+      dialogs.push(...(await checkPage(page, path, "Pump")));
+    expect(dialogs.length, dialogs.join(", ")).toBeGreaterThan(2);
+  }, 120_000);
+
+  /**
+   * Opens a page, and checks it and its dialogs.
+   *
+   * @param text shows that the page's data has arrived
+   * @returns the titles of the dialogs
+   */
+  async function checkPage(page: Page, path: string, text?: string): Promise<string[]> {
+    await page.goto(`${peer.url}/${path}`);
+    await page.getByRole("navigation", { name: "Pages" }).waitFor();
+    await page.getByRole("heading", { level: 1 }).waitFor();
+    if (text !== undefined) await page.getByRole("main").getByText(text).first().waitFor();
+    await untilLoaded(page);
+    await expectAccessible(page, path);
+    return openDialogs(page, path);
+  }
 });
+
+/** Waits for the parts and dialogs whose code is loaded on first use. */
+async function untilLoaded(page: Page): Promise<void> {
+  await page.locator("[data-loading]").first().waitFor({ state: "detached" });
+  await page.evaluate(EFFECTS_ARE_DONE);
+}
 
 /** Presses each button of a page once. @returns the titles of the dialogs that came, none of which is left open */
 async function openDialogs(page: Page, path: string): Promise<string[]> {
@@ -84,7 +122,7 @@ async function openDialogs(page: Page, path: string): Promise<string[]> {
   for (let index = 0; index < (await buttons.count()); index++) {
     const button = buttons.nth(index);
     await button.click();
-    await page.evaluate(EFFECTS_ARE_DONE);
+    await untilLoaded(page);
     const dialog = page.getByRole("dialog");
     if ((await dialog.count()) === 0) continue;
     const title = (await dialog.getByRole("heading").first().textContent()) ?? "";

@@ -1,7 +1,9 @@
+import { familyRules } from "@pi-controller/devices/contract";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
+import { addUser } from "../support/acts.ts";
 import {
   expectFits,
   goToPage,
@@ -98,6 +100,26 @@ describe.skipIf(skipWithout(capabilities.browser))("the overview and the navigat
     await expectAccessible(page, "a node that is down");
     second = ofAll.peer(await second.again());
     await outage.waitFor({ state: "detached" });
+    expect(complaints).toEqual([]);
+  });
+
+  it("shows a user who may only operate a device just that device, which one tap switches", async () => {
+    const { node } = await second.mesh();
+    for (const [name, gpio] of Object.entries({ pump: 17, heater: 27 })) {
+      const device = { name, node, kind: "switch", gpio };
+      expect(await first.send("POST", "/api/v1/devices", device)).toMatchObject({ status: 201 });
+    }
+    const role = { rules: familyRules(["pump"]), password: first.access.password };
+    expect(await first.send("PUT", "/api/v1/roles/family", role)).toMatchObject({ status: 200 });
+    const ann = await addUser(first, "ann", ["family"]);
+    const { page, complaints } = await openLoggedIn(cleanup, browser, first.url, ann, onPhone);
+    await page.getByRole("switch", { name: "pump", checked: false }).click();
+    await page.getByRole("switch", { name: "pump", checked: true }).waitFor();
+    expect(await page.getByRole("switch").count()).toBe(1);
+    expect(await page.getByRole("heading", { level: 2 }).allInnerTexts()).toEqual(["Devices"]);
+    await expectFits(page, "overview-family");
+    await expectAccessible(page, "the overview of a family member");
+    // The browser would have reported every request that the peer refused.
     expect(complaints).toEqual([]);
   });
 

@@ -98,7 +98,15 @@ export function lazyPage<Given extends object>(
       );
     }, []);
     if (Page !== null) return <Page {...properties} />;
-    if (!failed || placeholder === null) return <>{placeholder}</>;
+    // The marker tells browser tests that more is about to appear, also where there is no placeholder.
+    if (!failed)
+      return (
+        <>
+          {placeholder}
+          <span hidden data-loading />
+        </>
+      );
+    if (placeholder === null) return null;
     return (
       <section class="empty" role="alert">
         <p>This page could not be loaded.</p>

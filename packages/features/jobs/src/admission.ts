@@ -2,6 +2,7 @@ import { demand } from "@pi-controller/procedures";
 import { type Access, MeshError } from "@pi-controller/schema";
 import { type ConfirmationComponents, confirmRevision } from "./confirmation.ts";
 import { RUN_JOBS } from "./contract/jobs.ts";
+import { checkDelegated, type DelegationComponents } from "./delegation.ts";
 import type { Duty, JobStore } from "./history/job-store.ts";
 import {
   type AcceptedJob,
@@ -15,13 +16,12 @@ import {
 } from "./model/definition.ts";
 import { resourcesOf } from "./model/placement.ts";
 import { timestampOf } from "./model/runs.ts";
-import type { SchedulerContext } from "./ports.ts";
 import { demandNotRevoked, isRevoked } from "./revocation.ts";
 
 /** Checked on admission, because the scope of the API token that signed a job is not known for as long as the job runs. */
 const RESERVE_PINS: Access = { verb: "create", resource: "gpio", namespace: "default" };
 
-export interface AdmissionComponents extends ConfirmationComponents, Pick<SchedulerContext, "evidence"> {
+export interface AdmissionComponents extends ConfirmationComponents, DelegationComponents {
   readonly historyLostAtMs?: number | undefined;
   readonly store: JobStore;
   /** Called after a new job or revision has been stored. */
@@ -106,8 +106,11 @@ export class Admission {
   }
 
   async #checkSignature(job: AcceptedJob, isLasting: boolean): Promise<void> {
-    const { signature, text } = job.signed;
-    const signer = await this.#components.evidence.verifyIntent(signature, digestOf(text), { isLasting });
+    const grant = checkDelegated(this.#components, job);
+    const { digest, signature } = grant ?? { ...job.signed, digest: digestOf(job.signed.text) };
+    const signer = await this.#components.evidence.verifyIntent(signature, digest, {
+      isLasting: isLasting || grant !== undefined,
+    });
     demand(signer, RUN_JOBS);
     if (job.state !== "active") return;
     if (resourcesOf(job.spec).length > 0) demand(signer, RESERVE_PINS);

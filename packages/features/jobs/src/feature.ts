@@ -1,7 +1,9 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { ClusterAccess } from "@pi-controller/kube";
+import type { CallContext } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
+import type { NodeId } from "@pi-controller/schema";
 import { type AttachmentPorts, jobAttachments } from "./attachments.ts";
 import { jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
@@ -20,6 +22,14 @@ export interface JobsPorts extends Pick<AttachmentPorts, "vault">, Pick<Terminal
   readonly pins: JobPinsPorts;
 }
 
+export interface JobsFeature extends Feature {
+  /** Lets a node trigger a schedule in a user's absence; see `Submissions.grant` and `Submissions.triggerGranted`. */
+  readonly triggers: {
+    grant(job: string, node: NodeId, call: CallContext): Promise<string>;
+    run(job: string, grant: string): Promise<unknown>;
+  };
+}
+
 /**
  * Jobs and terminals.
  *
@@ -29,7 +39,7 @@ export function jobsFeature(
   context: FeatureContext<typeof manifest>,
   ports: JobsPorts,
   { directory }: { readonly directory: string },
-): Feature {
+): JobsFeature {
   const runner = lazyRunner(async () => {
     const { createRunner } = await import("./runner/create-runner.ts");
     return createRunner(context, { directory });
@@ -61,6 +71,10 @@ export function jobsFeature(
       ...attachments.procedures,
       ...terminals.procedures,
     ],
+    triggers: {
+      grant: async (job, node, call) => (await loader.load()).api.submissions.grant(job, node, call),
+      run: async (job, grant) => (await loader.load()).api.submissions.triggerGranted(job, grant),
+    },
     uploads: attachments.uploads,
     downloads: attachments.downloads,
     services: [pinSockets, ...attachments.services, loader, ...terminals.services],

@@ -1,1 +1,1 @@
-export { type JobsPorts, jobsFeature } from "./feature.ts";
+export { type JobsFeature, type JobsPorts, jobsFeature } from "./feature.ts";

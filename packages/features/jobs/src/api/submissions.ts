@@ -1,10 +1,11 @@
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Admission } from "../admission.ts";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
-import type { submitJob } from "../contract/jobs.ts";
+import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
 import { type JobSpec, jobKindOf } from "../contract/spec.ts";
+import { type DelegationComponents, delegableSchedule, grantDigestOf, signDelegated } from "../delegation.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Journal } from "../history/journal.ts";
 import type { Members } from "../members.ts";
@@ -35,9 +36,10 @@ const MIN_SIGNED_MS = 10_000;
 /** Irrelevant for a lasting signature, whose expiry is ignored. */
 const LASTING_MS = 1_000;
 
+type Origin = Pick<CallContext, "correlationId" | "requester">;
 type Request = z.output<typeof submitJob.input>;
 
-export interface SubmissionComponents extends Pick<SchedulerContext, "newId" | "nodes" | "now"> {
+export interface SubmissionComponents extends DelegationComponents, Pick<SchedulerContext, "newId" | "now"> {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
@@ -81,6 +83,36 @@ export class Submissions {
   }
 
   /**
+   * Signs the caller's consent that `node` may trigger a schedule from now on.
+   *
+   * @throws MeshError PERMISSION_DENIED; as `delegableSchedule`
+   */
+  async grant(name: string, node: NodeId, call: CallContext): Promise<string> {
+    demand(call.requester, RUN_JOBS);
+    return call.signIntent(grantDigestOf(delegableSchedule(this.#components, name).id, node), LASTING_MS);
+  }
+
+  /**
+   * Like `trigger`, in the name of the user who signed `grant` for this node.
+   *
+   * @throws MeshError UNAUTHENTICATED or PERMISSION_DENIED if the grant has lapsed; as `delegableSchedule`
+   */
+  async triggerGranted(name: string, grant: string): Promise<AcceptedJob> {
+    const { admission, evidence, newId, nodes, signer } = this.#components;
+    const { id: copyOf, secrets, spec: scheduled } = delegableSchedule(this.#components, name);
+    const { schedule: _schedule, ...spec } = scheduled;
+    const requester = await evidence.verifyIntent(grant, grantDigestOf(name, nodes.self), {
+      isLasting: true,
+    });
+    const copy = {
+      ...this.#define(spec, { correlationId: newId(), requester }),
+      copyOf,
+      ...(secrets && { secrets }),
+    };
+    return this.#dispatch(await admission.verify(signDelegated(signer, copy, grant)));
+  }
+
+  /**
    * Signs and stores the revision that puts a job into another state.
    *
    * @param job verified by this node, because the user's signature will vouch for all of it
@@ -113,7 +145,7 @@ export class Submissions {
     return targets.filter((node) => suitable.some(({ id }) => id === node));
   }
 
-  #define(given: JobSpec, call: CallContext): JobDefinition {
+  #define(given: JobSpec, call: Origin): JobDefinition {
     const { members, newId, nodes, openJobs, store } = this.#components;
     const spec = { ...given, name: nameOf(given) };
     const targets = this.targetsOf(spec);
@@ -156,7 +188,7 @@ export class Submissions {
   /** The time serves as revision, so that the later of two concurrent changes wins. */
   #stamp(
     id: string,
-    call: CallContext,
+    call: Origin,
   ): Pick<JobDefinition, "correlationId" | "revision" | "submittedAtMs" | "submittedBy"> {
     const { now, store } = this.#components;
     const submittedAtMs = Math.floor(now());
@@ -170,11 +202,14 @@ export class Submissions {
   }
 
   async #launch(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
+    return this.#dispatch(await this.#signFirst(definition, call), call.tell);
+  }
+
+  async #dispatch(job: AcceptedJob, tell?: CallContext["tell"]): Promise<AcceptedJob> {
     const { admission, journal, nodes, peers, standing } = this.#components;
-    const job = await this.#signFirst(definition, call);
     if (isStanding(job)) await standing.publish(job);
     else admission.accept(job);
-    call.tell?.({ target: job.id });
+    tell?.({ target: job.id });
     journal.emit(job, "jobs.job.submitted", { job: job.id, name: job.spec.name, by: job.submittedBy });
     const others = job.custodians.filter((node) => node !== nodes.self);
     await Promise.all(others.map((node) => peers.tryAsk(node, "jobs.deliver", job.signed)));

@@ -1,6 +1,6 @@
 // When a schedule is due. Daylight saving time is handled as in Debian's cron: a fixed time in a skipped hour runs when that
 // hour ends, and one in a repeated hour runs once.
-import { errorMessage, RecentMap } from "@pi-controller/runtime";
+import { errorMessage, isTimeZone, RecentMap } from "@pi-controller/runtime";
 import type { FieldProblem } from "@pi-controller/schema";
 import { Cron } from "croner";
 import type { Schedule } from "../contract/spec.ts";
@@ -60,16 +60,6 @@ export function scheduleProblem(timing: Timing, nowMs: number): FieldProblem | u
     return nextTime(timing, nowMs) === undefined ? { field, message: "is never due" } : undefined;
   } catch (error) {
     return { field, message: `${expected} (${errorMessage(error).replace(/^CronPattern: /, "")})` };
-  }
-}
-
-function isTimeZone(timeZone: string): boolean {
-  // Intl accepts abbreviations, but reads BST as Bangladesh, and EST as a zone without daylight saving time.
-  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(timeZone)) return false;
-  try {
-    return /^[A-Za-z]/.test(new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone);
-  } catch {
-    return false;
   }
 }
 

@@ -1,4 +1,5 @@
 // A few schedulers in one process, on a virtual clock, with the real dispatcher and store and a simulated network and runner.
+import { hash } from "node:crypto";
 import type { DatabaseSync } from "node:sqlite";
 import type { Collection } from "@pi-controller/document";
 import { AddressBook, encodeJson } from "@pi-controller/mesh";
@@ -181,6 +182,7 @@ export class TestMesh {
       logger,
       network,
       evidence: testEvidence(this.#now, this.signers),
+      signer: testSigner(node.id),
     };
     const view = this.#viewFrom(node);
     const dispatcher = new Dispatcher({
@@ -267,7 +269,9 @@ export class TestMesh {
       trust: {
         clock: { status: () => ({ basis: this.timeBasis, behindByMs: 0 }) },
         view: {
-          members: new Map([[self.id, { issuedAt: new Date(self.joinedAtMs).toISOString() }]]),
+          members: new Map(
+            this.nodes.map(({ id, joinedAtMs }) => [id, { issuedAt: new Date(joinedAtMs).toISOString() }]),
+          ),
         },
       },
       events: {
@@ -277,6 +281,15 @@ export class TestMesh {
       },
     };
   }
+}
+
+export function testSigner(self: NodeId): SchedulerContext["signer"] {
+  const sign = (node: NodeId, bytes: Uint8Array): Buffer =>
+    hash("sha512", Buffer.concat([Buffer.from(node), bytes]), "buffer");
+  return {
+    sign: (bytes) => sign(self, bytes),
+    verify: (node, bytes, signature) => sign(node, bytes).equals(signature),
+  };
 }
 
 /** Only the fields that the scheduler reads. */

@@ -1,0 +1,81 @@
+import { describe, expect, it } from "vitest";
+import { cancelJob } from "./contract/index.ts";
+import { signDelegated } from "./delegation.ts";
+import type { JobDefinition } from "./model/definition.ts";
+import { TestMesh, testSigner } from "./testing/test-mesh.ts";
+import { testCall } from "./testing/test-users.ts";
+
+const OTHER_ID = "01JBQ6ZK3V8X2M4N5P7R9S0T1W";
+
+/** A paused schedule on pi-b, which pi-a may trigger. */
+async function granted() {
+  const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
+  await mesh.submit({
+    name: "water",
+    command: ["sleep", "infinity"],
+    schedule: { cron: "@yearly" },
+    placement: { kind: "nodes", nodes: [mesh.node("pi-b").id] },
+    paused: true,
+  });
+  await mesh.clock.advance(1_000);
+  const at = (name: string) => {
+    const { peer } = mesh.node(name);
+    if (peer === undefined) throw new Error(`${name} is not running`);
+    return peer.scheduler.api.submissions;
+  };
+  const grantAs = (role: "admin" | "operator", job = "water") =>
+    at("pi-c").grant(
+      job,
+      mesh.node("pi-a").id,
+      testCall(role, () => mesh.clock.now()),
+    );
+  const grant = await grantAs("admin");
+  const trigger = (node = "pi-a") => mesh.settle(at(node).triggerGranted("water", grant));
+  return { mesh, grant, grantAs, trigger };
+}
+
+describe("a grant to trigger a schedule", () => {
+  it("runs a copy in its user's name long after it was signed, and the copy can be cancelled", async () => {
+    const { mesh, trigger } = await granted();
+    await mesh.clock.advance(3_600_000);
+    const { id, submittedBy } = await trigger();
+    await mesh.clock.advance(1_000);
+    expect([submittedBy, mesh.started.map(({ node }) => node)]).toEqual(["admin", ["pi-b"]]);
+    await mesh.call(cancelJob, { id });
+    await mesh.clock.advance(15_000);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled" }]);
+  });
+
+  it("needs the right to run jobs, and a schedule", async () => {
+    const { grantAs } = await granted();
+    await expect(grantAs("operator")).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+    await expect(grantAs("admin", "nothing")).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("is useless on another node, and after its user is removed", async () => {
+    const { mesh, trigger } = await granted();
+    await expect(trigger("pi-c")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+    mesh.signers.userRemovedAtMs = mesh.clock.now();
+    await expect(trigger()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+  });
+
+  it("covers no other program, target or sender", async () => {
+    const { mesh, grant, trigger } = await granted();
+    const { signed: _signed, ...copy } = await trigger();
+    const deliver = (from: string, to: string, changes: Partial<JobDefinition>) => {
+      const signed = signDelegated(
+        testSigner(mesh.node(from).id),
+        { ...copy, id: OTHER_ID, ...changes },
+        grant,
+      );
+      return mesh.send(from, to, "jobs.deliver", signed);
+    };
+    const denied = { code: "PERMISSION_DENIED" };
+    await expect(
+      deliver("pi-a", "pi-b", { spec: { ...copy.spec, command: ["true"] } }),
+    ).rejects.toMatchObject(denied);
+    await expect(deliver("pi-a", "pi-c", { targets: [mesh.node("pi-c").id] })).rejects.toMatchObject(denied);
+    await expect(deliver("pi-c", "pi-b", {})).rejects.toMatchObject(denied);
+    await expect(deliver("pi-a", "pi-b", {})).resolves.toBeDefined();
+  });
+});

@@ -79,8 +79,8 @@ export type DeviceState = z.infer<typeof deviceStateSchema>;
 
 /** Sets an output. */
 export interface DeviceCommand {
-  /** In the unit of the device's first channel: 0 or 1 for a switch. */
-  readonly value: number;
+  /** A number is in the unit of the device's first channel: 0 or 1 for a switch. A dimmer goes `on` at its last level. */
+  readonly value: number | "on" | "off" | "toggle";
   /** Returns the output to off after this time. */
   readonly forSeconds?: number | undefined;
 }

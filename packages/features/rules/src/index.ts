@@ -1,1 +1,2 @@
-export {};
+export { rulesFeature } from "./feature.ts";
+export type { RulesPorts } from "./ports.ts";

@@ -1,0 +1,163 @@
+// The checks of a rule that its schema cannot make.
+import type { DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
+import { didYouMean, isTimeZone } from "@pi-controller/runtime";
+import { type FieldProblem, MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import {
+  type ActionOf,
+  outputsOf,
+  type RuleSpec,
+  type ThermostatSpec,
+  type Trigger,
+} from "./contract/index.ts";
+import { findCycle } from "./cycles.ts";
+import type { RulesComponents } from "./ports.ts";
+
+type Devices = Pick<DeviceDirectory, "get">;
+type Problems = Generator<FieldProblem, void>;
+
+/** Narrow, so that a file of rules can be checked without a peer. */
+interface Components {
+  readonly devices: Devices;
+  readonly eventLog: Pick<RulesComponents["eventLog"], "types">;
+  readonly nodes: Pick<RulesComponents["nodes"], "all" | "nameOf">;
+}
+
+/**
+ * @param node the node that would run it
+ * @param others all rules of the mesh
+ * @throws MeshError INVALID_ARGUMENT naming each wrong field; FAILED_PRECONDITION for a conflict with other rules
+ */
+export function checkRule(
+  components: Components,
+  spec: RuleSpec,
+  node: NodeId,
+  others: readonly RuleSpec[],
+): void {
+  const fields = [...formProblems(components, spec), ...deviceProblems(components, spec, node)];
+  if (fields.length > 0)
+    throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
+  const cycle = findCycle(spec, others);
+  if (cycle !== undefined)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The rule could trigger itself without end: ${cycle.join(" → ")}`,
+    );
+  const output = spec.enabled ? spec.thermostat?.output : undefined;
+  if (output === undefined) return;
+  const rival = others.find(
+    ({ enabled, name, thermostat }) => enabled && name !== spec.name && thermostat?.output === output,
+  );
+  if (rival !== undefined)
+    throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`);
+}
+
+function* formProblems(components: Components, { actions, node, thermostat, when }: RuleSpec): Problems {
+  if (node !== undefined && !components.nodes.all().includes(node))
+    yield { field: "node", message: "must be a member of the mesh" };
+  if (thermostat !== undefined) {
+    if (when !== undefined || actions !== undefined)
+      yield { field: "thermostat", message: "cannot be combined with when or actions" };
+    return;
+  }
+  if (when === undefined) yield { field: "when", message: "is required, unless the rule is a thermostat" };
+  else yield* triggerProblems(components, when);
+  if (actions === undefined)
+    yield { field: "actions", message: "is required, unless the rule is a thermostat" };
+}
+
+function* triggerProblems({ eventLog }: Components, when: Trigger): Problems {
+  if (when.type === "reading" && (when.above === undefined) === (when.below === undefined))
+    yield { field: "when.above", message: "give either above or below" };
+  if (when.type === "change" && when.forSeconds !== undefined && when.to === undefined)
+    yield { field: "when.to", message: "is required with forSeconds" };
+  if (when.type === "time" && !isTimeZone(when.timeZone))
+    yield { field: "when.timeZone", message: "must be an IANA time zone such as Europe/Berlin" };
+  if (when.type !== "event") return;
+  if (!eventLog.types().includes(when.event))
+    yield {
+      field: "when.event",
+      message: `is not a known event type.${didYouMean(when.event, eventLog.types())}`,
+    };
+  if (when.job !== undefined && !when.event.startsWith("jobs."))
+    yield { field: "when.job", message: "applies only to events about jobs" };
+}
+
+/** How a rule and its devices do not fit. Devices can change after the rule was saved. */
+export function* deviceProblems(
+  { devices, nodes }: Pick<Components, "devices" | "nodes">,
+  spec: RuleSpec,
+  node: NodeId,
+): Problems {
+  const { actions = [], thermostat, when } = spec;
+  if (thermostat !== undefined) yield* thermostatProblems(devices, thermostat);
+  if (when?.type === "change") yield* withDevice(devices, when.device, "when.device", changeProblem);
+  if (when?.type === "reading") {
+    yield* withDevice(devices, when.device, "when.device");
+    yield* channelProblems(devices.get(when.device), when.channel, "when.channel");
+  }
+  for (const [index, action] of actions.entries()) {
+    if (action.type === "set") yield* setProblems(devices, action, `actions[${index}]`);
+  }
+  for (const output of outputsOf(spec)) {
+    const home = devices.get(output)?.node ?? node;
+    if (home === node) continue;
+    const message = `${output} is on ${nodes.nameOf(home)}, but the rule runs on ${nodes.nameOf(node)} and can only set devices there`;
+    yield { field: spec.node === node ? "node" : thermostat ? "thermostat.output" : "actions", message };
+  }
+}
+
+function changeProblem({ kind, name }: DeviceInfo): string | undefined {
+  return kind === "sensor" ? `${name} is a sensor, which needs a trigger of the type reading` : undefined;
+}
+
+function* thermostatProblems(devices: Devices, { channel, output, sensor }: ThermostatSpec): Problems {
+  yield* withDevice(devices, sensor, "thermostat.sensor", ({ kind }) =>
+    kind === "sensor" ? undefined : `must be a sensor, but ${sensor} is a ${kind}`,
+  );
+  yield* channelProblems(devices.get(sensor), channel, "thermostat.channel");
+  yield* withDevice(devices, output, "thermostat.output", ({ kind, momentary }) =>
+    kind === "switch" && momentary !== true ? undefined : "must be a switch that is not momentary",
+  );
+}
+
+function* setProblems(
+  devices: Devices,
+  { device, forSeconds, value }: ActionOf<"set">,
+  field: string,
+): Problems {
+  yield* withDevice(devices, device, `${field}.device`, ({ kind }) =>
+    ["switch", "dimmer", "servo"].includes(kind)
+      ? undefined
+      : `must be an output, but ${device} is a ${kind}`,
+  );
+  if (forSeconds !== undefined && value === "off")
+    yield { field: `${field}.forSeconds`, message: "cannot be combined with off" };
+  const channel = devices.get(device)?.channels[0];
+  if (typeof value !== "number" || channel === undefined) return;
+  const { min = 0, max = 1 } = channel;
+  if (channel.type === "binary" && value !== 0 && value !== 1)
+    yield { field: `${field}.value`, message: "must be on, off or toggle" };
+  else if (value < min || value > max)
+    yield { field: `${field}.value`, message: `must be from ${min} to ${max}` };
+}
+
+function* channelProblems(
+  device: DeviceInfo | undefined,
+  channel: string | undefined,
+  field: string,
+): Problems {
+  const names = device?.channels.map(({ name }) => name);
+  if (channel !== undefined && names?.includes(channel) === false)
+    yield { field, message: `must be one of ${names.join(", ")}` };
+}
+
+function* withDevice(
+  devices: Devices,
+  name: string,
+  field: string,
+  check?: (device: DeviceInfo) => string | undefined,
+): Problems {
+  const device = devices.get(name);
+  const message = device === undefined ? `there is no device named ${name}` : check?.(device);
+  if (message !== undefined) yield { field, message };
+}

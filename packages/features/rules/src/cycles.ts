@@ -1,0 +1,44 @@
+import type { Action, RuleSpec, Trigger } from "./contract/index.ts";
+
+/**
+ * Finds the shortest chain of enabled rules by which `rule` can trigger itself.
+ *
+ * @param others an earlier version of `rule` among them is ignored
+ * @returns the names along the chain, beginning and ending with that of `rule`
+ */
+export function findCycle(rule: RuleSpec, others: readonly RuleSpec[]): string[] | undefined {
+  if (!rule.enabled) return undefined;
+  const unvisited = new Set(others.filter(({ enabled, name }) => enabled && name !== rule.name));
+  const queue = [{ last: rule, names: [rule.name] }];
+  for (const { last, names } of queue) {
+    if (canTrigger(last, rule)) return [...names, rule.name];
+    for (const next of unvisited) {
+      if (!canTrigger(last, next)) continue;
+      unvisited.delete(next);
+      queue.push({ last: next, names: [...names, next.name] });
+    }
+  }
+  return undefined;
+}
+
+/** Nothing triggers a thermostat, because no rule can set a sensor. */
+function canTrigger({ actions = [] }: RuleSpec, { when }: RuleSpec): boolean {
+  return when !== undefined && actions.some((action) => canCause(action, when));
+}
+
+function canCause(action: Action, when: Trigger): boolean {
+  if (when.type === "time") return false;
+  if (when.type === "event") return canEmit(action, when.event, when.job);
+  if (action.type !== "set" || action.device !== when.device) return false;
+  // Whatever is switched on may go off again by a timer, so only switching off rules anything out.
+  const isOff = action.value === "off" || action.value === 0;
+  return !(isOff && when.type === "change" && when.to === "on");
+}
+
+function canEmit(action: Action, event: string, job: string | undefined): boolean {
+  if (action.type === "set") return event === "devices.device.operated";
+  // A job that fails raises an alert.
+  if (event.startsWith("alerts.")) return true;
+  const isAboutRun = /^jobs\.(run\.|job\.(submitted|expired)$)/.test(event);
+  return action.type === "job" && isAboutRun && (job ?? action.job) === action.job;
+}

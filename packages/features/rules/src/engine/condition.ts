@@ -1,0 +1,83 @@
+import type { Actor } from "@pi-controller/device-model";
+import { type Clock, SingleTimer } from "@pi-controller/runtime";
+import type { TriggerOf } from "../contract/index.ts";
+
+type DeviceTrigger = TriggerOf<"change" | "reading">;
+
+interface ConditionComponents {
+  readonly clock: Clock;
+  readonly fire: (changedBy: Actor | undefined) => void;
+  /** The input is back, and the condition that fired before still holds. */
+  readonly resume: () => void;
+}
+
+/** Turns the values of an input into firings: one each time that the condition begins to hold. */
+export class Condition {
+  readonly #components: ConditionComponents;
+  readonly #when: DeviceTrigger;
+  readonly #wait: SingleTimer;
+  #last: number | undefined;
+  #changedBy: Actor | undefined;
+  #phase: "idle" | "waiting" | "held" | "fired" = "idle";
+  #isInterrupted = false;
+
+  constructor(components: ConditionComponents, when: DeviceTrigger) {
+    this.#components = components;
+    this.#when = when;
+    this.#wait = new SingleTimer(components.clock, () => this.#fire());
+  }
+
+  get isWaiting(): boolean {
+    return this.#phase === "waiting";
+  }
+
+  update(value: number, changedBy: Actor | undefined): void {
+    const when = this.#when;
+    const [last, wasInterrupted] = [this.#last, this.#isInterrupted];
+    this.#last = value;
+    this.#changedBy = changedBy;
+    this.#isInterrupted = false;
+    if (when.type === "change" && when.to === undefined) {
+      if (last !== undefined && value !== last) this.#fire();
+    } else if (!holds(when, value, this.#phase === "fired")) {
+      this.#wait.cancel();
+      this.#phase = "idle";
+    } else if (this.#phase === "idle") {
+      this.#begin(last === undefined);
+    } else if (this.#phase === "fired" && wasInterrupted) {
+      this.#components.resume();
+    }
+  }
+
+  /** The input is lost. A wait starts again from zero once it is back. */
+  interrupt(): void {
+    this.#wait.cancel();
+    this.#isInterrupted = true;
+    if (this.#phase === "waiting") this.#phase = "idle";
+  }
+
+  #begin(isFirstValue: boolean): void {
+    const { forSeconds, type } = this.#when;
+    if (forSeconds !== undefined) {
+      this.#phase = "waiting";
+      this.#wait.set(forSeconds * 1_000);
+    } else if (isFirstValue && type === "change") {
+      // The state that a device already has is not a change.
+      this.#phase = "held";
+    } else {
+      this.#fire();
+    }
+  }
+
+  #fire(): void {
+    this.#phase = "fired";
+    this.#components.fire(this.#changedBy);
+  }
+}
+
+/** After a firing, a reading has to go back past the threshold by the hysteresis. */
+function holds(when: DeviceTrigger, value: number, hasFired: boolean): boolean {
+  if (when.type === "change") return (value !== 0) === (when.to === "on");
+  const margin = hasFired ? when.hysteresis : 0;
+  return when.above === undefined ? value < (when.below ?? 0) + margin : value > when.above - margin;
+}

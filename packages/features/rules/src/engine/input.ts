@@ -1,0 +1,140 @@
+import type { Actor, Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { channelOf, describeQuantity, describeSeconds } from "../describe.ts";
+import type { RulesComponents } from "../ports.ts";
+
+/** Time for a sensor's first reading, or for another node to connect, before an unknown input counts as failed. */
+export const FIRST_VALUE_WITHIN_MS = 30_000;
+
+export interface InputOptions {
+  readonly device: string;
+  readonly channel?: string | undefined;
+  readonly use: "thermostat" | "trigger";
+  readonly staleAfterSeconds: number | undefined;
+}
+
+export interface InputListener {
+  onValue(value: number, changedBy: Actor | undefined): void;
+  /** Called once when the input fails or goes stale. The next value ends that. */
+  onLost(): void;
+}
+
+type Components = Pick<RulesComponents, "clock" | "devices" | "now">;
+
+/** Follows one channel of a device on any node, and decides when it can no longer be trusted. */
+export class Input {
+  /** Undefined before the first value, and while there is a problem. */
+  value: number | undefined;
+  problem: string | undefined;
+  readonly #components: Components;
+  readonly #options: InputOptions;
+  readonly #listener: InputListener;
+  readonly #subscriptions = new Subscriptions();
+  readonly #deadline: SingleTimer;
+  #info: DeviceInfo | undefined;
+  #channel: Channel | undefined;
+  #hasHadValue = false;
+  #readAt: string | undefined;
+
+  constructor(components: Components, options: InputOptions, listener: InputListener) {
+    this.#components = components;
+    this.#options = options;
+    this.#listener = listener;
+    this.#deadline = new SingleTimer(components.clock, () => this.#lose(this.#silence()));
+  }
+
+  get info(): DeviceInfo | undefined {
+    return this.#info;
+  }
+
+  /** Such as "21.5 °C". */
+  get text(): string | undefined {
+    if (this.value === undefined) return undefined;
+    return describeQuantity(Number(this.value.toFixed(this.#channel?.decimals ?? 2)), this.#channel);
+  }
+
+  start(): void {
+    const { devices } = this.#components;
+    this.#lookUp();
+    this.#deadline.set(FIRST_VALUE_WITHIN_MS);
+    this.#subscriptions.add(
+      this.#deadline,
+      devices.observe(() => this.#onDevicesChanged()),
+      devices.watch([this.#options.device], (_name, state) => this.#onState(state)),
+    );
+  }
+
+  stop(): void {
+    this.#subscriptions.end();
+  }
+
+  #lookUp(): void {
+    const { channel, device, use } = this.#options;
+    this.#info = this.#components.devices.get(device);
+    this.#channel = channelOf(this.#info, channel, use);
+  }
+
+  /** Another node's device may be described only after its first state has arrived. */
+  #onDevicesChanged(): void {
+    const before = this.#channel?.name;
+    this.#lookUp();
+    if (this.#channel?.name !== before) this.#onState(this.#components.devices.stateOf(this.#options.device));
+  }
+
+  #onState({ at, changedBy, problem, status, values }: DeviceState): void {
+    const { device } = this.#options;
+    const value = this.#channel === undefined ? undefined : values[this.#channel.name];
+    const detail = problem === undefined ? "" : `: ${problem}`;
+    if (status === "failed") this.#lose(`${device} has failed${detail}`);
+    else if (value !== undefined) this.#accept(value, at, changedBy);
+    else if (this.#hasHadValue) this.#lose(`The state of ${device} is unknown${detail}`);
+  }
+
+  #accept(value: number, at: string | undefined, changedBy: Actor | undefined): void {
+    const freshMs = this.#freshForMs(at);
+    if (freshMs === undefined) return;
+    this.#hasHadValue = true;
+    this.#readAt = at;
+    if (freshMs <= 0) {
+      this.#lose(this.#silence());
+      return;
+    }
+    if (Number.isFinite(freshMs)) this.#deadline.set(freshMs);
+    else this.#deadline.cancel();
+    this.value = value;
+    this.problem = undefined;
+    this.#listener.onValue(value, changedBy);
+  }
+
+  /**
+   * A new reading ages by the monotonic clock from its arrival, so that a wrong or jumping clock does not matter. Only the first
+   * one can be old on arrival.
+   *
+   * @returns undefined for a reading that was delivered before
+   */
+  #freshForMs(at: string | undefined): number | undefined {
+    if (this.#info?.kind !== "sensor") return Number.POSITIVE_INFINITY;
+    if (at !== undefined && at === this.#readAt) return undefined;
+    const ageMs = this.#hasHadValue || at === undefined ? 0 : this.#components.now() - Date.parse(at);
+    return this.#staleAfterSeconds() * 1_000 - Math.max(ageMs, 0);
+  }
+
+  #staleAfterSeconds(): number {
+    return this.#options.staleAfterSeconds ?? 3 * (this.#info?.intervalSeconds ?? 60) + 10;
+  }
+
+  #silence(): string {
+    const { device } = this.#options;
+    return this.#hasHadValue
+      ? `${device} has sent no reading for ${describeSeconds(this.#staleAfterSeconds())}`
+      : `The state of ${device} is unknown`;
+  }
+
+  #lose(problem: string): void {
+    const isNews = this.problem === undefined;
+    this.#deadline.cancel();
+    this.value = undefined;
+    this.problem = problem;
+    if (isNews) this.#listener.onLost();
+  }
+}

@@ -1,0 +1,223 @@
+import { describe, expect, it } from "vitest";
+import { enableRule, type RuleInput } from "../contract/index.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+
+type When = NonNullable<RuleInput["when"]>;
+const alert = { type: "alert", title: "Look" } as const;
+const set = (device: string, value: "on" | "off" | "toggle") => ({ type: "set", device, value }) as const;
+const hot: When = { type: "reading", device: "air", above: 30, hysteresis: 2 };
+
+async function alerting(when: When, at?: string): Promise<TestHome> {
+  const home = await TestHome.start(at);
+  await home.create({ when, actions: [alert] });
+  return home;
+}
+
+function emit(home: TestHome, type: string, node: string, data = {}): Promise<void> {
+  home.events.emit({ id: "", type, timestamp: "", source: node, node, correlationId: "", data });
+  return home.clock.advance(1_000);
+}
+
+describe("a change", () => {
+  it("reaches the output without a timer or a write to the disk", async () => {
+    const home = await TestHome.start();
+    await home.create({
+      when: { type: "change", device: "door", to: "on" },
+      actions: [set("lamp", "toggle")],
+    });
+    const disk = home.disks.get(HOUSE);
+    home.report("door", 1);
+    await Promise.resolve();
+    expect(home.isOn("lamp")).toBe(true);
+    await home.feed("door", 1, 0, 1);
+    expect([home.isOn("lamp"), home.disks.get(HOUSE)]).toEqual([false, disk]);
+  });
+
+  it.each([
+    ["off", 1],
+    [undefined, 3],
+  ] as const)("to %s does not count the state at the start", async (to, count) => {
+    const home = await alerting({ type: "change", device: "door", to });
+    await home.feed("door", 0, 1, 1, 0, 1);
+    expect(home.alerts).toHaveLength(count);
+  });
+
+  it("can switch its own device off after a while", async () => {
+    const home = await TestHome.start();
+    home.report("lamp", 1);
+    await home.create({
+      when: { type: "change", device: "lamp", to: "on", forSeconds: 60 },
+      actions: [set("lamp", "off")],
+    });
+    await home.clock.advance(MINUTE - 1);
+    expect(home.isOn("lamp")).toBe(true);
+    await home.clock.advance(1);
+    expect(home.isOn("lamp")).toBe(false);
+  });
+
+  it("waits for an output that is starting, but is dropped during an emergency stop", async () => {
+    const home = await TestHome.start();
+    await home.create({
+      when: { type: "change", device: "door" },
+      actions: [set("lamp", "on"), set("heater", "on")],
+    });
+    home.setState("lamp", { status: "unknown", values: {} });
+    home.setState("heater", { status: "stopped", values: { on: 0 } });
+    await home.feed("door", 1);
+    expect((await home.rule()).problem).toBe("An emergency stop holds heater");
+    await home.feed("lamp", 0);
+    await home.feed("heater", 0);
+    expect([home.isOn("lamp"), home.isOn("heater"), (await home.rule()).status]).toEqual([
+      true,
+      false,
+      "active",
+    ]);
+  });
+});
+
+describe("a reading", () => {
+  it("fires once for each crossing, with hysteresis, and tells the value", async () => {
+    const home = await alerting(hot);
+    await home.feed("air", 30, 30.1, 29, 31, 28, 32);
+    const rule = "Rule rule: When the temperature of air is above 30 °C, send the alert “Look”.";
+    expect(home.alerts.map(({ text }) => text)).toEqual([
+      `${rule}\nair reads 30.1 °C.`,
+      `${rule}\nair reads 32 °C.`,
+    ]);
+  });
+
+  it("has to stay past the threshold without a gap", async () => {
+    const home = await alerting({ type: "reading", device: "air", below: 0, forSeconds: 3 });
+    await home.feed("air", -1, -1, 0, -1, -1);
+    await home.fail("air");
+    await home.feed("air", -1, -1);
+    expect(home.alerts).toEqual([]);
+    await home.feed("air", -1, -1, -1, -1, -1);
+    expect(home.alerts).toHaveLength(1);
+  });
+
+  it("goes safe when the sensor fails, and back without a second alert or job", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: hot, actions: [set("pump", "on"), alert, { type: "job", job: "photo" }] });
+    await home.feed("air", 35);
+    await home.fail("air");
+    expect(home.isOn("pump")).toBe(false);
+    await home.feed("air", 35);
+    expect([home.isOn("pump"), home.alerts.length, home.jobRuns]).toEqual([true, 1, [`photo on ${SHED}`]]);
+  });
+});
+
+it("fires for the events that match", async () => {
+  const home = await alerting({ type: "event", event: "jobs.run.failed", node: SHED, job: "backup" });
+  await emit(home, "jobs.run.failed", HOUSE, { name: "backup" });
+  await emit(home, "jobs.run.failed", SHED, { name: "other" });
+  await emit(home, "cluster.node.dead", SHED, { name: "backup" });
+  expect(home.alerts).toEqual([]);
+  await emit(home, "jobs.run.failed", SHED, { name: "backup" });
+  expect(home.alerts).toHaveLength(1);
+});
+
+describe("a time of day", () => {
+  const at = (time: string): When => ({ type: "time", at: time, timeZone: "Europe/Berlin" });
+  const times = (home: TestHome): string[] => home.alerts.map((each) => each.at.slice(0, 16));
+
+  it("fires only on its days, in its time zone", async () => {
+    const home = await alerting({ type: "time", at: "00:30", timeZone: "Europe/Berlin", days: ["sun"] });
+    for (const day of ["09", "10", "11"]) {
+      home.clock.jumpTo(Date.parse(`2026-01-${day}T23:20:00Z`));
+      await home.clock.advance(20 * MINUTE);
+    }
+    expect(times(home)).toEqual(["2026-01-10T23:30"]);
+  });
+
+  it.each([
+    ["skips", "2026-03-29T00:00:00Z", "2026-03-29T01:00"],
+    ["repeats", "2026-10-25T00:00:00Z", "2026-10-25T00:30"],
+  ])("fires once when daylight saving %s it", async (_what, start, expected) => {
+    const home = await alerting(at("02:30"), start);
+    await home.clock.advance(150 * MINUTE);
+    expect(times(home)).toEqual([expected]);
+  });
+
+  it("does not repeat after a restart or a step back, and does not catch up on hours", async () => {
+    const home = await alerting(at("01:05"));
+    await home.clock.advance(6 * MINUTE);
+    await home.boot(HOUSE);
+    await home.clock.advance(MINUTE);
+    for (const time of ["2026-01-05T00:01:00Z", "2026-01-09T12:00:00Z", "2026-01-10T00:08:00Z"]) {
+      home.clock.jumpTo(Date.parse(time));
+      await home.clock.advance(10 * MINUTE);
+    }
+    expect(times(home)).toEqual(["2026-01-05T00:05", "2026-01-10T00:08"]);
+  });
+
+  it("waits until the clock is set, and recovers from one that was years ahead", async () => {
+    const home = await alerting(at("01:05"), "2040-01-01T00:00:00Z");
+    home.timeBasis = "unknown";
+    await home.clock.advance(10 * MINUTE);
+    expect([times(home), (await home.rule()).status]).toEqual([[], "failing"]);
+    home.timeBasis = "mesh";
+    home.clock.jumpTo(Date.parse("2026-01-05T00:00:00Z"));
+    await home.clock.advance(10 * MINUTE);
+    expect(times(home)).toEqual(["2026-01-05T00:05"]);
+  });
+});
+
+describe("a loop", () => {
+  it("that was closed during a split ends within ten rounds", async () => {
+    const home = await TestHome.start();
+    home.isSplit = true;
+    await home.create(
+      { name: "there", when: { type: "change", device: "lamp" }, actions: [set("pump", "toggle")] },
+      "ada",
+      SHED,
+    );
+    await home.create({
+      name: "back",
+      when: { type: "change", device: "pump" },
+      actions: [set("lamp", "toggle")],
+    });
+    home.isSplit = false;
+    let changes = 0;
+    home.devices.watchLocal((name) => void (name === "pump" && changes++));
+    await home.feed("lamp", 1);
+    expect(changes).toBeLessThanOrEqual(11);
+    expect((await home.rule("back")).problem).toContain("back → there → back");
+  });
+
+  it("through a wire ends with the output off, and stays suspended until someone enables it", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: { type: "change", device: "door" }, actions: [set("lamp", "toggle")] });
+    const unplug = home.devices.watchLocal(
+      (name, { values }) => void (name === "lamp" && home.report("door", values["on"] ?? 0)),
+    );
+    await home.feed("lamp", 1);
+    unplug();
+    await home.boot(HOUSE);
+    expect([home.isOn("lamp"), home.emitted, (await home.rule()).status]).toEqual([
+      false,
+      ["rules.rule.suspended"],
+      "suspended",
+    ]);
+    await home.callsAt(HOUSE).call(enableRule, { name: "rule" }, home.as("ada"));
+    await home.feed("door", 1);
+    expect(home.isOn("lamp")).toBe(true);
+  });
+
+  it("through a job that operates a device ends", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: { type: "change", device: "lamp" }, actions: [{ type: "job", job: "flip" }] });
+    for (let runs = -1; runs < home.jobRuns.length && runs < 500; runs++) {
+      await home.devices.operate("lamp", { value: "toggle" }, { type: "user" });
+      await home.clock.advance(5_000);
+    }
+    expect(home.jobRuns.length).toBeLessThan(120);
+    expect((await home.rule()).status).toBe("suspended");
+  });
+
+  it("is not suspected of a busy input, whose alerts are only thinned out", async () => {
+    const home = await alerting({ type: "change", device: "door" });
+    await home.feed("door", ...Array.from({ length: 200 }, (_, index) => (index + 1) % 2));
+    expect([home.alerts.length, (await home.rule()).status]).toEqual([103, "failing"]);
+  });
+});

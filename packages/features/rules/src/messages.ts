@@ -1,0 +1,94 @@
+// What the node that a user is connected to asks of the node that runs a rule.
+import { procedure, type Right } from "@pi-controller/procedures/contract";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { ruleNameSchema, ruleSchema } from "./contract/index.ts";
+
+const at = ({ node }: { node: NodeId }): NodeId => node;
+const target = z.strictObject({ node: nodeIdSchema, name: ruleNameSchema });
+const signature = z.string().max(8_192);
+const savedSchema = z.object({ rule: ruleSchema, revision: z.string().max(64) });
+export type Saved = z.infer<typeof savedSchema>;
+const may = (verb: Right["verb"]): Right => ({ verb, resource: "rules", name: "name" });
+
+const submissionSchema = target.extend({
+  /** The rule as JSON, so that both nodes hash the same bytes whatever their versions. */
+  text: z.string().max(32 * 1024),
+  signature,
+  /** By job: the author's consent that this node may run it. */
+  jobGrants: z.record(z.string().max(63), signature),
+});
+export type Submission = z.infer<typeof submissionSchema>;
+
+export const addAtNode = procedure({
+  name: "rule-node.add",
+  summary: "Store and start a new rule",
+  input: submissionSchema,
+  output: savedSchema,
+  right: { verb: "create", resource: "rules" },
+  at,
+});
+
+export const replaceAtNode = procedure({
+  name: "rule-node.replace",
+  summary: "Store and start a changed rule, which may come from another node",
+  input: submissionSchema,
+  output: savedSchema,
+  right: may("update"),
+  at,
+});
+
+export const disableAtNode = procedure({
+  name: "rule-node.disable",
+  summary: "Disable a rule of this node",
+  input: target,
+  output: savedSchema,
+  right: may("update"),
+  at,
+});
+
+export const definitionAtNode = procedure({
+  name: "rule-node.definition",
+  summary: "Return a rule of this node to a user who is about to change it",
+  input: target,
+  output: ruleSchema,
+  right: may("update"),
+  effect: "read",
+  at,
+});
+
+export const releaseAtNode = procedure({
+  name: "rule-node.release",
+  summary: "Remove a rule that has moved to another node",
+  input: target,
+  output: z.null(),
+  right: may("update"),
+  at,
+});
+
+export const deleteAtNode = procedure({
+  name: "rule-node.delete",
+  summary: "Delete a rule of this node",
+  input: target,
+  output: z.null(),
+  right: may("delete"),
+  at,
+});
+
+export const getAtNode = procedure({
+  name: "rule-node.get",
+  summary: "Show a rule of this node",
+  input: target,
+  output: ruleSchema.nullable(),
+  right: may("get"),
+  at,
+});
+
+export const listAtNode = procedure({
+  name: "rule-node.list",
+  summary: "List the rules of this node",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: z.array(ruleSchema),
+  right: { verb: "list", resource: "rules" },
+  at,
+});

@@ -1,0 +1,123 @@
+import { deviceProblems } from "../check-rule.ts";
+import type { Rule, RuleSpec } from "../contract/index.ts";
+import { setOutput } from "../engine/outputs.ts";
+import type { EngineComponents, RunningRule } from "../engine/running-rule.ts";
+import { Thermostat } from "../engine/thermostat.ts";
+import { TriggeredRule } from "../engine/triggered-rule.ts";
+import { type RuleStatus, viewOf } from "../published.ts";
+import { rightsOf } from "../rights.ts";
+import type { StoredRule } from "./rule-file.ts";
+
+interface LocalRuleComponents extends EngineComponents {
+  /** Asks for the record to be written: at once, or within hours. */
+  readonly save: (isUrgent: boolean) => void;
+}
+
+/** One stored rule. It runs while it is enabled, not suspended, and within its author's rights. */
+export class LocalRule {
+  readonly record: StoredRule;
+  readonly #components: LocalRuleComponents;
+  #running: RunningRule | undefined;
+  #refusal: string | undefined;
+
+  constructor(components: LocalRuleComponents, record: StoredRule) {
+    this.#components = components;
+    this.record = record;
+  }
+
+  /** Starts or stops it. Called when rights change, so that firing never has to look them up. */
+  reconcile(): void {
+    this.#refusal = this.#findRefusal();
+    const { spec, suspension } = this.record;
+    if (!spec.enabled || suspension !== undefined || this.#refusal !== undefined) {
+      void this.retire();
+    } else if (this.#running === undefined) {
+      this.#running = this.#create();
+      this.#running.start();
+    }
+  }
+
+  stop(): void {
+    this.#running?.stop();
+    this.#running = undefined;
+  }
+
+  /** Stops it, and switches off a thermostat's output unless its successor takes that over. Never rejects. */
+  async retire(successor?: RuleSpec): Promise<void> {
+    const { name, thermostat } = this.record.spec;
+    const wasRunning = this.#running !== undefined;
+    this.stop();
+    if (!wasRunning || thermostat === undefined) return;
+    if (successor?.enabled === true && successor.thermostat?.output === thermostat.output) return;
+    // A deleted output has nothing to switch off, and `setOutput` would wait for it.
+    if (this.#components.devices.stateOf(thermostat.output).status !== "ok") return;
+    await setOutput(this.#components, name, { device: thermostat.output, value: "off" }).catch(
+      (error: unknown) => {
+        this.#components.logger.warn({ error, rule: name }, "Could not switch off a thermostat's output");
+      },
+    );
+  }
+
+  view(): Rule {
+    const { lastFiredAtMs } = this.record;
+    const lastFiredAt = lastFiredAtMs === undefined ? null : new Date(lastFiredAtMs).toISOString();
+    const { problem, ...status } = this.#status();
+    return viewOf(
+      { ...this.record, node: this.#components.nodes.self },
+      { ...status, problem: problem?.slice(0, 1_000) ?? null, lastFiredAt },
+    );
+  }
+
+  #status(): Omit<RuleStatus, "lastFiredAt"> {
+    const { spec, suspension } = this.record;
+    if (!spec.enabled) return { status: "disabled", problem: null, activity: null };
+    if (this.#running === undefined)
+      return { status: "suspended", problem: suspension ?? this.#refusal ?? null, activity: null };
+    const [mismatch] = deviceProblems(this.#components, spec, this.#components.nodes.self);
+    const problem = mismatch === undefined ? this.#running.problem() : `Edit the rule: ${mismatch.message}`;
+    return {
+      status: problem === undefined ? "active" : "failing",
+      problem: problem ?? null,
+      activity: this.#running.activity() ?? null,
+    };
+  }
+
+  #findRefusal(): string | undefined {
+    const { evidence, rights } = this.#components;
+    const { author, signature, spec } = this.record;
+    const advice = "Enable the rule to run it with your own rights";
+    const { signer } = evidence.recallIntent(signature);
+    if (signer === undefined) return `Its author, ${author}, has been disabled or deleted. ${advice}`;
+    const refusal = rightsOf(spec, rights)
+      .map((access) => signer.refusal(access))
+      .find((each) => each !== undefined);
+    return refusal === undefined ? undefined : `${refusal}. ${advice}`;
+  }
+
+  #create(): RunningRule {
+    const { now, save } = this.#components;
+    const { record } = this;
+    const onFired = (): void => {
+      record.lastFiredAtMs = Math.floor(now());
+      // A time of day must not fire a second time after a restart.
+      save(record.spec.when?.type === "time");
+    };
+    const { thermostat } = record.spec;
+    if (thermostat !== undefined)
+      return new Thermostat({ ...this.#components, onFired }, record.spec, thermostat);
+    return new TriggeredRule(
+      { ...this.#components, onFired, onRunaway: (reason) => this.#suspend(reason) },
+      record,
+    );
+  }
+
+  #suspend(reason: string): void {
+    const { events, logger, nodes, save } = this.#components;
+    const { name } = this.record.spec;
+    this.record.suspension = `Suspended because ${reason}. Enable it to resume`;
+    this.stop();
+    save(true);
+    logger.warn({ rule: name, reason }, "Suspended a rule");
+    events.emit("rules.rule.suspended", { node: nodes.self, data: { name, reason: reason.slice(0, 300) } });
+  }
+}

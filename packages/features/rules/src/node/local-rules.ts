@@ -1,0 +1,210 @@
+import type { Collection } from "@pi-controller/document";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
+import { checkRule } from "../check-rule.ts";
+import { outputsOf, type Rule, type RuleSpec, ruleSpecSchema } from "../contract/index.ts";
+import { findCycle } from "../cycles.ts";
+import type { Saved, Submission } from "../messages.ts";
+import type { RulesComponents } from "../ports.ts";
+import { type PublishedRule, publishedRules, rulesCollection } from "../published.ts";
+import { rightsOf } from "../rights.ts";
+import { digestOf } from "../signature.ts";
+import { LocalRule } from "./local-rule.ts";
+import type { RuleStorage, StoredRule } from "./rule-file.ts";
+
+export const MAX_RULES_PER_NODE = 500;
+/** The times at which rules fired are saved rarely, to spare the SD card. */
+const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
+
+/** The rules that this node runs. Every change is on the disk before it takes effect. */
+export class LocalRules implements Service {
+  readonly name = "rules";
+  readonly #components: RulesComponents;
+  readonly #storage: RuleStorage;
+  readonly #records: Collection<PublishedRule>;
+  readonly #rules = new Map<string, LocalRule>();
+  readonly #changes = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
+  readonly #saveTimer: SingleTimer;
+  #restartedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(components: RulesComponents, storage: RuleStorage) {
+    this.#components = components;
+    this.#storage = storage;
+    this.#records = components.documents.own.collection(rulesCollection);
+    this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
+  }
+
+  async start(): Promise<void> {
+    const { clock, trust } = this.#components;
+    const stored = await this.#storage.read();
+    if (stored.length > 0) this.#restartedMs = clock.monotonic();
+    for (const record of stored) this.#activate(record);
+    this.#subscriptions.add(
+      trust.observe(() => {
+        for (const rule of this.#rules.values()) rule.reconcile();
+      }),
+    );
+    for (const record of stored) await this.#publish(record);
+  }
+
+  /** Leaves the outputs alone: each device has its own setting for a restart. */
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    await this.#changes.drained();
+    for (const rule of this.#rules.values()) rule.stop();
+    if (this.#saveTimer.isSet) await this.#saveProgress();
+  }
+
+  list(): Rule[] {
+    return [...this.#rules.values()].map((rule) => rule.view());
+  }
+
+  find(name: string): Rule | null {
+    return this.#rules.get(name)?.view() ?? null;
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  get(name: string): Rule {
+    return this.#existing(name).view();
+  }
+
+  /** @throws MeshError ALREADY_EXISTS; as `replace` */
+  add(submission: Submission, call: CallContext): Promise<Saved> {
+    return this.#changes.run(async () => {
+      if (this.#rules.has(submission.name))
+        throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${submission.name}`);
+      return this.#commit(await this.#admit(submission, call));
+    });
+  }
+
+  /** @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE; as `checkRule` */
+  replace(submission: Submission, call: CallContext): Promise<Saved> {
+    return this.#changes.run(async () => {
+      this.#demandControl(submission.name, call);
+      return this.#commit(await this.#admit(submission, call));
+    });
+  }
+
+  disable(name: string, call: CallContext): Promise<Saved> {
+    return this.#changes.run(async () => {
+      const { suspension: _suspension, ...record } = this.#existing(name).record;
+      this.#demandControl(name, call);
+      return this.#commit({ ...record, spec: { ...record.spec, enabled: false }, ...this.#stamp() });
+    });
+  }
+
+  /** Also removes a rule that is only in the document. */
+  delete(name: string, call: CallContext): Promise<void> {
+    return this.#changes.run(async () => {
+      this.#demandControl(name, call);
+      const rule = this.#rules.get(name);
+      // The document goes first: if the file still has the rule after a crash, the next start publishes it again.
+      await this.#records.delete(name);
+      if (rule === undefined) return;
+      await this.#storage.write(this.#recordsExcept(name)).catch(async (error: unknown) => {
+        await this.#publish(rule.record);
+        throw error;
+      });
+      this.#rules.delete(name);
+      await rule.retire();
+    });
+  }
+
+  async #admit(
+    { jobGrants, name, signature, text }: Submission,
+    { requester }: CallContext,
+  ): Promise<StoredRule> {
+    const { evidence, nodes, rights } = this.#components;
+    const spec = parseInput(ruleSpecSchema, parseJson(text), "rule");
+    const signer = await evidence.verifyIntent(signature, digestOf(nodes.self, text), { isLasting: true });
+    if (spec.name !== name || signer.userName !== requester.userName)
+      throw new MeshError("PERMISSION_DENIED", "The signature is for another rule or another user");
+    for (const access of rightsOf(spec, rights)) demand(requester, access);
+    checkRule(this.#components, spec, nodes.self, this.#allSpecs());
+    const earlier = this.#rules.get(name)?.record;
+    if (earlier === undefined && this.#rules.size >= MAX_RULES_PER_NODE)
+      throw new MeshError("RESOURCE_EXHAUSTED", `A node can run at most ${MAX_RULES_PER_NODE} rules`);
+    return {
+      spec,
+      author: requester.userName,
+      signature,
+      jobGrants,
+      lastFiredAtMs: earlier?.lastFiredAtMs,
+      ...this.#stamp(),
+    };
+  }
+
+  /** Taking a rule away affects its outputs, so it needs the right to operate them. */
+  #demandControl(name: string, { requester }: CallContext): void {
+    const spec = this.#rules.get(name)?.record.spec;
+    for (const output of spec === undefined ? [] : outputsOf(spec))
+      demand(requester, this.#components.rights.operating(output));
+  }
+
+  async #commit(record: StoredRule): Promise<Saved> {
+    const { name } = record.spec;
+    await this.#storage.write([...this.#recordsExcept(name), record]);
+    await this.#rules.get(name)?.retire(record.spec);
+    const rule = this.#activate(record);
+    await this.#publish(record);
+    return { rule: rule.view(), revision: record.revision };
+  }
+
+  #activate(record: StoredRule): LocalRule {
+    const rule = new LocalRule(
+      {
+        ...this.#components,
+        restartedMs: this.#restartedMs,
+        findCycle: () => findCycle(record.spec, this.#allSpecs()),
+        save: (isUrgent) =>
+          isUrgent ? this.#saveTimer.set(0) : this.#saveTimer.ensure(SAVE_FIRINGS_AFTER_MS),
+      },
+      record,
+    );
+    this.#rules.set(record.spec.name, rule);
+    rule.reconcile();
+    return rule;
+  }
+
+  async #publish({ author, revision, spec, updatedAt }: StoredRule): Promise<void> {
+    await this.#records.put(spec.name, { author, revision, spec, updatedAt }).catch((error: unknown) => {
+      this.#components.logger.error(
+        { error, rule: spec.name },
+        "A rule runs, but is not listed until it can be published",
+      );
+    });
+  }
+
+  async #saveProgress(): Promise<void> {
+    this.#saveTimer.cancel();
+    await this.#changes
+      .run(() => this.#storage.write(this.#recordsExcept(undefined)))
+      .catch((error: unknown) =>
+        this.#components.logger.warn({ error }, "Could not save when rules last fired"),
+      );
+  }
+
+  #allSpecs(): RuleSpec[] {
+    const elsewhere = publishedRules(this.#components).filter(
+      ({ node }) => node !== this.#components.nodes.self,
+    );
+    return [...this.#recordsExcept(undefined), ...elsewhere].map(({ spec }) => spec);
+  }
+
+  #recordsExcept(name: string | undefined): StoredRule[] {
+    return [...this.#rules.values()].map(({ record }) => record).filter(({ spec }) => spec.name !== name);
+  }
+
+  #existing(name: string): LocalRule {
+    const rule = this.#rules.get(name);
+    if (rule === undefined) throw new MeshError("NOT_FOUND", `The node has no rule named ${name}`);
+    return rule;
+  }
+
+  #stamp(): Pick<StoredRule, "revision" | "updatedAt"> {
+    const { newId, now } = this.#components;
+    return { revision: newId(), updatedAt: new Date(now()).toISOString() };
+  }
+}

@@ -1,0 +1,47 @@
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { silentLogger } from "@pi-controller/runtime";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { ruleSpecSchema } from "../contract/index.ts";
+import { RuleFile, type StoredRule } from "./rule-file.ts";
+
+const rule: StoredRule = {
+  spec: ruleSpecSchema.parse({ name: "warm", thermostat: { sensor: "air", output: "heater", target: 20 } }),
+  author: "ada",
+  updatedAt: "2026-01-01T00:00:00.000Z",
+  revision: "1",
+  signature: "signed",
+  jobGrants: {},
+};
+
+let directory: string;
+let path: string;
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), "rules-"));
+  path = join(directory, "rules.json");
+});
+afterEach(() => rm(directory, { recursive: true }));
+
+it("exists only while there are rules", async () => {
+  await new RuleFile(path, silentLogger).write([rule]);
+  const file = new RuleFile(path, silentLogger);
+  expect(await file.read()).toEqual([rule]);
+  await file.write([]);
+  expect(await readdir(directory)).toEqual([]);
+});
+
+it("keeps the rules of a newer version without running them", async () => {
+  const newer = { ...rule, spec: { ...rule.spec, name: "newer", onlyIf: "sunset" } };
+  await writeFile(path, JSON.stringify({ rules: [newer, rule] }));
+  const file = new RuleFile(path, silentLogger);
+  expect(await file.read()).toEqual([rule]);
+  await file.write([]);
+  expect(JSON.parse(await readFile(path, "utf8"))).toEqual({ rules: [newer] });
+});
+
+it("sets a damaged file aside", async () => {
+  await writeFile(path, "[]");
+  expect(await new RuleFile(path, silentLogger).read()).toEqual([]);
+  expect(await readdir(directory)).toEqual([expect.stringMatching(/^rules\.json\.damaged-[0-9TZ-]+$/)]);
+});

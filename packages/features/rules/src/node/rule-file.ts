@@ -1,0 +1,69 @@
+import { readFile, rename, rm } from "node:fs/promises";
+import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
+import { MeshError, parseJson } from "@pi-controller/schema";
+import * as z from "zod";
+import { publishedRuleSchema } from "../published.ts";
+
+const storedRuleSchema = publishedRuleSchema.extend({
+  signature: z.string(),
+  jobGrants: z.record(z.string(), z.string()),
+  /** Why the loop guard has stopped it. */
+  suspension: z.string().optional(),
+  lastFiredAtMs: z.int().min(0).max(Date.UTC(9999, 0)).optional(),
+});
+export type StoredRule = z.infer<typeof storedRuleSchema>;
+
+const fileSchema = z.object({ rules: z.array(z.unknown()) });
+
+/** Where a node keeps its rules. */
+export interface RuleStorage {
+  read(): Promise<StoredRule[]>;
+  /** Replaces all rules, and resolves once they are on the disk. Calls must not overlap. */
+  write(rules: readonly StoredRule[]): Promise<void>;
+}
+
+/** One JSON file, which exists only while there are rules. */
+export class RuleFile implements RuleStorage {
+  readonly #path: string;
+  readonly #logger: Logger;
+  /** Rules that a newer version wrote. They do not run, but survive until that version is back. */
+  #unreadable: unknown[] = [];
+
+  constructor(path: string, logger: Logger) {
+    this.#path = path;
+    this.#logger = logger;
+  }
+
+  /** A damaged file is set aside. */
+  async read(): Promise<StoredRule[]> {
+    const text = await ifThere(readFile(this.#path, "utf8"));
+    if (text === undefined) return [];
+    const entries = fileSchema.safeParse(parseJson(text)).data?.rules;
+    if (entries === undefined) {
+      const aside = `${this.#path}.damaged-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
+      await rename(this.#path, aside);
+      this.#logger.error({ aside }, "The file with this node's rules is damaged. Save each rule again");
+      return [];
+    }
+    const rules = entries.map((entry) => storedRuleSchema.safeParse(entry).data);
+    this.#unreadable = entries.filter((_, index) => rules[index] === undefined);
+    if (this.#unreadable.length > 0)
+      this.#logger.warn(
+        { count: this.#unreadable.length },
+        "Some rules need a newer version, and do not run",
+      );
+    return rules.filter((rule) => rule !== undefined);
+  }
+
+  /** @throws MeshError UNAVAILABLE */
+  async write(rules: readonly StoredRule[]): Promise<void> {
+    const entries = [...this.#unreadable, ...rules];
+    try {
+      // An empty list is synced first, so that a power cut cannot bring the last rule back.
+      await writePrivateFile(this.#path, JSON.stringify({ rules: entries }));
+      if (entries.length === 0) await rm(this.#path);
+    } catch (error) {
+      throw new MeshError("UNAVAILABLE", "The node could not write its rules to the disk", { cause: error });
+    }
+  }
+}

@@ -1,0 +1,48 @@
+// What rules need from the peer and from other features. `peer/src/home-features.ts` connects them.
+import type { DeviceDirectory } from "@pi-controller/device-model";
+import type { MeshContext } from "@pi-controller/feature";
+import type { CallContext } from "@pi-controller/procedures";
+import type { NodeClock, Unsubscribe } from "@pi-controller/runtime";
+import type { Access, MeshEvent, NodeId } from "@pi-controller/schema";
+import type { ActionOf } from "./contract/index.ts";
+import type { manifest } from "./manifest.ts";
+
+type Context = MeshContext<typeof manifest>;
+
+export interface RulesContext
+  extends Pick<Context, "calls" | "clock" | "logger" | "newId" | "nodes" | "now"> {
+  readonly documents: {
+    readonly own: Pick<Context["documents"]["own"], "collection">;
+    node(node: NodeId): Pick<ReturnType<Context["documents"]["node"]>, "collection">;
+  };
+  readonly events: Pick<Context["events"], "emit">;
+  readonly evidence: Pick<Context["evidence"], "recallIntent" | "verifyIntent">;
+  readonly trust: { readonly clock: Pick<NodeClock, "status">; observe(listener: () => void): Unsubscribe };
+}
+
+export interface RulesPorts {
+  readonly devices: DeviceDirectory;
+  readonly alerts: {
+    send(alert: { severity: ActionOf<"alert">["severity"]; title: string; text: string }): Promise<void>;
+  };
+  readonly jobs: {
+    /** Signs the caller's consent that `node` may run a job. @throws MeshError if a rule cannot run that job */
+    grant(job: string, node: NodeId, call: CallContext): Promise<string>;
+    /** Resolves once the job is submitted. @throws MeshError UNAUTHENTICATED if the grant has lapsed */
+    run(job: string, grant: string): Promise<unknown>;
+  };
+  /** The events of all features. */
+  readonly eventLog: {
+    types(): readonly string[];
+    observe(listener: (event: MeshEvent) => void): Unsubscribe;
+  };
+  /** The rights that a user would need to do the same by hand. */
+  readonly rights: {
+    seeing(device: string): Access;
+    operating(device: string): Access;
+    readonly runningJobs: Access;
+    readonly sendingAlerts: Access;
+  };
+}
+
+export type RulesComponents = RulesContext & RulesPorts;

@@ -1,0 +1,31 @@
+import { type Implementation, implement } from "@pi-controller/procedures";
+import * as contract from "./contract/index.ts";
+import * as messages from "./messages.ts";
+import type { LocalRules } from "./node/local-rules.ts";
+import type { Registry } from "./registry.ts";
+
+/** Both arguments load their code on first use. */
+export function ruleProcedures(
+  registry: () => Promise<Registry>,
+  local: () => Promise<LocalRules>,
+): Implementation[] {
+  return [
+    implement(contract.listRules, async ({ device }, call) => ({
+      items: await (await registry()).list(device, call),
+    })),
+    implement(contract.getRule, async ({ name }, call) => (await registry()).get(name, call)),
+    implement(contract.createRule, async (spec, call) => (await registry()).create(spec, call)),
+    implement(contract.updateRule, async (spec, call) => (await registry()).update(spec, call)),
+    implement(contract.enableRule, async ({ name }, call) => (await registry()).enable(name, call)),
+    implement(contract.disableRule, async ({ name }, call) => (await registry()).disable(name, call)),
+    implement(contract.deleteRule, async ({ name }, call) => (await registry()).delete(name, call)),
+    implement(messages.listAtNode, async () => (await local()).list()),
+    implement(messages.getAtNode, async ({ name }) => (await local()).find(name)),
+    implement(messages.definitionAtNode, async ({ name }) => (await local()).get(name)),
+    implement(messages.addAtNode, async (submission, call) => (await local()).add(submission, call)),
+    implement(messages.replaceAtNode, async (submission, call) => (await local()).replace(submission, call)),
+    implement(messages.disableAtNode, async ({ name }, call) => (await local()).disable(name, call)),
+    implement(messages.releaseAtNode, async ({ name }, call) => (await local()).delete(name, call)),
+    implement(messages.deleteAtNode, async ({ name }, call) => (await local()).delete(name, call)),
+  ];
+}

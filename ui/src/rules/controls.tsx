@@ -1,0 +1,134 @@
+// The controls that the parts of the rule editor share.
+import type { DeviceInfo } from "@pi-controller/device-model";
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { FieldFrame, type FieldProperties, SelectField } from "../forms/fields.tsx";
+import { useNameOf, useNodes } from "../session/session-context.ts";
+import type { RuleDraft } from "./draft.ts";
+
+export interface EditorProperties {
+  readonly draft: RuleDraft;
+  readonly devices: readonly DeviceInfo[];
+  readonly onChange: (draft: RuleDraft) => void;
+}
+
+interface ChoiceProperties extends Pick<FieldProperties, "hint" | "label" | "name" | "value"> {
+  readonly onChange: (value: string) => void;
+}
+
+interface OptionsProperties extends ChoiceProperties {
+  /** The text of the empty choice. */
+  readonly none: string;
+  readonly options: readonly (readonly [value: string, label: string])[];
+}
+
+export function Part({ title, children }: { readonly title: string; readonly children: ComponentChildren }) {
+  return (
+    <fieldset class="rule-part">
+      <legend>{title}</legend>
+      <div class="stack">{children}</div>
+    </fieldset>
+  );
+}
+
+/** A select that also shows a value that is no longer among its options, such as a deleted device. */
+export function OptionField({ none, options, ...field }: OptionsProperties) {
+  const { value } = field;
+  const isListed = value === "" || options.some(([each]) => each === value);
+  return (
+    <SelectField
+      {...field}
+      choices={[["", none], ...(isListed ? [] : [[value, value] as const]), ...options]}
+    />
+  );
+}
+
+export function DeviceField({
+  devices,
+  ...field
+}: ChoiceProperties & { readonly devices: readonly DeviceInfo[] }) {
+  const options = devices
+    .map(
+      ({ displayName, name, room }) =>
+        [name, room === undefined ? displayName : `${displayName} (${room})`] as const,
+    )
+    .sort(([, one], [, other]) => one.localeCompare(other));
+  return (
+    <OptionField
+      {...field}
+      none={devices.length === 0 ? "No suitable device" : "Choose…"}
+      options={options}
+    />
+  );
+}
+
+/** Renders nothing for a device with only one channel. */
+export function ChannelField({
+  device,
+  ...field
+}: ChoiceProperties & { readonly device: DeviceInfo | undefined }) {
+  if (device === undefined || device.channels.length < 2) return null;
+  return (
+    <SelectField {...field} choices={device.channels.map(({ name }) => [name, name.replaceAll("_", " ")])} />
+  );
+}
+
+export function NodeField(field: Omit<OptionsProperties, "options">) {
+  const nameOf = useNameOf();
+  return <OptionField {...field} options={useNodes().map(({ id }) => [id, nameOf(id)])} />;
+}
+
+export function withUnit(label: string, unit: string | undefined): string {
+  return unit === undefined || unit === "" ? label : `${label} (${unit})`;
+}
+
+const UNITS = [
+  ["hours", 3_600],
+  ["minutes", 60],
+  ["seconds", 1],
+] as const;
+
+/** A duration in a unit of the user's choice. Its `value` is in seconds. */
+export function DurationField({ onChange, value, ...frame }: ChoiceProperties & { readonly label: string }) {
+  const [entry, setEntry] = useState(() => {
+    const seconds = Number(value);
+    const size = seconds > 0 ? (UNITS.find(([, each]) => seconds % each === 0)?.[1] ?? 1) : 60;
+    return { size, text: value === "" || Number.isNaN(seconds) ? value : String(seconds / size) };
+  });
+  const change = (text: string, size: number) => {
+    setEntry({ text, size });
+    const amount = Number(text.replace(",", "."));
+    onChange(
+      text.trim() === "" || Number.isNaN(amount)
+        ? text.trim()
+        : String(Math.round(amount * size * 1_000) / 1_000),
+    );
+  };
+  return (
+    <FieldFrame {...frame}>
+      {(attributes) => (
+        <span class="rule-duration">
+          <input
+            {...attributes}
+            type="text"
+            inputMode="decimal"
+            autoComplete="off"
+            value={entry.text}
+            onInput={(event) => change(event.currentTarget.value, entry.size)}
+          />
+          <select
+            aria-label={`Unit of “${frame.label}”`}
+            value={entry.size}
+            onChange={(event) => change(entry.text, Number(event.currentTarget.value))}
+          >
+            {UNITS.map(([unit, size]) => (
+              <option key={unit} value={size}>
+                {unit}
+              </option>
+            ))}
+          </select>
+        </span>
+      )}
+    </FieldFrame>
+  );
+}

@@ -1,0 +1,27 @@
+import type { DeviceInfo } from "@pi-controller/device-model";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { Section } from "../components/panel.tsx";
+import { useMay } from "../context.ts";
+import { draftFor, type RuleDraft } from "./draft.ts";
+import { RuleList } from "./rule-list.tsx";
+
+/** The rules that watch or set a device, for its page. Renders nothing for a user who may not list rules. */
+export function DeviceRules({ device }: { readonly device: DeviceInfo }) {
+  const may = useMay();
+  const [draft, setDraft] = useState<RuleDraft | null>(null);
+  if (!may("list", "rules")) return null;
+  return (
+    <Section
+      title="Rules"
+      lead="The rules that watch or set this device."
+      actions={
+        may("create", "rules") && (
+          <Button text="Add rule" icon="plus" onClick={() => setDraft(draftFor(device))} />
+        )
+      }
+    >
+      <RuleList device={device.name} draft={draft} onDraft={setDraft} empty="No rule uses this device." />
+    </Section>
+  );
+}

@@ -1,0 +1,16 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+
+const RulesPage = lazyPage(async () => (await import("./rules-page.tsx")).RulesPage);
+const RuleAttention = lazyPage(async () => (await import("./rule-attention.tsx")).RuleAttention, null);
+
+export const feature: UiFeature = {
+  page: {
+    title: "Rules",
+    group: "automation",
+    order: 10,
+    needs: { verb: "list", resource: "rules" },
+    routes: [{ path: "rules", render: () => <RulesPage /> }],
+  },
+  attention: [{ order: 30, when: ({ may }) => may("list", "rules"), component: RuleAttention }],
+};

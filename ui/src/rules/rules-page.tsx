@@ -1,0 +1,30 @@
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { useMay } from "../context.ts";
+import { newDraft, type RuleDraft } from "./draft.ts";
+import { RuleList } from "./rule-list.tsx";
+
+export function RulesPage() {
+  const may = useMay();
+  const [draft, setDraft] = useState<RuleDraft | null>(null);
+  return (
+    <>
+      <div class="title">
+        <h1>Rules</h1>
+        {may("create", "rules") && (
+          <div class="title-actions">
+            <Button text="Add rule" icon="plus" look="primary" onClick={() => setDraft(newDraft("change"))} />
+            <Button text="Add thermostat" icon="plus" onClick={() => setDraft(newDraft("thermostat"))} />
+          </div>
+        )}
+      </div>
+      <section class="panel" aria-label="All rules">
+        <RuleList
+          draft={draft}
+          onDraft={setDraft}
+          empty="No rules yet. A rule switches a device, runs a job or sends an alert when something happens, and keeps working when the network is down."
+        />
+      </section>
+    </>
+  );
+}

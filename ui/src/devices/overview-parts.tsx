@@ -33,7 +33,7 @@ export function DeviceAttention() {
   const store = useDeviceStore();
   const devices = store.devices.value ?? [];
   const failed = devices.filter(({ name }) => store.stateOf(name).status === "failed");
-  const link = (name: string) => ({ href: devicePath(name), text: "Open device" });
+  const link = (name: string) => ({ href: devicePath(name), text: "Open" });
   return (
     <>
       {failed.length > MAX_SINGLE_ITEMS ? (

@@ -1,4 +1,5 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
+import { isOutput } from "@pi-controller/devices/contract";
 import { kindNames } from "./texts.ts";
 
 export interface Room<Device> {
@@ -10,9 +11,13 @@ export interface Room<Device> {
 /** Sorts `Lamp 2` before `Lamp 10`. */
 const { compare } = new Intl.Collator("en", { numeric: true });
 
-/** Groups devices by room, both in alphabetical order. Devices without a room come last. */
+/** Groups devices by room, in alphabetical order but with outputs first. Devices without a room come last. */
 export function byRoom<Device extends DeviceInfo>(devices: readonly Device[]): readonly Room<Device>[] {
-  const sorted = devices.toSorted((one, other) => compare(one.displayName, other.displayName));
+  const sorted = devices.toSorted(
+    (one, other) =>
+      Number(isOutput(other.kind)) - Number(isOutput(one.kind)) ||
+      compare(one.displayName, other.displayName),
+  );
   return [...Map.groupBy(sorted, ({ room }) => room)]
     .map(([name, inRoom]) => ({ name, devices: inRoom }))
     .sort((one, other) => compareRooms(one.name, other.name));

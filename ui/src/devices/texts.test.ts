@@ -30,6 +30,12 @@ describe("summaryOf", () => {
   });
 });
 
+it("tells a servo that is not driven from one that is out of reach", () => {
+  const servo = device("vent", { kind: "servo" });
+  expect(summaryOf(servo, { status: "ok", values: {} }).look).toBe("idle");
+  expect(summaryOf(servo, { status: "unknown", values: {} }).look).toBe("unknown");
+});
+
 describe("rooms", () => {
   const devices = [
     thermometer,

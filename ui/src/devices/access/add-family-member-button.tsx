@@ -1,13 +1,8 @@
 import { createPortal } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
-import { lazyPage } from "../../components/pages.tsx";
 import { useMayWithAuthority } from "../../context.ts";
-
-const FamilyMemberDialog = lazyPage(
-  async () => (await import("./family-member-dialog.tsx")).FamilyMemberDialog,
-  null,
-);
+import { FamilyMemberDialog } from "./family-member-dialog.tsx";
 
 /** Renders nothing for a user who may not create both a role and a user. */
 export function AddFamilyMemberButton({ onDone }: { readonly onDone?: () => void }) {

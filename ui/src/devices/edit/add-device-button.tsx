@@ -2,10 +2,8 @@ import type { NodeId } from "@pi-controller/schema";
 import { createPortal } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
-import { lazyPage } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
-
-const DeviceDialog = lazyPage(async () => (await import("./device-dialog.tsx")).DeviceDialog, null);
+import { DeviceDialog } from "./device-dialog.tsx";
 
 interface Properties {
   /** The node that the dialog starts with. */

@@ -1,4 +1,4 @@
-import { type Chip, type FoundSensor, scanSensors } from "@pi-controller/sensors/contract";
+import { type FoundSensor, scanSensors } from "@pi-controller/sensors/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { Problem } from "../../components/loaded-content.tsx";
@@ -7,7 +7,6 @@ import { onChip, type Values } from "./draft.ts";
 
 interface Properties {
   readonly node: string;
-  readonly chips: readonly Chip[];
   /** The pin on which a repeated scan starts a 1-Wire bus. The first scan changes nothing on the node. */
   readonly oneWireGpio: number | undefined;
   readonly values: Values;
@@ -15,7 +14,7 @@ interface Properties {
 }
 
 /** Scans the node, and offers the unused sensors that it finds. */
-export function FoundSensors({ node, chips, oneWireGpio, values, onChange }: Properties) {
+export function FoundSensors({ node, oneWireGpio, values, onChange }: Properties) {
   const [request, setRequest] = useState<{ readonly oneWireGpio?: number }>({});
   const [answered, setAnswered] = useState<object | null>(null);
   const scan = useLoaded(
@@ -27,7 +26,6 @@ export function FoundSensors({ node, chips, oneWireGpio, values, onChange }: Pro
   );
   const busy = answered !== request;
   const unused = scan.value?.items.filter(({ inUse }) => !inUse) ?? [];
-  const titleOf = (id: string) => chips.find((chip) => chip.id === id)?.title ?? id;
   return (
     <fieldset class="rows found-sensors">
       <legend>Found on this node</legend>
@@ -35,7 +33,7 @@ export function FoundSensors({ node, chips, oneWireGpio, values, onChange }: Pro
         {unused.map((found) => (
           <Button
             key={found.location}
-            text={`${found.chips.map(titleOf).join(" or ") || "Unknown chip"} · ${found.location}`}
+            text={`${found.chips.join(" / ").toUpperCase() || "Unknown chip"} · ${found.location}`}
             aria-pressed={isChosen(found, values)}
             disabled={found.source === undefined}
             onClick={() => found.source && onChange(onChip(found.source))}

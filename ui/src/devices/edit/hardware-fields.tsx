@@ -34,14 +34,7 @@ export function HardwareFields({ draft }: Properties) {
       )}
       <Problem text={problem ?? pins?.problem} />
       {chip !== undefined && mayScan && (
-        <FoundSensors
-          key={node}
-          node={node}
-          chips={chips}
-          oneWireGpio={oneWireGpio}
-          values={values}
-          onChange={change}
-        />
+        <FoundSensors key={node} node={node} oneWireGpio={oneWireGpio} values={values} onChange={change} />
       )}
       {chip !== undefined && (
         <SensorFields chips={chips} chip={chip} pins={pins} values={values} onChange={change} />

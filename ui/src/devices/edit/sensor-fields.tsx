@@ -15,6 +15,11 @@ interface Properties {
 
 /** A sensor's chip, and the settings of that chip other than its pin. */
 export function SensorFields({ chips, chip, pins, values, onChange }: Properties) {
+  const chooseChip = (id: string): void => {
+    // A scan cannot tell chips with the same address apart, so correcting its guess keeps the address.
+    const fits = chips.find((each) => each.id === id)?.addresses.includes(Number(values.address));
+    onChange({ ...onChip({ chip: id }), ...(fits && { bus: values.bus, address: values.address }) });
+  };
   return (
     <>
       <SelectField
@@ -23,7 +28,7 @@ export function SensorFields({ chips, chip, pins, values, onChange }: Properties
         hint={`${chip.summary}.`}
         value={chip.id}
         choices={chips.map(({ id, title }) => [id, title])}
-        onChange={(id) => onChange(onChip({ chip: id }))}
+        onChange={chooseChip}
       />
       <OptionFields options={chipOptions(chip, pins)} values={values} onChange={onChange} />
     </>

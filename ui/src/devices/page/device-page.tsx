@@ -1,9 +1,10 @@
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
-import { BackLink, lazyPage } from "../../components/pages.tsx";
+import { BackLink } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
 import { HistoryChart } from "../../history/history-chart.tsx";
 import { useNameOf } from "../../session/session-context.ts";
+import { DeviceDialog } from "../edit/device-dialog.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";
 import { DEVICES_PATH } from "../paths.ts";
@@ -13,8 +14,6 @@ import { DeleteDialog } from "./delete-dialog.tsx";
 import { SettingsPanel, WiringPanel } from "./setup-panels.tsx";
 import { StatePanel } from "./state-panel.tsx";
 import "./page.css";
-
-const DeviceDialog = lazyPage(async () => (await import("../edit/device-dialog.tsx")).DeviceDialog, null);
 
 export function DevicePage({ name }: { readonly name: string }) {
   return (

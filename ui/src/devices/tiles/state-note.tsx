@@ -20,5 +20,7 @@ export function StateNote({ state }: { readonly state: DeviceState }) {
 
 function Countdown({ until }: { readonly until: string }) {
   const now = usePeerNow();
-  return now === null ? null : <>off in {formatCountdown(Date.parse(until) - now)}</>;
+  return now === null ? null : (
+    <time dateTime={until}>off in {formatCountdown(Date.parse(until) - now)}</time>
+  );
 }

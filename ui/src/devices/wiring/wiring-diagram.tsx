@@ -31,8 +31,8 @@ export function WiringDiagram({ header, connection, choosable = [], onChoose }: 
         role="img"
         aria-label={`Wiring: ${description.join(", ") || "no pin chosen"}`}
       >
-        <text class="wiring-note" x={WIDTH / 2} y={11} text-anchor="middle">
-          Pin 1 is square, at the SD card’s end
+        <text class="wiring-note" x={WIDTH / 2} y={8} text-anchor="middle">
+          On most Pis, pin 1 is at the SD card’s end
         </text>
         <rect
           class="wiring-board"

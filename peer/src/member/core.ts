@@ -87,6 +87,8 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each e
   readonly registration: Service;
   /** Passes an alarm of the hardware monitor to the features, and publishes it as an event. */
   readonly onHardwareEvent: HardwareMonitorComponents["emit"];
+  /** Publishes a sample of this machine's metrics, and passes it to the features. */
+  readonly onMetricsSample: HardwareMonitorComponents["publish"];
   /** See `Feature.alarmsBefore`. */
   readonly alarmsBefore: Required<Feature>["alarmsBefore"];
   /** Tells the features that the coming stop is part of a restart. */
@@ -170,6 +172,10 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
       // Features first, so that outputs stop even if the event cannot be published.
       for (const feature of features) feature.onHardwareEvent?.(type);
       events.emit(type, { node: self, data });
+    },
+    onMetricsSample(sample) {
+      metrics.record(sample);
+      for (const feature of features) feature.onMetricsSample?.(sample);
     },
     alarmsBefore: async () =>
       (await Promise.all(features.map(async ({ alarmsBefore }) => alarmsBefore?.() ?? []))).flat(),

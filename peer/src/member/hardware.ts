@@ -64,7 +64,7 @@ export interface MonitorComponents {
   readonly component: Component;
   readonly machine: Machine;
   /** Called only after the member is assembled. */
-  readonly core: () => Pick<MemberCore, "alarmsBefore" | "events" | "metrics" | "onHardwareEvent">;
+  readonly core: () => Pick<MemberCore, "alarmsBefore" | "events" | "onHardwareEvent" | "onMetricsSample">;
 }
 
 export interface Monitors {
@@ -78,7 +78,7 @@ export function createMonitors({ component, core, machine }: MonitorComponents, 
     {
       ...component("hardware"),
       machine,
-      publish: (sample) => core().metrics.record(sample),
+      publish: (sample) => core().onMetricsSample(sample),
       emit: (type, data) => core().onHardwareEvent(type, data),
     },
     { intervalMs: () => MEASURE_INTERVAL_MS, alarmsBefore: () => core().alarmsBefore() },

@@ -31,6 +31,8 @@ export const JOBS = "jobs";
 export const DEVICES = "devices.json";
 /** The totals of this node's counters, and the states that its outputs return to after a restart. */
 export const DEVICE_STATES = "device-states.json";
+/** The history of this node's devices and metrics. */
+export const HISTORY = "history";
 /** Large files, each under its hash. */
 export const FILES = "files";
 /** What remains to be applied from the backup that this node was restored from. */
@@ -75,6 +77,7 @@ export const KEPT = [
   LEAF,
   TPM_KEY,
   GPIO_LEASES,
+  HISTORY,
   LOCK_VOTER,
   IDENTITY_CONTEST,
   FILES,

@@ -1,3 +1,4 @@
+import { networkRate } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { sampleOf } from "../testing/samples.ts";
 import { mergeSamples, metricsSeries, rangeText } from "./series.ts";

@@ -20,7 +20,16 @@ import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { NodeUseCases } from "@pi-controller/roster";
 import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
-import type { Access, Board, EventsOf, Health, Manifest, NodeId, SettingsOf } from "@pi-controller/schema";
+import type {
+  Access,
+  Board,
+  EventsOf,
+  Health,
+  Manifest,
+  MetricsSample,
+  NodeId,
+  SettingsOf,
+} from "@pi-controller/schema";
 import type { EventBus } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
@@ -56,6 +65,8 @@ export interface Feature {
 
   /** Called when a hardware alarm begins or ends, before the event is published. */
   readonly onHardwareEvent?: (type: HardwareEventType) => void;
+  /** Called with each sample of this machine's metrics. */
+  readonly onMetricsSample?: (sample: MetricsSample) => void;
   /** The alarms that it still acts on from before the restart. The monitor reports when they end. */
   readonly alarmsBefore?: () => Promise<readonly ("hot" | "lowVoltage")[]>;
   /** Verifies a caller from another node that is not a user. @returns undefined for evidence of another kind */

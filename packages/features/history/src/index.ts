@@ -1,1 +1,1 @@
-export {};
+export { type HistoryOptions, type HistoryPorts, historyFeature } from "./feature.ts";

@@ -1,0 +1,147 @@
+// Collects the daily values of all nodes for a backup, and compares them with a backup.
+import type { MeshContext } from "@pi-controller/feature";
+import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { whileAlive } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import * as z from "zod";
+import { keyOf } from "../bucket.ts";
+import type { HandlerComponents } from "../handlers.ts";
+import { decodeDays, isKept, keptDays, saveDays } from "./days.ts";
+import { DAYS_METHOD, restoreDays, type SavedHistory, type SavedSeries, savedSeriesSchema } from "./saved.ts";
+
+export interface MeshDaysComponents
+  extends HandlerComponents,
+    Pick<MeshContext, "logger" | "membership" | "network"> {}
+
+/** A quarter of the largest backup. It holds the full history of 700 channels. */
+const MAX_CHARACTERS = 6 * 1024 ** 2;
+/** A node with hundreds of devices reads over 100 MB from its card. */
+const TIMEOUT_MS = 20_000;
+
+/** Keeps the series that fit into a backup, devices first. */
+export function withinBudget<Series extends SavedSeries>(
+  all: readonly Series[],
+  budget: number = MAX_CHARACTERS,
+): Series[] {
+  let left = budget;
+  return all
+    .toSorted((one, other) => Number(one.device === undefined) - Number(other.device === undefined))
+    .filter((series) => {
+      left -= JSON.stringify(series).length;
+      return left >= 0;
+    });
+}
+
+export async function answerDays({ history, logger, now }: MeshDaysComponents): Promise<Uint8Array> {
+  return encodeJson(limited(await saveDays(history, now()), logger));
+}
+
+/** A node that does not answer is left out: it must not prevent a backup of everything else. */
+export async function collectDays(components: MeshDaysComponents): Promise<SavedHistory | undefined> {
+  const { logger, nodes } = components;
+  const byNode = await daysOfNodes(components, nodes.all());
+  const all = [...byNode].flatMap(([node, series]) =>
+    series.map((each) => ({ ...each, node, nodeName: nodes.nameOf(node) })),
+  );
+  return all.length === 0 ? undefined : limited(all, logger);
+}
+
+export async function compareDays(
+  components: MeshDaysComponents,
+  saved: SavedHistory,
+  { calls, context }: PartRestoreRequest,
+): Promise<PartComparison> {
+  const { nodes, now } = components;
+  const entries = saved.map((series) => ({
+    series,
+    name: series.device ?? `node/${series.nodeName}`,
+    node: targetOf(components, series),
+  }));
+  const current = await daysOfNodes(components, [...new Set(entries.flatMap(({ node }) => node ?? []))]);
+  const differences = entries.flatMap(
+    ({ name, node, series: { channels, device, nodeName } }): Difference[] => {
+      const change = "Restore its daily values";
+      if (node === undefined) return [{ name, change, problem: `${nodeName} is no longer in the mesh` }];
+      const there = current.get(node);
+      if (there === undefined) return [{ name, change, problem: `${nodes.nameOf(node)} does not answer` }];
+      const present = there.find((each) => each.device === device)?.channels ?? [];
+      const count = countMissing(channels, present, now());
+      if (count === 0) return [];
+      const apply = () => calls.call(restoreDays, { node, device, channels }, context);
+      return [
+        { name, change: `Restore ${count} ${count === 1 ? "day" : "days"} on ${nodes.nameOf(node)}`, apply },
+      ];
+    },
+  );
+  return { names: [...new Set(entries.map(({ name }) => name))], differences };
+}
+
+/** The device's present node, or else the node that measured it. One that was set up again has a new id, but its old name. */
+function targetOf({ devices, nodes }: MeshDaysComponents, { device, node, nodeName }: SavedHistory[number]) {
+  const present = device === undefined ? undefined : devices.get(device)?.node;
+  const members = nodes.all();
+  return (
+    [present, node].find((each) => each !== undefined && members.includes(each)) ??
+    members.find((each) => nodes.nameOf(each) === nodeName)
+  );
+}
+
+function countMissing(
+  saved: SavedSeries["channels"],
+  present: SavedSeries["channels"],
+  nowMs: number,
+): number {
+  const key = (channel: SavedSeries["channels"][number]) => keyOf({ ...channel, series: "" });
+  const measured = new Map(present.map((channel) => [key(channel), decodeDays(channel)]));
+  const span = keptDays(nowMs);
+  const missing = saved.flatMap((channel) =>
+    [...decodeDays(channel).keys()].filter(
+      (day) => isKept(day, span) && !measured.get(key(channel))?.has(day),
+    ),
+  );
+  return new Set(missing).size;
+}
+
+async function daysOfNodes(
+  components: MeshDaysComponents,
+  wanted: readonly NodeId[],
+): Promise<Map<NodeId, SavedSeries[]>> {
+  const { logger, nodes } = components;
+  const answers = await Promise.all(
+    wanted.map(async (node) => {
+      try {
+        return [[node, await daysOf(components, node)] as const];
+      } catch (error) {
+        logger.info({ node: nodes.nameOf(node), error }, "Cannot read the history of a node");
+        return [];
+      }
+    }),
+  );
+  return new Map(answers.flat());
+}
+
+async function daysOf(
+  { history, membership, network, now }: MeshDaysComponents,
+  node: NodeId,
+): Promise<SavedSeries[]> {
+  if (node === network.self) return saveDays(history, now());
+  const answer = await whileAlive(membership, node, (signal) =>
+    network.request(node, DAYS_METHOD, encodeJson({}), { timeoutMs: TIMEOUT_MS, signal }),
+  );
+  return z.array(savedSeriesSchema).parse(decodeJson(answer));
+}
+
+function limited<Series extends SavedSeries>(
+  all: readonly Series[],
+  logger: MeshDaysComponents["logger"],
+): Series[] {
+  const kept = withinBudget(all);
+  if (kept.length < all.length) {
+    logger.warn(
+      { leftOut: all.length - kept.length },
+      "The history of some nodes or devices does not fit into the backup",
+    );
+  }
+  return kept;
+}

@@ -1,0 +1,40 @@
+import { deviceNameSchema } from "@pi-controller/device-model";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
+
+/** A request between peers for a node's daily values. */
+export const DAYS_METHOD = "history.days";
+
+/** 400 days of 16 bytes, in Base64. */
+const MAX_DAYS_CHARACTERS = 8_536;
+
+export const savedChannelSchema = channelInfoSchema.extend({
+  /** UTC days since 1970. */
+  firstDay: z.int().nonnegative(),
+  /** Base64 of one bucket for each day, as the history file stores them. */
+  days: z.base64().max(MAX_DAYS_CHARACTERS),
+});
+export type SavedChannel = z.infer<typeof savedChannelSchema>;
+
+export const savedSeriesSchema = z.object({
+  /** Left out for the node's own metrics. */
+  device: deviceNameSchema.optional(),
+  channels: z.array(savedChannelSchema).max(MAX_CHANNELS),
+});
+export type SavedSeries = z.infer<typeof savedSeriesSchema>;
+
+export const savedHistorySchema = z.array(
+  savedSeriesSchema.extend({ node: nodeIdSchema, nodeName: z.string() }),
+);
+export type SavedHistory = z.infer<typeof savedHistorySchema>;
+
+export const restoreDays = procedure({
+  name: "history.restore",
+  summary: "Fill the days that a history lacks from a backup",
+  input: z.strictObject({ node: nodeIdSchema, ...savedSeriesSchema.shape }),
+  output: z.null(),
+  right: { verb: "update", resource: "backups" },
+  at: (input) => input.node,
+});

@@ -1,0 +1,79 @@
+import type { ChannelInfo } from "./contract/index.ts";
+
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 60 * MINUTE_MS;
+export const DAY_MS = 24 * HOUR_MS;
+
+/** What one channel measured in one interval. */
+export interface Bucket {
+  readonly min: number;
+  /** The time-weighted mean, or the increase of a total. */
+  readonly value: number;
+  readonly max: number;
+  /** How much of the interval was measured. Always above zero. */
+  readonly seconds: number;
+}
+
+/** Keyed by the number of the interval since 1970. An interval without a measurement has no entry. */
+export type Buckets = Map<number, Bucket>;
+
+/** The `series` of the node's own metrics. No device can have this name. */
+export const NODE_SERIES = "@node";
+
+/** A channel of a device, or of the node. */
+export interface Column extends ChannelInfo {
+  /** The device's name, or `NODE_SERIES`. */
+  readonly series: string;
+}
+
+/** Values of another type or unit cannot be combined, so changing either starts a new column. */
+export function keyOf({ series, name, type, unit }: Column): string {
+  return `${series} ${name} ${type} ${unit}`;
+}
+
+export interface MinuteRecord {
+  readonly column: Column;
+  /** Minutes since 1970. */
+  readonly minute: number;
+  readonly bucket: Bucket;
+}
+
+export function merge(type: Column["type"], one: Bucket | undefined, other: Bucket): Bucket {
+  if (one === undefined) return other;
+  const seconds = one.seconds + other.seconds;
+  return {
+    min: Math.min(one.min, other.min),
+    value:
+      type === "total"
+        ? one.value + other.value
+        : one.value + (other.value - one.value) * (other.seconds / seconds),
+    max: Math.max(one.max, other.max),
+    seconds,
+  };
+}
+
+/** Merges every `factor` intervals into one. The result's interval 0 starts at `origin`. */
+export function downsample(type: Column["type"], buckets: Buckets, factor: number, origin = 0): Buckets {
+  const merged: Buckets = new Map();
+  for (const [interval, bucket] of buckets) {
+    const index = Math.floor((interval - origin) / factor);
+    merged.set(index, merge(type, merged.get(index), bucket));
+  }
+  return merged;
+}
+
+/** The numbers that a bucket is stored as. */
+export const BUCKET_FLOATS = 4;
+
+/** @returns undefined for a cell that is empty or holds no valid bucket */
+export function readBucket(cells: Float32Array, index: number): Bucket | undefined {
+  const at = index * BUCKET_FLOATS;
+  const seconds = cells[at + 3] ?? 0;
+  if (!(seconds > 0)) return undefined;
+  const bucket = { min: cells[at] ?? 0, value: cells[at + 1] ?? 0, max: cells[at + 2] ?? 0, seconds };
+  return Number.isFinite(bucket.min + bucket.value + bucket.max + seconds) ? bucket : undefined;
+}
+
+export function writeBucket(cells: Float32Array, index: number, { min, value, max, seconds }: Bucket): void {
+  cells.set([min, value, max, seconds], index * BUCKET_FLOATS);
+}

@@ -1,0 +1,59 @@
+import { text } from "node:stream/consumers";
+import { describe, expect, it } from "vitest";
+import { DAY_MS } from "./bucket.ts";
+import type { History, Period } from "./contract/index.ts";
+import { csvOf, exportCsv, textCell } from "./csv.ts";
+import { seedHours } from "./testing/seed.ts";
+import { COUNT, LEVEL, START_MS, TestNode } from "./testing/test-node.ts";
+
+describe("textCell", () => {
+  it.each(["=1+1", "+1", "-1", "@sum", "\t=1", "1e5", "007", "1-2", "mar-1", "true"])(
+    "marks %j as text",
+    (name) => {
+      expect(textCell(name)).toBe(`"'${name}"`);
+    },
+  );
+
+  it("only quotes other text", () => {
+    expect(["marker-1", 'level (",=1)'].map(textCell)).toEqual(['"marker-1"', '"level ("",=1)"']);
+  });
+});
+
+describe("CSV files", () => {
+  it("have a row for each step with values, and empty cells for gaps", () => {
+    const part: History = {
+      node: "node-a",
+      since: "1970-01-02T00:00:00.000Z",
+      until: "1970-01-02T00:03:00.000Z",
+      stepSeconds: 60,
+      channels: [
+        { ...LEVEL, type: "gauge", min: [-1, null, null], mean: [0, null, null], max: [2.5, null, null] },
+        { ...COUNT, type: "total", increase: [4, null, 0] },
+      ],
+    };
+    expect(csvOf({ kind: "device", name: "1e5" }, [part]).split("\r\n")).toEqual([
+      '\uFEFF"time","device","level min (%)","level mean (%)","level max (%)","count increase (l)"',
+      `1970-01-02T00:00:00Z,"'1e5",-1,0,2.5,4`,
+      `1970-01-02T00:02:00Z,"'1e5",,,,0`,
+      "",
+    ]);
+  });
+
+  it("hold every hour of a year once, although that takes several requests", async () => {
+    const node = new TestNode();
+    await seedHours(node.path, {
+      columns: [{ ...COUNT, series: "meter" }],
+      fromMs: START_MS - 365 * DAY_MS,
+      toMs: START_MS,
+      valueAt: (hour) => ({ min: 0, value: hour, max: 0 }),
+    });
+    await node.start();
+    const read = async (period: Period) => ({ node: "a", ...(await node.query("meter", period)) }) as History;
+    const file = await exportCsv({ kind: "device", name: "meter", read }, { range: "year" }, START_MS);
+    const rows = (await text(file.content)).trim().split("\r\n").slice(1);
+    const firstHour = (START_MS / DAY_MS - 365) * 24;
+    expect(rows.map((row) => Number(row.split(",")[2]))).toEqual(
+      Array.from({ length: 8_760 }, (_, hour) => firstHour + hour),
+    );
+  });
+});

@@ -1,0 +1,66 @@
+import { fieldError } from "@pi-controller/schema";
+import { DAY_MS, HOUR_MS } from "./bucket.ts";
+import {
+  MAX_POINTS,
+  type Period,
+  RANGE_SECONDS,
+  STEP_SECONDS,
+  type Step,
+  stepSchema,
+} from "./contract/index.ts";
+
+export const MINUTES_KEPT_MS = 2 * DAY_MS;
+export const DAYS_KEPT = 400;
+/** About as many as a chart has room for. */
+const CHART_POINTS = 750;
+
+/** Whole steps, in Unix time in ms. */
+export interface Steps {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly step: Step;
+}
+
+export const stepMsOf = (step: Step): number => STEP_SECONDS[step] * 1_000;
+
+/**
+ * Widens a period to whole steps, and cuts it to the time that is kept. The default step is the finest that gives at most
+ * `wantedPoints` points and reaches back far enough.
+ *
+ * @throws MeshError INVALID_ARGUMENT
+ */
+export function stepsOf(period: Period, nowMs: number, wantedPoints: number = CHART_POINTS): Steps {
+  const { range, since, until, utcOffset = 0 } = period;
+  if (since !== undefined && range !== undefined)
+    throw invalid("range", "must be left out when since is given");
+  const endMs = until === undefined ? nowMs : Date.parse(until);
+  const startMs = since === undefined ? endMs - RANGE_SECONDS[range ?? "day"] * 1_000 : Date.parse(since);
+  if (startMs >= endMs) throw invalid("since", `must be before ${until === undefined ? "now" : "until"}`);
+  const clamp = (ms: number) => Math.min(Math.max(ms, nowMs - DAYS_KEPT * DAY_MS), nowMs);
+  const [firstMs, lastMs] = [clamp(startMs), clamp(endMs)];
+  // The hour to spare lets "2 days ago", by the caller's clock, still get minutes.
+  const hasMinutes = firstMs >= nowMs - MINUTES_KEPT_MS - HOUR_MS;
+  const suits = (each: Step) =>
+    (hasMinutes || stepMsOf(each) >= HOUR_MS) && (lastMs - firstMs) / stepMsOf(each) <= wantedPoints;
+  const step = period.step ?? stepSchema.options.find(suits) ?? "1d";
+  if (!hasMinutes && stepMsOf(step) < HOUR_MS) {
+    throw invalid("step", "must be 1h or longer for a period that starts more than two days ago");
+  }
+  const align = (round: (steps: number) => number, ms: number) =>
+    round((ms + utcOffset * HOUR_MS) / stepMsOf(step)) * stepMsOf(step) - utcOffset * HOUR_MS;
+  return { fromMs: align(Math.floor, firstMs), toMs: align(Math.ceil, lastMs), step };
+}
+
+/** @throws MeshError INVALID_ARGUMENT if there are more steps than one response may have */
+export function countOf({ fromMs, toMs, step }: Steps): number {
+  const count = (toMs - fromMs) / stepMsOf(step);
+  if (count <= MAX_POINTS) return count;
+  throw invalid(
+    "step",
+    `must give at most ${MAX_POINTS} points, not ${count}; the CSV export has no such limit`,
+  );
+}
+
+function invalid(field: string, message: string) {
+  return fieldError(`Invalid period: ${field}`, field, message);
+}

@@ -1,0 +1,58 @@
+import { type Bucket, type Buckets, type Column, downsample, HOUR_MS, keyOf } from "./bucket.ts";
+import { type ChannelHistory, type History, MAX_CHANNELS, type Period } from "./contract/index.ts";
+import type { LocalHistory } from "./local-history.ts";
+import { countOf, stepMsOf, stepsOf } from "./period.ts";
+import { HOURS, MINUTES } from "./store/layout.ts";
+
+/** A mean is more precise than the values that it comes from, and a short pulse is a tiny share of a day. */
+const EXTRA_DECIMALS = { gauge: 2, total: 2, binary: 6 } as const;
+
+/**
+ * Reads a series from this node: its current channels, and former ones that have values in the period.
+ *
+ * @returns undefined if this node has no such series
+ * @throws MeshError INVALID_ARGUMENT; UNAVAILABLE
+ */
+export async function queryHistory(
+  history: LocalHistory,
+  series: string,
+  period: Period,
+  nowMs: number,
+): Promise<Omit<History, "node"> | undefined> {
+  const steps = stepsOf(period, nowMs);
+  const count = countOf(steps);
+  const columns = (await history.columns()).filter((column) => column.series === series);
+  if (columns.length === 0) return undefined;
+  const { fromMs, toMs } = steps;
+  const stepMs = stepMsOf(steps.step);
+  const tier = stepMs < HOUR_MS ? MINUTES : HOURS;
+  const points = await history.read(columns, { tier, fromMs, toMs }, ({ type }, buckets) =>
+    downsample(type, buckets, stepMs / tier.intervalMs, fromMs / tier.intervalMs),
+  );
+  const current = new Set(history.recorder.columns().map(keyOf));
+  const channels = columns.flatMap((column) => {
+    const buckets: Buckets = points.get(column) ?? new Map();
+    return buckets.size > 0 || current.has(keyOf(column)) ? [channelOf(column, buckets, count)] : [];
+  });
+  const problem = history.problem();
+  return {
+    since: new Date(fromMs).toISOString(),
+    until: new Date(toMs).toISOString(),
+    stepSeconds: stepMs / 1_000,
+    channels: channels.slice(0, MAX_CHANNELS),
+    ...(problem === undefined ? {} : { problem }),
+  };
+}
+
+function channelOf({ name, type, unit, decimals }: Column, buckets: Buckets, count: number): ChannelHistory {
+  const scale = 10 ** (decimals + EXTRA_DECIMALS[type]);
+  const values = (field: keyof Bucket) =>
+    Array.from({ length: count }, (_, index) => {
+      const value = buckets.get(index)?.[field];
+      // Digits beyond the seventh are noise from the 32-bit floats.
+      return value === undefined ? null : Number((Math.round(value * scale) / scale).toPrecision(7));
+    });
+  return type === "total"
+    ? { name, type, unit, decimals, increase: values("value") }
+    : { name, type, unit, decimals, min: values("min"), mean: values("value"), max: values("max") };
+}

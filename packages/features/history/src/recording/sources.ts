@@ -1,0 +1,82 @@
+// What is recorded: this node's devices, and its metrics.
+import type { DeviceDirectory, DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import { type MetricsSample, memoryPercent, type NodeId, networkRate } from "@pi-controller/schema";
+import { NODE_SERIES } from "../bucket.ts";
+import type { ChannelInfo } from "../contract/index.ts";
+import type { Recorder } from "./recorder.ts";
+
+type Sink = Pick<Recorder, "add" | "define">;
+export type Devices = Pick<DeviceDirectory, "get" | "list" | "observe" | "stateOf" | "watchLocal">;
+
+/** A reading counts for this many of its intervals, so that one late read leaves no gap. */
+const VALID_INTERVALS = 3;
+const MIN_VALID_MS = 30_000;
+
+/** Records the devices of this node, as they come and go. */
+export function recordDevices(recorder: Sink, devices: Devices, self: NodeId): Unsubscribe {
+  let own = new Map<string, DeviceInfo>();
+
+  function add(name: string, { values }: DeviceState): void {
+    const seconds = own.get(name)?.intervalSeconds;
+    // Other devices report only changes.
+    const validForMs = (seconds ?? Number.POSITIVE_INFINITY) * 1_000 * VALID_INTERVALS;
+    recorder.add(name, values, Math.max(validForMs, MIN_VALID_MS));
+  }
+
+  function update(): void {
+    const before = own;
+    const current = devices.list().filter(({ node }) => node === self);
+    own = new Map(current.map((device) => [device.name, device]));
+    for (const name of before.keys()) if (!own.has(name)) recorder.define(name, []);
+    for (const { name, channels } of current) {
+      if (JSON.stringify(channels) === JSON.stringify(before.get(name)?.channels)) continue;
+      recorder.define(name, channels);
+      add(name, devices.stateOf(name));
+    }
+  }
+
+  const subscriptions = [devices.observe(update), devices.watchLocal(add)];
+  update();
+  return () => {
+    for (const unsubscribe of subscriptions) unsubscribe();
+  };
+}
+
+const gauge = (name: string, unit: string, decimals: number): ChannelInfo => ({
+  name,
+  type: "gauge",
+  unit,
+  decimals,
+});
+
+export const NODE_CHANNELS: readonly ChannelInfo[] = [
+  gauge("cpu", "%", 0),
+  gauge("temperature", "°C", 1),
+  gauge("memory", "%", 0),
+  gauge("disk", "%", 1),
+  gauge("load", "", 2),
+  gauge("network_in", "B/s", 0),
+  gauge("network_out", "B/s", 0),
+];
+
+/** @returns the function to call with each of this node's samples */
+export function recordMetrics(recorder: Sink): (sample: MetricsSample) => void {
+  let previous: MetricsSample | undefined;
+  recorder.define(NODE_SERIES, NODE_CHANNELS);
+  return (sample) => {
+    const { cpuUsage, diskTotalBytes, diskUsedBytes } = sample;
+    const rate = previous && networkRate(previous, sample);
+    previous = sample;
+    const values = {
+      cpu: cpuUsage === null ? undefined : cpuUsage * 100,
+      temperature: sample.temperatureCelsius ?? undefined,
+      memory: memoryPercent(sample) ?? undefined,
+      disk: diskUsedBytes === null || !diskTotalBytes ? undefined : (diskUsedBytes / diskTotalBytes) * 100,
+      load: sample.load[0],
+      network_in: rate?.received,
+      network_out: rate?.sent,
+    };
+    recorder.add(NODE_SERIES, values, MIN_VALID_MS);
+  };
+}

@@ -1,0 +1,205 @@
+import { setImmediate as yieldToOthers } from "node:timers/promises";
+import type { Logger } from "@pi-controller/runtime";
+import {
+  type Bucket,
+  type Buckets,
+  type Column,
+  downsample,
+  keyOf,
+  type MinuteRecord,
+  merge,
+} from "../bucket.ts";
+import { ColumnIndex, type Place } from "./column-index.ts";
+import { HOURS, MINUTES, type Tier } from "./layout.ts";
+import type { PageFile } from "./page-file.ts";
+import { pageOf, Table } from "./table.ts";
+
+/** Minutes are rolled up into hours after this many pages of them, which is six hours. */
+const ROLL_UP_PAGES = 24;
+
+export interface Span {
+  readonly tier: Tier;
+  /** Unix time in ms, on the boundaries of the tier's intervals. */
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** Records for which there was no room. */
+export interface Refused {
+  readonly series: ReadonlySet<string>;
+  readonly error: unknown;
+}
+
+/** The history file. Calls must not overlap, and all may throw file system errors. */
+export class HistoryStore {
+  readonly #file: PageFile;
+  readonly #index: ColumnIndex;
+  /** Minute pages that await `commit`, by group. */
+  #staged = new Map<number, Table>();
+  /** The minute page that was about to be written at the last roll-up. */
+  #rolledUpAt = Number.NEGATIVE_INFINITY;
+
+  private constructor(file: PageFile, index: ColumnIndex) {
+    this.#file = file;
+    this.#index = index;
+  }
+
+  static async open(file: PageFile, logger: Logger): Promise<HistoryStore> {
+    return new HistoryStore(file, await ColumnIndex.load(file, logger));
+  }
+
+  columns(): Column[] {
+    return this.#index.places().map(({ column }) => column);
+  }
+
+  /**
+   * Merges records into their pages in memory. If it throws, it has taken none. Writing is a step of its own, because that
+   * can be repeated without counting anything twice.
+   *
+   * @param records at most a day of them
+   */
+  async stage(records: readonly MinuteRecord[]): Promise<Refused | undefined> {
+    await this.commit();
+    let refused: Refused | undefined;
+    const columns = new Set(records.map(({ column }) => column));
+    for (const [series, own] of Map.groupBy(columns, (column) => column.series)) {
+      await this.#index.add(own).catch((error: unknown) => {
+        refused = { series: new Set(refused?.series).add(series), error };
+      });
+    }
+    const placed = records.flatMap((record) => {
+      const place = refused?.series.has(record.column.series) ? undefined : this.#index.find(record.column);
+      return place === undefined ? [] : [{ ...record, ...place }];
+    });
+    const staged = new Map<number, Table>();
+    for (const [group, own] of Map.groupBy(placed, (record) => record.group)) {
+      const table = await this.#table(group, MINUTES).loadFor(own.map(({ minute }) => minute));
+      for (const { bucket, column, minute, slot } of own) {
+        table.set(minute, slot, merge(column.type, table.get(minute, slot), bucket));
+      }
+      staged.set(group, table);
+    }
+    this.#staged = staged;
+    return refused;
+  }
+
+  /** Writes what was staged, with one sync for all groups. */
+  async commit(): Promise<void> {
+    const pages = [...this.#staged.values()].flatMap((table) => [...table.changed]);
+    if (pages.length === 0) return;
+    // After a start or a jump of the clock, the pages about to be overwritten may not be in the hours yet.
+    if (pages.some((page) => page < this.#rolledUpAt || page >= this.#rolledUpAt + ROLL_UP_PAGES)) {
+      await this.#rollUp();
+      this.#rolledUpAt = Math.min(...pages);
+    }
+    for (const table of this.#staged.values()) await table.save();
+    await this.#file.sync();
+    this.#staged = new Map();
+  }
+
+  /** Yields each column's buckets in the span, including those of records that were not staged yet. */
+  async *read(
+    columns: readonly Column[],
+    { tier, fromMs, toMs }: Span,
+    unsaved: readonly MinuteRecord[],
+  ): AsyncGenerator<[Column, Buckets]> {
+    const load = (group: number, from: Tier) =>
+      this.#table(group, from).load(
+        pageOf(Math.max(fromMs, 0) / from.intervalMs),
+        pageOf(toMs / from.intervalMs - 1),
+      );
+    const recent = Map.groupBy(unsaved, ({ column }) => keyOf(column));
+    for (const [group, own] of Map.groupBy(columns, (column) => this.#index.find(column)?.group)) {
+      const minutes =
+        group === undefined ? undefined : (await load(group, MINUTES)).overlay(this.#staged.get(group));
+      const hours = group === undefined || tier !== HOURS ? undefined : await load(group, HOURS);
+      for (const column of own) {
+        const slot = this.#index.find(column)?.slot ?? 0;
+        let buckets: Buckets = minutes?.column(slot) ?? new Map();
+        for (const { minute, bucket } of recent.get(keyOf(column)) ?? []) {
+          buckets.set(minute, merge(column.type, buckets.get(minute), bucket));
+        }
+        if (tier === HOURS) buckets = withMinutes(column, hours?.column(slot) ?? new Map(), buckets);
+        for (const interval of buckets.keys()) {
+          if (interval * tier.intervalMs < fromMs || interval * tier.intervalMs >= toMs)
+            buckets.delete(interval);
+        }
+        yield [column, buckets];
+        await yieldToOthers();
+      }
+    }
+  }
+
+  /** Stores hours that were not measured here, for the columns of one series. @throws MeshError RESOURCE_EXHAUSTED */
+  async putHours(hours: ReadonlyMap<Column, Buckets>): Promise<void> {
+    await this.#index.add([...hours.keys()]);
+    const given = new Map([...hours].map(([column, buckets]) => [keyOf(column), buckets]));
+    for (const [group, places] of this.#byGroup((column) => given.has(keyOf(column)))) {
+      const table = await this.#table(group, HOURS).load();
+      for (const { column, slot } of places) {
+        for (const [hour, bucket] of given.get(keyOf(column)) ?? []) table.set(hour, slot, bucket);
+      }
+      await table.save();
+    }
+    await this.#file.sync();
+  }
+
+  /** Overwrites a series' values, and then frees its slots. */
+  async erase(series: string): Promise<void> {
+    await this.commit();
+    for (const [group, places] of this.#byGroup((column) => column.series === series)) {
+      for (const tier of [MINUTES, HOURS]) {
+        const table = await this.#table(group, tier).load();
+        for (const { slot } of places) table.clear(slot);
+        await table.save();
+      }
+      await this.#file.sync();
+      await this.#index.remove(group, series);
+    }
+  }
+
+  /** Brings the hours up to date with all stored minutes, which also restores recent hours whose page was torn. */
+  async #rollUp(): Promise<void> {
+    await this.#index.repair();
+    for (const [group, places] of this.#byGroup(() => true)) {
+      const minutes = (await this.#table(group, MINUTES).load()).overlay(this.#staged.get(group));
+      const rolledUp: { slot: number; hour: number; bucket: Bucket }[] = [];
+      for (const { column, slot } of places) {
+        for (const [hour, bucket] of hoursOf(column, minutes.column(slot)))
+          rolledUp.push({ slot, hour, bucket });
+        await yieldToOthers();
+      }
+      const hours = await this.#table(group, HOURS).loadFor(rolledUp.map(({ hour }) => hour));
+      for (const { slot, hour, bucket } of rolledUp) {
+        if (coversMore(bucket, hours.get(hour, slot))) hours.set(hour, slot, bucket);
+      }
+      await hours.save();
+    }
+    await this.#file.sync();
+  }
+
+  #table(group: number, tier: Tier): Table {
+    return new Table(this.#file, group, tier);
+  }
+
+  #byGroup(matches: (column: Column) => boolean): Map<number, Place[]> {
+    const places = this.#index.places().filter(({ column }) => matches(column));
+    return Map.groupBy(places, ({ group }) => group);
+  }
+}
+
+function hoursOf({ type }: Column, minutes: Buckets): Buckets {
+  return downsample(type, minutes, HOURS.intervalMs / MINUTES.intervalMs);
+}
+
+/** An hour whose minutes are partly overwritten or damaged must not replace the complete one. */
+function coversMore(rolledUp: Bucket, stored: Bucket | undefined): boolean {
+  return Math.fround(rolledUp.seconds) > (stored?.seconds ?? 0);
+}
+
+function withMinutes(column: Column, hours: Buckets, minutes: Buckets): Buckets {
+  for (const [hour, bucket] of hoursOf(column, minutes)) {
+    if (coversMore(bucket, hours.get(hour))) hours.set(hour, bucket);
+  }
+  return hours;
+}

@@ -1,0 +1,91 @@
+// Measures the history store on a real disk, with a virtual clock.
+import { mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import {
+  CountingFile,
+  DAY_MS,
+  LocalHistory,
+  MINUTE_MS,
+  NODE_CHANNELS,
+  pageFile,
+  queryHistory,
+  seedHours,
+} from "@pi-controller/history/testing";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+
+export interface HistoryFigures {
+  /** The slowest of several queries for a year of one sensor, including the conversion to JSON, but not the network. */
+  readonly yearMs: number;
+  /** Millions of bytes a day in whole pages, plus ext4's journal for each sync. */
+  readonly mbDay: number;
+}
+
+/** Twenty BME280s. */
+const SENSORS = Array.from({ length: 20 }, (_, index) => `sensor-${index}`);
+const CHANNELS = [
+  { name: "temperature", type: "gauge", unit: "°C", decimals: 1 },
+  { name: "humidity", type: "gauge", unit: "%", decimals: 0 },
+  { name: "pressure", type: "gauge", unit: "hPa", decimals: 1 },
+] as const;
+const SERIES = [...SENSORS.map((name) => [name, CHANNELS] as const), ["@node", NODE_CHANNELS] as const];
+
+/** @param parent a directory on the disk to measure. Unlike /tmp, /var/tmp is never in memory */
+export async function measureHistory(parent = "/var/tmp"): Promise<HistoryFigures> {
+  const directory = await mkdtemp(join(parent, "history-bench-"));
+  const path = join(directory, "history");
+  const clock = new VirtualClock();
+  const counting = new CountingFile(pageFile(path));
+  const nodeClock = { now: () => clock.now(), status: () => ({ basis: "machine", behindByMs: 0 }) as const };
+  const history = new LocalHistory({ clock, nodeClock, file: counting.file, logger: silentLogger });
+  try {
+    await seedYear(path, clock.now());
+    await history.start();
+    for (const [series, channels] of SERIES) history.recorder.define(series, channels);
+    // Two days fill the ring of minutes, which queries read too.
+    await record(history, clock, 2 * DAY_MS);
+    const before = counting.bytes;
+    await record(history, clock, DAY_MS);
+    const mbDay = (counting.bytes - before) / 1e6;
+    return { yearMs: await slowestYear(history, clock.now()), mbDay };
+  } finally {
+    await history.stop();
+    await rm(directory, { recursive: true });
+  }
+}
+
+async function seedYear(path: string, nowMs: number): Promise<void> {
+  for (const [series, channels] of SERIES) {
+    await seedHours(path, {
+      columns: channels.map((channel) => ({ ...channel, series })),
+      fromMs: nowMs - 365 * DAY_MS,
+      toMs: nowMs,
+      valueAt: (hour) => ({ min: 10, value: 20 + Math.sin(hour), max: 30 }),
+    });
+  }
+}
+
+/** More readings a minute would write no more. */
+async function record(history: LocalHistory, clock: VirtualClock, durationMs: number): Promise<void> {
+  for (let minute = 0; minute < durationMs / MINUTE_MS; minute++) {
+    for (const [series, channels] of SERIES) {
+      const values = Object.fromEntries(channels.map(({ name }) => [name, 20 + Math.sin(minute)]));
+      history.recorder.add(series, values, MINUTE_MS);
+    }
+    await clock.advance(MINUTE_MS);
+    await history.settled();
+  }
+  const problem = history.problem();
+  if (problem !== undefined) throw new Error(problem);
+}
+
+async function slowestYear(history: LocalHistory, nowMs: number): Promise<number> {
+  let slowestMs = 0;
+  for (const sensor of SENSORS) {
+    const startMs = performance.now();
+    const json = JSON.stringify(await queryHistory(history, sensor, { range: "year" }, nowMs));
+    slowestMs = Math.max(slowestMs, performance.now() - startMs);
+    if (json.includes("null")) throw new Error(`The year of ${sensor} has gaps`);
+  }
+  return slowestMs;
+}

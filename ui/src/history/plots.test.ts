@@ -1,0 +1,37 @@
+import type { ChannelHistory } from "@pi-controller/history/contract";
+import { describe, expect, it } from "vitest";
+import { channelPlot, summaryOf } from "./plots.ts";
+
+const none = [null, null];
+
+describe("a channel's chart", () => {
+  it.each<[ChannelHistory, string]>([
+    [
+      {
+        name: "soil_moisture",
+        type: "gauge",
+        unit: "%",
+        decimals: 1,
+        min: [null, 1, null, 3],
+        mean: [null, 2, null, 4],
+        max: [null, 9, null, 5],
+      },
+      "Soil moisture: mean 3.0 %, from 1.0 % to 9.0 %, 1 gap",
+    ],
+    [
+      { name: "on", type: "binary", unit: "", decimals: 0, min: [0, 0], mean: [0.5, 0], max: [1, 0] },
+      "Time on: mean 25 %",
+    ],
+    [
+      { name: "count", type: "total", unit: "l", decimals: 0, increase: [3, 4] },
+      "Count per hour: 7 l in total",
+    ],
+    [
+      { name: "load", type: "gauge", unit: "", decimals: 0, min: none, mean: none, max: none },
+      "Load: no data",
+    ],
+  ])("has a summary in words (%#)", (channel, expected) => {
+    const { title, lines, shape } = channelPlot(channel, 3600);
+    expect(lines.map((line) => `${title}: ${summaryOf(line, shape)}`)).toEqual([expected]);
+  });
+});

@@ -33,6 +33,8 @@ export const DEVICES = "devices.json";
 export const DEVICE_STATES = "device-states.json";
 /** The history of this node's devices and metrics. */
 export const HISTORY = "history";
+/** The history of lost nodes from a restored backup, until machines replace them. */
+export const LOST_HISTORY = "lost-history.json";
 /** Large files, each under its hash. */
 export const FILES = "files";
 /** What remains to be applied from the backup that this node was restored from. */
@@ -78,6 +80,7 @@ export const KEPT = [
   TPM_KEY,
   GPIO_LEASES,
   HISTORY,
+  LOST_HISTORY,
   LOCK_VOTER,
   IDENTITY_CONTEST,
   FILES,

@@ -1,10 +1,8 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { implement } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
-import { backgroundService, RateLimiter } from "@pi-controller/runtime";
-import { requireNoWait } from "@pi-controller/schema";
-import { DAYS_METHOD, restoreDays, type SavedHistory, savedHistorySchema } from "./backup/saved.ts";
+import { backgroundService } from "@pi-controller/runtime";
+import { historyBackups } from "./backup/backup-part.ts";
 import {
   deleteHistory,
   exportDeviceHistory,
@@ -24,29 +22,22 @@ export interface HistoryPorts {
 export interface HistoryOptions {
   /** The history file. */
   readonly path: string;
+  /** The file for the history of lost nodes, after this node has restored a mesh. */
+  readonly lostPath: string;
 }
 
 const handlers = () => import("./handlers.ts");
-const meshDays = () => import("./backup/mesh-days.ts");
 
 /** Records this node's devices and metrics, and answers queries for the history of any node. */
 export function historyFeature(
   context: MeshContext,
   { devices }: HistoryPorts,
-  { path }: HistoryOptions,
+  { path, lostPath }: HistoryOptions,
 ): Feature {
-  const { clock, logger, network, nodes, trust } = context;
+  const { clock, logger, nodes, trust } = context;
   const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(path) });
-  const components = { ...context, devices, history };
-  // Each answer reads the whole file.
-  const daysLimiter = new RateLimiter({ burst: 60, perSecond: 0.2, maxSenders: 256 });
-  const backupPart: BackupPart<SavedHistory> = {
-    name: "history",
-    description: "Daily values from the history of devices and nodes",
-    schema: savedHistorySchema,
-    save: async () => (await meshDays()).collectDays(components),
-    compare: async (saved, request) => (await meshDays()).compareDays(components, saved, request),
-  };
+  const components = { ...context, devices, history, lostPath };
+  const backups = historyBackups(components);
   return {
     procedures: [
       implement(getDeviceHistory, async (query, call) =>
@@ -57,7 +48,7 @@ export function historyFeature(
         items: await (await handlers()).listDevices(components, call),
       })),
       implement(deleteHistory, async ({ name }) => (await handlers()).eraseDevice(components, name)),
-      implement(restoreDays, async (series) => (await import("./backup/days.ts")).fillDays(history, series)),
+      ...backups.procedures,
     ],
     downloads: [
       implementDownload(exportDeviceHistory, async (query, call) =>
@@ -67,19 +58,14 @@ export function historyFeature(
         (await handlers()).exportNode(components, query, call),
       ),
     ],
-    backupParts: [backupPart],
+    backupParts: backups.backupParts,
     onMetricsSample: recordMetrics(history.recorder),
     services: [
       history,
       backgroundService("history sources", (subscriptions) =>
-        subscriptions.add(
-          recordDevices(history.recorder, devices, nodes.self),
-          network.handle(DAYS_METHOD, async ({ from }) => {
-            requireNoWait(daysLimiter.take(from, clock.monotonic()), "Too many requests for history");
-            return (await meshDays()).answerDays(components);
-          }),
-        ),
+        subscriptions.add(recordDevices(history.recorder, devices, nodes.self)),
       ),
+      ...backups.services,
     ],
   };
 }

@@ -8,11 +8,13 @@ import * as z from "zod";
 import { keyOf } from "../bucket.ts";
 import type { HandlerComponents } from "../handlers.ts";
 import { decodeDays, isKept, keptDays, saveDays } from "./days.ts";
+import { type LostDaysComponents, removeUnneeded } from "./lost-days.ts";
 import { DAYS_METHOD, restoreDays, type SavedHistory, type SavedSeries, savedSeriesSchema } from "./saved.ts";
 
 export interface MeshDaysComponents
   extends HandlerComponents,
-    Pick<MeshContext, "logger" | "membership" | "network"> {}
+    LostDaysComponents,
+    Pick<MeshContext, "logger" | "membership"> {}
 
 /** A quarter of the largest backup. It holds the full history of 700 channels. */
 const MAX_CHARACTERS = 6 * 1024 ** 2;
@@ -33,8 +35,15 @@ export function withinBudget<Series extends SavedSeries>(
     });
 }
 
-export async function answerDays({ history, logger, now }: MeshDaysComponents): Promise<Uint8Array> {
-  return encodeJson(limited(await saveDays(history, now()), logger));
+export async function answerDays(components: MeshDaysComponents): Promise<Uint8Array> {
+  return encodeJson(limited(await ownDays(components), components.logger));
+}
+
+/** A backup is also the daily occasion to tidy up after a restore that other nodes have finished. */
+async function ownDays(components: MeshDaysComponents): Promise<SavedSeries[]> {
+  const { history, logger, now } = components;
+  await removeUnneeded(components).catch((error: unknown) => logger.debug({ error }, "Cannot remove a file"));
+  return saveDays(history, now());
 }
 
 /** A node that does not answer is left out: it must not prevent a backup of everything else. */
@@ -121,11 +130,9 @@ async function daysOfNodes(
   return new Map(answers.flat());
 }
 
-async function daysOf(
-  { history, membership, network, now }: MeshDaysComponents,
-  node: NodeId,
-): Promise<SavedSeries[]> {
-  if (node === network.self) return saveDays(history, now());
+async function daysOf(components: MeshDaysComponents, node: NodeId): Promise<SavedSeries[]> {
+  const { membership, network } = components;
+  if (node === network.self) return ownDays(components);
   const answer = await whileAlive(membership, node, (signal) =>
     network.request(node, DAYS_METHOD, encodeJson({}), { timeoutMs: TIMEOUT_MS, signal }),
   );

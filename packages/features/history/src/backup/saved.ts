@@ -6,6 +6,8 @@ import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 
 /** A request between peers for a node's daily values. */
 export const DAYS_METHOD = "history.days";
+/** A request for the daily values of a lost node, to the node that holds them. */
+export const LOST_DAYS_METHOD = "history.lost-days";
 
 /** 400 days of 16 bytes, in Base64. */
 const MAX_DAYS_CHARACTERS = 8_536;

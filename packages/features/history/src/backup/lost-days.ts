@@ -1,0 +1,90 @@
+// After a mesh is restored, the founding node holds the daily values of the lost nodes until machines replace them.
+import { readFile, rm } from "node:fs/promises";
+import { defineCollection } from "@pi-controller/document";
+import type { MeshContext } from "@pi-controller/feature";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { ifThere, writePrivateFile } from "@pi-controller/runtime";
+import { MeshError, type NodeId, nodeIdSchema, parseInput, parseJson } from "@pi-controller/schema";
+import * as z from "zod";
+import type { LocalHistory } from "../local-history.ts";
+import { fillDays } from "./days.ts";
+import { LOST_DAYS_METHOD, type SavedHistory, savedHistorySchema } from "./saved.ts";
+
+export interface LostDaysComponents extends Pick<MeshContext, "documents" | "network" | "nodes"> {
+  readonly history: LocalHistory;
+  readonly lostPath: string;
+}
+
+/** By the id of a lost node. The values themselves are too large for a document. */
+const holdersCollection = defineCollection({
+  name: "lost-history",
+  schema: z.object({ holder: nodeIdSchema }),
+});
+const requestSchema = z.object({ node: nodeIdSchema });
+const TIMEOUT_MS = 8_000;
+
+export async function holdDays(
+  { documents, lostPath, nodes }: LostDaysComponents,
+  saved: SavedHistory,
+): Promise<void> {
+  await documents.mesh.transact((transaction) => {
+    for (const lost of new Set(saved.map(({ node }) => node))) {
+      transaction.put(holdersCollection, lost, { holder: nodes.self });
+    }
+  });
+  await writePrivateFile(lostPath, JSON.stringify(saved));
+}
+
+/** @returns why the history could not be restored, if it could not */
+export async function takeOverDays(components: LostDaysComponents, lost: NodeId): Promise<string[]> {
+  const { documents, history, nodes } = components;
+  const holder = documents.mesh.collection(holdersCollection).get(lost)?.holder;
+  if (holder === undefined || !nodes.all().includes(holder)) return [];
+  try {
+    for (const series of await fetchDays(components, holder, lost)) await fillDays(history, series);
+  } catch (error) {
+    if (!(error instanceof MeshError)) throw error;
+    return [`History, which ${nodes.nameOf(holder)} holds: ${error.message}`];
+  }
+  await releaseDays(components, lost);
+  return [];
+}
+
+export async function releaseDays(components: LostDaysComponents, lost: NodeId): Promise<void> {
+  const holders = components.documents.mesh.collection(holdersCollection);
+  if (holders.get(lost) === undefined) return;
+  await holders.delete(lost);
+  await removeUnneeded(components);
+}
+
+/** Removes the file once every lost node is replaced or forgotten. */
+export async function removeUnneeded({ documents, lostPath }: LostDaysComponents): Promise<void> {
+  if (documents.mesh.collection(holdersCollection).all().length === 0) await rm(lostPath, { force: true });
+}
+
+export async function answerLostDays(
+  components: LostDaysComponents,
+  payload: Uint8Array,
+): Promise<Uint8Array> {
+  const { node } = parseInput(requestSchema, decodeJson(payload), "request for history");
+  return encodeJson(await heldDays(components, node));
+}
+
+async function fetchDays(
+  components: LostDaysComponents,
+  holder: NodeId,
+  lost: NodeId,
+): Promise<SavedHistory> {
+  const { network } = components;
+  if (holder === network.self) return heldDays(components, lost);
+  const answer = await network.request(holder, LOST_DAYS_METHOD, encodeJson({ node: lost }), {
+    timeoutMs: TIMEOUT_MS,
+  });
+  return parseInput(savedHistorySchema, decodeJson(answer), "history");
+}
+
+/** A damaged file counts as empty: it must not keep a node from being replaced. */
+async function heldDays({ lostPath }: LostDaysComponents, lost: NodeId): Promise<SavedHistory> {
+  const text = (await ifThere(readFile(lostPath, "utf8"))) ?? "[]";
+  return savedHistorySchema.safeParse(parseJson(text)).data?.filter(({ node }) => node === lost) ?? [];
+}

@@ -1,0 +1,185 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { createApiToken } from "@pi-controller/access/contract";
+import { createBackup, createKit, downloadBackup, restorePart } from "@pi-controller/backups/contract";
+import { createClient } from "@pi-controller/client";
+import { createDevice, deleteDevice, familyRules, setDevice } from "@pi-controller/devices/contract";
+import {
+  deleteHistory,
+  exportDeviceHistory,
+  getDeviceHistory,
+  getNodeHistory,
+  type History,
+  listHistory,
+  mainValues,
+} from "@pi-controller/history/contract";
+import { DAY_MS, NODE_CHANNELS, seedHours } from "@pi-controller/history/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { expectAccessible } from "../support/accessibility.ts";
+import { nodeOf } from "../support/acts.ts";
+import { expectFits, launchBrowser, onPhone, openLoggedIn } from "../support/browser.ts";
+import { allConnected, allSee, Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { clientOf } from "../support/pins.ts";
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+const PATIENT = { timeout: 30_000 };
+const TODAY_MS = Math.floor(Date.now() / DAY_MS) * DAY_MS;
+/** The seeded days. They are all in the past, and none drops out of a year's range during the test. */
+const PAST = {
+  since: new Date(TODAY_MS - 300 * DAY_MS).toISOString(),
+  until: new Date(TODAY_MS).toISOString(),
+};
+const CELSIUS = { name: "temperature", type: "gauge", unit: "°C", decimals: 1 } as const;
+
+let a: PeerProcess;
+let b: PeerProcess;
+let node: string;
+
+const valuesOf = ({ channels }: History, name: string) =>
+  channels.filter((channel) => channel.name === name).flatMap(mainValues);
+const measured = (history: History, name: string) =>
+  valuesOf(history, name).filter((value) => value !== null);
+
+/** Pi-b has 300 days of history with a gap of ten, and has been restarted. All requests go to pi-a. */
+beforeAll(async () => {
+  [a, b] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  node = await nodeOf(b);
+  await clientOf(a).call(createDevice, { name: "pump", node, kind: "switch", gpio: 17 });
+  await clientOf(a).call(createDevice, { name: "greenhouse", node, kind: "sensor", chip: "bme280" });
+  await clientOf(a).call(setDevice, { name: "pump", value: "on" });
+  await clientOf(a).call(setDevice, { name: "pump", value: "off" });
+  await b.kill("SIGTERM");
+  const columnsBySeries = [
+    [{ ...CELSIUS, series: "greenhouse" }],
+    NODE_CHANNELS.map((channel) => ({ ...channel, series: "@node" })),
+  ];
+  for (const columns of columnsBySeries) {
+    await seedHours(join(b.dataDirectory, "history"), {
+      columns,
+      fromMs: Date.parse(PAST.since),
+      toMs: TODAY_MS,
+      valueAt(hour) {
+        const daysAgo = TODAY_MS / DAY_MS - Math.floor(hour / 24);
+        const value = 15 + daysAgo / 20;
+        return daysAgo > 10 && daysAgo <= 20 ? undefined : { min: value - 4, value, max: value + 6 };
+      },
+    });
+  }
+  b = cleanup.peer(await b.again());
+  await allSee([a, b], [a.name, b.name], "alive", PATIENT.timeout);
+  await allConnected([a, b]);
+}, 120_000);
+
+it("keeps what a switch did across a restart", async () => {
+  const { channels } = await clientOf(a).call(getDeviceHistory, { name: "pump", range: "hour" });
+  expect(channels).toMatchObject([{ name: "on", type: "binary", max: expect.arrayContaining([1]) }]);
+});
+
+it("records readings and metrics as they come", async () => {
+  const humidity = async () =>
+    measured(await clientOf(a).call(getDeviceHistory, { name: "greenhouse", range: "hour" }), "humidity");
+  await expect.poll(humidity, PATIENT).not.toEqual([]);
+  const own = { node: await nodeOf(a), range: "hour" } as const;
+  expect(measured(await clientOf(a).call(getNodeHistory, own), "memory")).not.toEqual([]);
+});
+
+it("answers for a year from another node, and exports it", async () => {
+  const days = valuesOf(
+    await clientOf(a).call(getDeviceHistory, { name: "greenhouse", ...PAST }),
+    "temperature",
+  );
+  expect([days.length, days[0], days[285], days.at(-1)]).toEqual([300, 30, null, 15.05]);
+  const { content } = await clientOf(a).download(exportDeviceHistory, { name: "greenhouse", ...PAST });
+  const lines = (await text(content)).trim().split("\r\n");
+  expect(lines).toHaveLength(1 + 290 * 24);
+  expect(lines[1]).toContain(`${PAST.since.replace(".000", "")},"greenhouse",26,30,36`);
+});
+
+it("shows a token that is limited to one device no other history", async () => {
+  const request = {
+    name: "family",
+    expiresInDays: 1,
+    password: a.access.password,
+    scope: familyRules(["pump"]),
+  };
+  const { token } = await clientOf(a).call(createApiToken, request);
+  const family = createClient({ baseUrl: a.url, credentials: { bearer: token } });
+  expect(await family.call(getDeviceHistory, { name: "pump" })).toMatchObject({ node });
+  expect(await family.call(listHistory, { node })).toMatchObject({ items: [{ name: "pump" }] });
+  for (const refused of [
+    () => family.call(getDeviceHistory, { name: "greenhouse", node }),
+    () => family.download(exportDeviceHistory, { name: "greenhouse" }),
+    () => family.call(getNodeHistory, { node }),
+    () => family.call(deleteHistory, { node, name: "pump" }),
+  ]) {
+    await expect(refused()).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  }
+});
+
+describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
+  it("charts a year of a device and a node, and keeps a deleted device's history until it is deleted too", async () => {
+    const browser = await launchBrowser(cleanup);
+    const { page, complaints } = await openLoggedIn(
+      cleanup,
+      browser,
+      `${a.url}/devices/greenhouse`,
+      a.access,
+      onPhone,
+    );
+    const panel = page.getByRole("region", { name: "History", exact: true });
+    await panel.getByRole("combobox", { name: "Show" }).selectOption("1 year");
+    await panel.getByRole("img", { name: /^Temperature, mean .* to 36\.0 °C, 1 gap$/ }).waitFor();
+    await expectFits(page, "a device's history");
+    await expectAccessible(page, "a device's history");
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      panel.getByRole("link", { name: "Download CSV" }).click(),
+    ]);
+    expect(readFileSync(await download.path(), "utf8")).toContain('"greenhouse",26,30,36');
+
+    await clientOf(a).call(deleteDevice, { name: "pump" });
+    await page.goto(`${a.url}/nodes/${node}`);
+    const metrics = page.getByRole("region", { name: "Metrics" });
+    await metrics.getByRole("combobox", { name: "Show" }).selectOption("1 year");
+    await metrics.getByRole("img", { name: /^Disk, mean .* 1 gap$/ }).waitFor();
+    const remove = page.getByRole("button", { name: "Delete the history of pump" });
+    await remove.waitFor();
+    await expectAccessible(page, "a node's history");
+    await remove.click();
+    await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
+    await remove.waitFor({ state: "detached" });
+    expect(await clientOf(a).call(listHistory, { node })).toMatchObject({ items: [{ name: "greenhouse" }] });
+    expect(complaints).toEqual([]);
+  }, 120_000);
+});
+
+it("brings daily values back from a backup, into this mesh and into a restored one", async () => {
+  const { password } = a.access;
+  const query = { name: "greenhouse", ...PAST };
+  const before = valuesOf(await clientOf(a).call(getDeviceHistory, query), "temperature");
+  const kitKey = await clientOf(a).call(createKit, { password }, { timeoutMs: PATIENT.timeout });
+  const { id } = await clientOf(a).call(createBackup, {}, { timeoutMs: PATIENT.timeout });
+  await clientOf(a).call(deleteHistory, { node, name: "greenhouse" });
+  expect(measured(await clientOf(a).call(getDeviceHistory, query), "temperature")).toEqual([]);
+
+  const restore = { id, kitKey, part: "history", names: ["greenhouse"] };
+  expect(await clientOf(a).call(restorePart, restore)).toMatchObject({ changes: [{ state: "done" }] });
+  expect(valuesOf(await clientOf(a).call(getDeviceHistory, query), "temperature")).toEqual(before);
+  expect(await clientOf(a).call(restorePart, restore)).toMatchObject({ changes: [] });
+
+  const backup = await clientOf(a).call(downloadBackup, { id });
+  const dataDirectory = cleanup.temporaryDirectory();
+  const fresh = cleanup.peer(await PeerProcess.start({ name: "new", dataDirectory, flags: ["--no-mdns"] }));
+  const code = await setupCodeIn(dataDirectory);
+  const request = { code, backup, key: kitKey, userName: "admin", password, replaces: b.name };
+  expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+  await becomesMember((path, init) => fresh.request(path, init));
+  fresh.useAccess(a.access);
+  const restored = async () => valuesOf(await clientOf(fresh).call(getDeviceHistory, query), "temperature");
+  await expect.poll(restored, PATIENT).toEqual(before);
+}, 120_000);

@@ -2,13 +2,14 @@
 import { join } from "node:path";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { devicesFeature, textFile } from "@pi-controller/devices";
+import { historyFeature } from "@pi-controller/history";
 import { mqttFeature } from "@pi-controller/mqtt";
 import type { PinsFeature } from "@pi-controller/pins";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { mqttPorts } from "./member/mqtt-ports.ts";
-import { DEVICE_STATES, DEVICES, MQTT_CONNECTION } from "./storage/data-directory.ts";
+import { DEVICE_STATES, DEVICES, HISTORY, LOST_HISTORY, MQTT_CONNECTION } from "./storage/data-directory.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
 
@@ -36,10 +37,15 @@ export function createHomeFeatures(
     definitionsFile: textFile(pathOf(DEVICES)),
     statesFile: textFile(pathOf(DEVICE_STATES)),
   });
+  const history = historyFeature(
+    context(manifests.history),
+    { devices: devices.directory },
+    { path: pathOf(HISTORY), lostPath: pathOf(LOST_HISTORY) },
+  );
   const mqttContext = context(manifests.mqtt);
   const mqtt = mqttFeature(
     { ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) },
     { path: pathOf(MQTT_CONNECTION) },
   );
-  return [sensors, devices, mqtt];
+  return [sensors, devices, history, mqtt];
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createApiToken } from "@pi-controller/access/contract";
-import { createBackup, createKit, downloadBackup, restorePart } from "@pi-controller/backups/contract";
+import { createBackup, createKit, downloadBackup, restoreBackupPart } from "@pi-controller/backups/contract";
 import { createClient } from "@pi-controller/client";
 import { createDevice, deleteDevice, familyRules, setDevice } from "@pi-controller/devices/contract";
 import {
@@ -168,9 +168,9 @@ it("brings daily values back from a backup, into this mesh and into a restored o
   expect(measured(await clientOf(a).call(getDeviceHistory, query), "temperature")).toEqual([]);
 
   const restore = { id, kitKey, part: "history", names: ["greenhouse"] };
-  expect(await clientOf(a).call(restorePart, restore)).toMatchObject({ changes: [{ state: "done" }] });
+  expect(await clientOf(a).call(restoreBackupPart, restore)).toMatchObject({ changes: [{ state: "done" }] });
   expect(valuesOf(await clientOf(a).call(getDeviceHistory, query), "temperature")).toEqual(before);
-  expect(await clientOf(a).call(restorePart, restore)).toMatchObject({ changes: [] });
+  expect(await clientOf(a).call(restoreBackupPart, restore)).toMatchObject({ changes: [] });
 
   const backup = await clientOf(a).call(downloadBackup, { id });
   const dataDirectory = cleanup.temporaryDirectory();

@@ -1169,18 +1169,12 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
-      '@pi-controller/roster':
-        specifier: workspace:*
-        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../../core/telemetry
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -66,7 +66,7 @@ export class NodeSensors implements Sensors, Service {
   }
 
   #openAt(location: string): ResolvedSensor | undefined {
-    return this.#open.values().find((sensor) => sensor.location === location);
+    return [...this.#open].find((sensor) => sensor.location === location);
   }
 
   #identify(detection: Detection): FoundSensor {

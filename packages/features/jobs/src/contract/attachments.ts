@@ -13,7 +13,7 @@ const MAX_SECRETS = 32;
 export const MAX_SECRETS_BYTES = 32 * 1024;
 export const MAX_KEEPERS = 3;
 
-const secretNameSchema = z
+export const secretNameSchema = z
   .string()
   .regex(/^[A-Za-z_][A-Za-z0-9_]{0,127}$/, "must be the name of an environment variable, such as API_KEY");
 

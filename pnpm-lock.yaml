@@ -207,6 +207,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema
+      '@pi-controller/sensors':
+        specifier: workspace:*
+        version: link:../features/sensors
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../core/trust

@@ -1,4 +1,5 @@
 import { type CustomCommand, readArguments } from "@pi-controller/cli-kit";
+import { applyCommand, exportCommand } from "./built-in/home.ts";
 import { contextsCommand, discoverCommand, loginCommand, logoutCommand } from "./built-in/logins.ts";
 import { mcpCommand } from "./built-in/mcp.ts";
 import { statusCommand, versionCommand, whoamiCommand } from "./built-in/overview.ts";
@@ -18,9 +19,11 @@ const completionCommand: CustomCommand = {
 };
 
 const ownCommands: Readonly<Record<string, CustomCommand>> = {
+  apply: applyCommand,
   completion: completionCommand,
   contexts: contextsCommand,
   discover: discoverCommand,
+  export: exportCommand,
   login: loginCommand,
   logout: logoutCommand,
   mcp: mcpCommand,

@@ -75,6 +75,11 @@ export function fieldsOf(
   return { positional, flags: fields.filter((field) => !positional.includes(field)) };
 }
 
+/** The fields of an object in a file, where nested objects stay nested. */
+export function fieldsOfObject({ shape }: z.ZodObject): readonly Field[] {
+  return fieldsIn(shape, [], true);
+}
+
 function withReference(field: Field, procedure: string): Field {
   if (procedure === "pins.changes" && field.flag === "id") {
     return { ...field, type: { kind: "list", of: { kind: "reservation" }, isCommaSeparated: true } };

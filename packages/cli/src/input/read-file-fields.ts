@@ -33,10 +33,16 @@ export function readFileFields(file: string, text: string, fields: readonly Fiel
     throw new UsageError(`${file} is neither YAML nor JSON: ${lines.join("\n")}`);
   }
   if (root?.kind !== "map") throw new UsageError(`${file} must have fields, as NAME: VALUE`);
-  return new FileReader(file).object(root.entries, fields);
+  return readEntries(file, root.entries, fields);
 }
 
-function keysOf(fields: readonly Field[]): string[] {
+/** Like `readFileFields`, for one object of a file that has been parsed. */
+export function readEntries(file: string, entries: readonly TypedEntry[], fields: readonly Field[]): Values {
+  return new FileReader(file).object(entries, fields);
+}
+
+/** The keys of these fields, and of the fields inside them. */
+export function keysOf(fields: readonly Field[]): string[] {
   const inside = (type: ValueType): string[] => {
     if (type.kind === "list") return inside(type.of);
     return type.kind === "object" ? keysOf(type.fields) : [];

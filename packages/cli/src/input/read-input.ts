@@ -174,7 +174,8 @@ async function fieldsInFile(
   return readFileFields(file, await readText(file, terminal), [...positional, ...flags]);
 }
 
-async function readText(file: string, terminal: Terminal): Promise<string> {
+/** @param file `-` for standard input */
+export async function readText(file: string, terminal: Terminal): Promise<string> {
   return file === "-" ? decodeTyped(await terminal.readInput()) : readTextFile(file);
 }
 

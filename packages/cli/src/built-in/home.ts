@@ -1,0 +1,47 @@
+import { type CustomCommand, contextFlag, readArguments, UsageError } from "@pi-controller/cli-kit";
+import { readText } from "../input/read-input.ts";
+
+const applyFlags = {
+  file: { value: "FILE", short: "f", help: "The YAML or JSON file; - for standard input" },
+  "dry-run": { help: "Check the file and show the plan, but change nothing" },
+  prune: { help: "Also delete what is missing from the file's sections" },
+  yes: { short: "y", help: "Delete without asking" },
+  context: contextFlag,
+} as const;
+
+export const applyCommand: CustomCommand = {
+  summary: "Create and update devices, rules and jobs from a file",
+  description: "It checks the whole file before it changes anything, and deletes nothing without --prune.",
+  flags: applyFlags,
+  example: "-f home.yaml --dry-run",
+  async run(args, { env, terminal, withMesh }) {
+    const { values, words } = readArguments(args, applyFlags);
+    const [path, another] = values.file === undefined ? words : [values.file, ...words];
+    if (path === undefined) throw new UsageError("Which file? Give it with -f, or -f - for standard input");
+    if (another !== undefined) throw new UsageError("apply takes one file");
+    const source = { name: path === "-" ? "standard input" : path, text: await readText(path, terminal) };
+    const { "dry-run": dryRun = false, prune = false, yes = false } = values;
+    const { applyHome } = await import("../home/apply.ts");
+    return withMesh(
+      values.context,
+      (mesh) => applyHome({ env, mesh, terminal }, source, { dryRun, prune, yes }),
+      {
+        keepAlive: true,
+      },
+    );
+  },
+};
+
+const exportFlags = { context: contextFlag } as const;
+
+export const exportCommand: CustomCommand = {
+  summary: "Print the devices, rules and jobs as a file for pictl apply",
+  description: "It includes schedules and services, with the names of their secrets but not the values.",
+  flags: exportFlags,
+  example: "> home.yaml",
+  async run(args, { terminal, withMesh }) {
+    const { values } = readArguments(args, exportFlags, 0);
+    const { exportHome } = await import("../home/export.ts");
+    terminal.print(await withMesh(values.context, exportHome, { keepAlive: true }));
+  },
+};

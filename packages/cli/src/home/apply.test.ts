@@ -1,0 +1,230 @@
+import { readFileSync } from "node:fs";
+import type { Mesh, Terminal } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { deviceSettingsSchema } from "@pi-controller/devices/contract";
+import { MeshError, type NodeView } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import * as z from "zod";
+import { type ApplyOptions, applyHome } from "./apply.ts";
+import { exportHome } from "./export.ts";
+
+const guide = readFileSync(new URL("../../../../docs/home-file.md", import.meta.url), "utf8");
+const HOME = /```yaml\n([^`]*)```/.exec(guide)?.[1] ?? "";
+const nodes = [
+  { id: `12D3KooW${"a".repeat(44)}`, name: "pi-a", membership: { state: "alive" } },
+  { id: `12D3KooW${"b".repeat(44)}`, name: "pi-b", membership: { state: "dead" } },
+] as NodeView[];
+
+type Stored = Record<string, unknown> & { name: string };
+
+/** Stores what it is sent. The integration test runs the same commands against real peers. */
+function createMesh() {
+  const stored = {
+    devices: new Map<string, Stored>(),
+    rules: new Map<string, Stored>(),
+    jobs: new Map<string, Stored>(),
+  };
+  const writes: string[] = [];
+  const views = {
+    devices: ({ name, node, ...fields }: Stored) => ({
+      name,
+      node,
+      settings: z.object(deviceSettingsSchema.shape).parse(fields),
+    }),
+    rules: (rule: Stored) => rule,
+    jobs: ({ name, paused, secrets, ...spec }: Stored) => ({
+      ...{ id: name, name, kind: "schedule", state: paused ? "paused" : "scheduled" },
+      ...{ spec: { name, ...spec }, secretNames: Object.keys(secrets as object) },
+    }),
+  };
+  async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
+    const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
+    const items = stored[section];
+    const name = (input["id"] as string | undefined) ?? input.name;
+    if (verb === "plan") return {};
+    if (verb === "list") return { items: [...items.values()].map((item) => views[section](item)) };
+    if (verb === "get") return views[section](items.get(name) as Stored);
+    const rival = [...items.values()].find(
+      (item) => item.name !== name && input["gpio"] && item["gpio"] === input["gpio"],
+    );
+    if (rival !== undefined) throw new MeshError("ALREADY_EXISTS", `The pin is used by ${rival.name}`);
+    writes.push(`${procedure} ${name}`);
+    if (verb === "delete") return items.delete(name);
+    return items.set(name, verb === "pause" ? { ...items.get(name), name, paused: true } : input);
+  }
+  const names = {
+    labels: async () => new Map(nodes.map(({ id, name }) => [id, name])),
+    id: async (_: string, text: string) =>
+      nodes.find(({ name }) => name === text)?.id ??
+      Promise.reject(new MeshError("NOT_FOUND", `There is no node called ${text}`)),
+  };
+  const mesh = { call, names, nodes: async () => nodes } as unknown as Mesh;
+
+  async function apply(
+    text: string,
+    options: Partial<ApplyOptions> = {},
+    answers: Partial<Terminal> = {},
+    env = {},
+  ) {
+    const { printed, terminal } = testTerminal(answers);
+    writes.length = 0;
+    await applyHome(
+      { env, mesh, terminal },
+      { name: "home.yaml", text },
+      { dryRun: false, prune: false, yes: false, ...options },
+    );
+    return printed.join("");
+  }
+  return { apply, mesh, stored, writes };
+}
+
+function switches(pins: Readonly<Record<string, number>>): string {
+  return JSON.stringify({
+    devices: Object.entries(pins).map(([name, gpio]) => ({ name, node: "pi-a", kind: "switch", gpio })),
+  });
+}
+
+describe("apply", () => {
+  it("creates the guide's example, rules last, unless it is a dry run", async () => {
+    const { apply, stored, writes } = createMesh();
+    expect(await apply(HOME, { dryRun: true })).toContain("create device heater\n");
+    expect(writes).toEqual([]);
+    await apply(HOME);
+    expect(writes.join()).toBe(
+      "devices.create heater,devices.create air,jobs.submit report,rules.create frost-guard,rules.create report-heat",
+    );
+    expect(stored.devices.get("heater")).toMatchObject({ node: nodes[0]?.id, maxOnSeconds: 7_200 });
+  });
+
+  it("shows and makes only the differences", async () => {
+    const { apply, writes } = createMesh();
+    await apply(HOME);
+    const changed = HOME.replace("target: 8", "target: 6.5")
+      .replace("    room: Greenhouse\n", "")
+      .concat("    paused: yes\n");
+    expect(await apply(changed)).toBe(
+      "update device heater\n  room: Greenhouse -> (none)\nupdate job report\n  paused: false -> true\nupdate rule frost-guard\n  thermostat.target: 8 -> 6.5\n",
+    );
+    expect(writes).toEqual(["devices.update heater", "jobs.pause report", "rules.update frost-guard"]);
+  });
+
+  it.each([
+    ["gpio: 17", "gpoi: 17", "line 5: device heater: gpoi: unknown field"],
+    ["    gpio: 17\n", "", "line 2: device heater: gpio: is required for a switch"],
+    ["node: pi-a", "node: pi-x", "line 3: device heater: node: There is no node called pi-x"],
+    ["node: pi-a", "node: pi-b", "line 3: device heater: node: pi-b is not online"],
+    ["maxOn: 2h", "maxOn: 2w", "line 7: device heater: maxOnSeconds: must be at most"],
+    ["maxOn: 2h", "maxOn: soon", "line 7: device heater: maxOnSeconds: must be a duration"],
+    ["room: Greenhouse", "room: Bed #2", "line 6: device heater: room has characters"],
+    ["name: air", "name: heater", "line 8: device heater: name: is already used in line 2"],
+    [
+      "chip: bme280\n    address: 0x76",
+      "chip: dht22\n    gpio: 17",
+      "line 12: device air: gpio: GPIO17 is used by the device heater",
+    ],
+    ["address: 0x76", "address: 76", "line 12: device air: address: must be 0x76 or 0x77"],
+    ["output: heater", "output: air", "line 16: rule frost-guard: thermostat.output: must be a switch"],
+    ["target: 8", "target: '8,5'", "line 16: rule frost-guard: thermostat.target: must be a number"],
+    [
+      "job: report }",
+      "job: nightly }",
+      "line 20: rule report-heat: actions[0].job: there is no scheduled job",
+    ],
+    [
+      "type: reading, device: air, above: 35",
+      "type: event, event: node.gone",
+      "line 18: rule report-heat: when.event: is not a known",
+    ],
+    ["    script: |", "    command: echo a,b\n    script: |", "line 26: job report: command: must be a list"],
+    [
+      "rules:",
+      "rule:",
+      "line 14: “rule” is not one of the sections devices, jobs, rules. Did you mean “rules”?",
+    ],
+  ])("changes nothing if %j is %j", async (right, wrong, message) => {
+    const { apply, writes } = createMesh();
+    await expect(apply(HOME.replace(right, wrong))).rejects.toThrow(`home.yaml, ${message}`);
+    expect(writes).toEqual([]);
+  });
+
+  it("accepts rules about the peer's own events", async () => {
+    const { apply } = createMesh();
+    const text = HOME.replace(
+      "type: reading, device: air, above: 35",
+      "type: event, event: jobs.job.changed, node: pi-b",
+    );
+    expect(await apply(text)).toContain("create rule report-heat");
+  });
+
+  it("deletes only with --prune and a confirmation, and only in the file's sections", async () => {
+    const { apply, writes } = createMesh();
+    await apply(HOME);
+    await apply("rules: []");
+    expect(writes).toEqual([]);
+    await apply("rules: []", { prune: true }, { ask: async () => "n" });
+    expect(writes).toEqual([]);
+    await expect(apply("rules: []", { prune: true }, { isInteractive: false })).rejects.toThrow(
+      "needs --yes",
+    );
+    await expect(apply("# empty\n", { prune: true, yes: true })).rejects.toThrow("must have at least one of");
+    await expect(
+      apply(HOME.replace(/ {2}- name: air[^]*0x76\n/, ""), { prune: true, yes: true }),
+    ).rejects.toThrow("no device named air");
+    await apply("rules: []", { prune: true }, { ask: async () => "y" });
+    expect(writes).toEqual(["rules.delete frost-guard", "rules.delete report-heat"]);
+  });
+
+  it("moves a device to a pin that another one frees, and says what is left if that cannot work", async () => {
+    const { apply, writes } = createMesh();
+    await apply(switches({ fan: 17, pump: 18 }));
+    await apply(switches({ fan: 18, pump: 22 }));
+    expect(writes).toEqual(["devices.update pump", "devices.update fan"]);
+    await expect(apply(switches({ fan: 22, pump: 18, lamp: 5 }))).rejects.toThrow(
+      /Could not update device fan.*Made 1 of 3 changes/s,
+    );
+  });
+
+  it("takes secrets from the environment, only when it saves their job, and never exports them", async () => {
+    const { apply, mesh, stored } = createMesh();
+    const text = `${HOME}    secrets: [API_KEY]\n`;
+    await expect(apply(text, {}, {}, { API_KEY: "other" })).rejects.toThrow("PICTL_SECRET_API_KEY");
+    await apply(text, {}, {}, { PICTL_SECRET_API_KEY: "hunter2" });
+    expect(stored.jobs.get("report")?.["secrets"]).toEqual({ API_KEY: "hunter2" });
+    const exported = await exportHome(mesh);
+    expect(exported).toContain("secrets: [API_KEY]");
+    expect(exported).not.toContain("hunter2");
+    expect(await apply(exported)).toBe("Nothing to change.\n");
+  });
+});
+
+describe("export", () => {
+  it("names nodes, and leaves out defaults", async () => {
+    const { apply, mesh } = createMesh();
+    await apply(HOME);
+    const text = await exportHome(mesh);
+    for (const part of ["node: pi-a\n", "address: 0x76\n", "nodes: [pi-a]\n", "script: |\n      date\n"])
+      expect(text).toContain(part);
+    expect(text).not.toMatch(/12D3|retries|enabled/);
+  });
+
+  it.each([
+    "Bed #2",
+    "007",
+    "no",
+    "null",
+    "“Küche”",
+    "a: b",
+    "x,y",
+    "\tif x; then\n\t\ty\u00a0\n\n",
+    "a\r\nb\u001b[0m",
+    " \n",
+  ])("gives a file in which %j stays the same", async (text) => {
+    const { apply, mesh } = createMesh();
+    await apply(
+      JSON.stringify({
+        jobs: [{ name: "a", service: true, script: text, command: [text], env: { A: text } }],
+      }),
+    );
+    expect(await apply(await exportHome(mesh))).toBe("Nothing to change.\n");
+  });
+});

@@ -1,0 +1,114 @@
+import { type Caller, type Environment, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import { askYesOrNo } from "../terminal.ts";
+import { checkPlan } from "./check.ts";
+import { patientCaller } from "./patient-caller.ts";
+import { makePlan, type Plan, planText } from "./plan.ts";
+import { Problems } from "./problems.ts";
+import { readHome } from "./read-home.ts";
+import { sections } from "./sections.ts";
+
+export interface ApplyComponents extends Environment {
+  readonly mesh: Pick<Mesh, "call" | "names" | "nodes">;
+}
+
+export interface ApplyOptions {
+  readonly dryRun: boolean;
+  readonly prune: boolean;
+  /** Deletions need no confirmation. */
+  readonly yes: boolean;
+}
+
+interface Step {
+  readonly description: string;
+  readonly run: () => Promise<unknown>;
+}
+
+/**
+ * Makes the mesh's devices, jobs and rules match a file.
+ *
+ * @returns the exit code
+ * @throws UsageError for a faulty file, before any change; MeshError if a node refuses a change
+ */
+export async function applyHome(
+  { env, mesh, terminal }: ApplyComponents,
+  source: { readonly name: string; readonly text: string },
+  { dryRun, prune, yes }: ApplyOptions,
+): Promise<number> {
+  const caller = patientCaller(mesh);
+  const problems = new Problems(source.name);
+  const file = await readHome(source.text, mesh.names, problems);
+  const plan = await makePlan(caller, file, prune);
+  await checkPlan({ env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
+
+  const steps = stepsOf(plan, caller, env);
+  terminal.print(planText(plan, await mesh.names.labels("node")) || "Nothing to change.\n");
+  const others = [...file.keys()].flatMap((section) => plan.of(section).others).length;
+  if (others > 0)
+    terminal.note(`Kept ${count(others, "item")} that the file does not have; --prune deletes such items.\n`);
+  if (steps.length === 0) return exitCodes.done;
+  if (dryRun) {
+    terminal.note("This was a dry run. Nothing was changed.\n");
+    return exitCodes.done;
+  }
+  const deletions = sections.flatMap((section) => plan.of(section).deletions).length;
+  if (deletions > 0 && !yes) {
+    if (!terminal.isInteractive)
+      throw new UsageError("apply --prune needs --yes when there is no terminal to confirm on");
+    if (!(await askYesOrNo(terminal, `Delete ${count(deletions, "item")} for good?`))) {
+      terminal.note("Nothing was changed.\n");
+      return exitCodes.failed;
+    }
+  }
+  await carryOut(steps);
+  terminal.note(`Made ${count(steps.length, "change")}.\n`);
+  return exitCodes.done;
+}
+
+/** Deletions come first, because they free pins. */
+function stepsOf(plan: Plan, mesh: Caller, env: NodeJS.ProcessEnv): Step[] {
+  const deletions = sections.toReversed().flatMap((section) =>
+    plan.of(section).deletions.map(({ name }) => ({
+      description: `delete ${section.noun} ${name}`,
+      run: () => section.remove(mesh, name),
+    })),
+  );
+  const saves = sections.flatMap((section) =>
+    plan.of(section).saves.map(({ before, label, node, spec }) => ({
+      description: `${before === undefined ? "create" : "update"} ${label} (line ${node.line})`,
+      run: () => section.save(mesh, spec, before, env),
+    })),
+  );
+  return [...deletions, ...saves];
+}
+
+/** A step that is refused is tried again after the others, since one of them may free its pin or create what it refers to. */
+async function carryOut(steps: readonly Step[]): Promise<void> {
+  for (let pending = steps; pending.length > 0; ) {
+    const refused: { readonly step: Step; readonly error: MeshError }[] = [];
+    let isCutShort = false;
+    let done = steps.length - pending.length;
+    for (const step of pending) {
+      try {
+        await step.run();
+        done++;
+      } catch (error) {
+        if (!(error instanceof MeshError)) throw error;
+        refused.push({ step, error });
+        isCutShort = !["ALREADY_EXISTS", "FAILED_PRECONDITION", "INVALID_ARGUMENT"].includes(error.code);
+        if (isCutShort) break;
+      }
+    }
+    const last = refused.at(-1);
+    if (last !== undefined && (isCutShort || refused.length === pending.length)) {
+      const lines = refused.map(({ error, step }) => `Could not ${step.description}: ${error.message}`);
+      const summary = `Made ${done} of ${count(steps.length, "change")}. Apply the file again to make the rest.`;
+      throw new MeshError(last.error.code, [...lines, summary].join("\n"), last.error.details);
+    }
+    pending = refused.map(({ step }) => step);
+  }
+}
+
+function count(number: number, noun: string): string {
+  return `${number} ${noun}${number === 1 ? "" : "s"}`;
+}

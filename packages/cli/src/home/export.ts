@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Mesh } from "@pi-controller/cli-kit";
+import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yaml";
+import yaml from "yaml";
+import type * as z from "zod";
+import { patientCaller } from "./patient-caller.ts";
+import { devices, type Item, jobs, rules, type Section } from "./sections.ts";
+
+/** Text that no reader could take for anything else. */
+const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
+const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
+
+/** The mesh's devices, rules, schedules and services, as a file that `applyHome` finds nothing to change in. */
+export async function exportHome(mesh: Pick<Mesh, "call" | "names">): Promise<string> {
+  const nodeNames = await mesh.names.labels("node");
+  const home: Record<string, unknown> = {};
+  for (const section of [devices, rules, jobs] as readonly Section[]) {
+    const items = await section.load(patientCaller(mesh));
+    home[section.key] = items
+      .toSorted((one, other) => one.name.localeCompare(other.name, "en"))
+      .map((item) => withNodeNames(withoutDefaults(section, item), nodeNames));
+  }
+  const text = readableYaml(home);
+  const { root } = parseTypedYaml(text, []);
+  // A script with unusual white space or control characters does not survive as a block.
+  const isExact = root !== undefined && isDeepStrictEqual(plainValue(root), home) && !UNPRINTABLE.test(text);
+  return isExact ? text : yamlText(home);
+}
+
+function withoutDefaults({ schema }: Section, item: Item): object {
+  const defaultOf = (key: string): unknown =>
+    (schema.shape[key] as z.ZodType | undefined)?.safeParse(undefined).data;
+  return Object.fromEntries(
+    Object.entries(item).filter(([key, value]) => !isDeepStrictEqual(value, defaultOf(key))),
+  );
+}
+
+/** Nodes are in `node`, `when.node` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
+function withNodeNames(item: object, names: ReadonlyMap<string, string>): object {
+  const nameOf = (id: string): string => names.get(id) ?? id;
+  const entries = Object.entries(item).map(([key, value]: [string, unknown]) => {
+    if (key === "node") return [key, nameOf(value as string)];
+    if (key === "nodes") return [key, (value as string[]).map(nameOf)];
+    return [key, key === "when" || key === "placement" ? withNodeNames(value as object, names) : value];
+  });
+  return Object.fromEntries(entries) as object;
+}
+
+function readableYaml(home: object): string {
+  const document = new yaml.Document(home, { aliasDuplicateObjects: false });
+  yaml.visit(document, {
+    Pair(_, { key, value }) {
+      if (yaml.isScalar(key) && key.value === "address" && yaml.isScalar(value)) value.format = "HEX";
+    },
+    Seq(_, list) {
+      list.flow = list.items.every(yaml.isScalar);
+    },
+    Scalar(place, scalar) {
+      const { value } = scalar;
+      if (place === "key" || typeof value !== "string" || SIMPLE_TEXT.test(value)) return;
+      scalar.type = value.includes("\n") ? "BLOCK_LITERAL" : "QUOTE_DOUBLE";
+    },
+  });
+  return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
+}

@@ -1,0 +1,107 @@
+import { isDeepStrictEqual } from "node:util";
+import { type Caller, plainText } from "@pi-controller/cli-kit";
+import type { Place } from "./problems.ts";
+import type { FileItem, HomeFile } from "./read-home.ts";
+import { type Item, rules, type Section, sections } from "./sections.ts";
+
+/** An item that the file creates, or changes from `before`. */
+export interface Save<Spec extends Item = Item> extends FileItem<Spec> {
+  readonly before: Spec | undefined;
+}
+
+export interface SectionPlan<Spec extends Item = Item> {
+  readonly saves: readonly Save<Spec>[];
+  readonly deletions: readonly Spec[];
+  /** Items of the file that the mesh already has. */
+  readonly unchanged: readonly FileItem<Spec>[];
+  /** Items of the mesh that are not in the file, and stay. */
+  readonly others: readonly Spec[];
+}
+
+export interface Plan {
+  of<Spec extends Item>(section: Section<Spec>): SectionPlan<Spec>;
+}
+
+const NOTHING: SectionPlan = { saves: [], deletions: [], unchanged: [], others: [] };
+const MAX_VALUE_LENGTH = 60;
+
+/** Compares a file with the mesh. */
+export async function makePlan(mesh: Caller, file: HomeFile, prune: boolean): Promise<Plan> {
+  const plans = new Map<Section, SectionPlan>();
+  // Rules refer to devices and jobs, even if the file has none.
+  const hasRules = (file.get(rules) ?? []).length > 0;
+  for (const section of sections.filter((each) => hasRules || file.has(each))) {
+    plans.set(
+      section,
+      compare(await section.load(mesh), file.get(section) ?? [], prune && file.has(section)),
+    );
+  }
+  return {
+    of: <Spec extends Item>(section: Section<Spec>) => (plans.get(section) ?? NOTHING) as SectionPlan<Spec>,
+  };
+}
+
+function compare(current: readonly Item[], wanted: readonly FileItem[], prune: boolean): SectionPlan {
+  const byName = new Map(current.map((item) => [item.name, item]));
+  const items = wanted.map((item) => ({ ...item, before: byName.get(item.spec.name) }));
+  const missing = current.filter(({ name }) => !wanted.some(({ spec }) => spec.name === name));
+  const isSame = ({ before, spec }: Save): boolean => isDeepStrictEqual(before, spec);
+  return {
+    saves: items.filter((item) => !isSame(item)),
+    unchanged: items.filter(isSame),
+    deletions: prune ? missing : [],
+    others: prune ? [] : missing,
+  };
+}
+
+/** The items of a section once the plan has been carried out, each with its place in the file if it has one. */
+export function resultOf<Spec extends Item>({
+  others,
+  saves,
+  unchanged,
+}: SectionPlan<Spec>): { spec: Spec; place?: Place }[] {
+  return [
+    ...others.map((spec) => ({ spec })),
+    ...[...unchanged, ...saves].map((item) => ({ spec: item.spec, place: item })),
+  ];
+}
+
+/** One line for each change. @param nodeNames by id */
+export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): string {
+  const show = (value: unknown): string => {
+    const text = typeof value === "string" ? value : (JSON.stringify(value) ?? "(none)");
+    const named = [...nodeNames].reduce((result, [id, name]) => result.replaceAll(id, name), text);
+    return named.length > MAX_VALUE_LENGTH ? `${named.slice(0, MAX_VALUE_LENGTH)}...` : named;
+  };
+  const lines = sections.flatMap((section) => {
+    const { deletions, saves } = plan.of(section);
+    return [
+      ...deletions.map(({ name }) => `delete ${section.noun} ${name}`),
+      ...saves.flatMap(({ before, label, spec }) =>
+        before === undefined
+          ? [`create ${label}`]
+          : [`update ${label}`, ...differences(before, spec, "", show)],
+      ),
+    ];
+  });
+  return lines.map((line) => `${plainText(line)}\n`).join("");
+}
+
+function differences(
+  before: unknown,
+  after: unknown,
+  path: string,
+  show: (value: unknown) => string,
+): string[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  // Plans end up in the logs of CI systems.
+  if (path === "script" || path.startsWith("env.")) return [`  ${path}: changed`];
+  if (!isObject(before) || !isObject(after)) return [`  ${path}: ${show(before)} -> ${show(after)}`];
+  return Object.keys({ ...before, ...after }).flatMap((key) =>
+    differences(before[key], after[key], path === "" ? key : `${path}.${key}`, show),
+  );
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null;
+}

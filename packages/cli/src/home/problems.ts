@@ -1,0 +1,82 @@
+import { durationField, plainText, UsageError } from "@pi-controller/cli-kit";
+import { matchKey, type TypedNode } from "@pi-controller/runtime/yaml";
+import { type FieldProblem, MeshError } from "@pi-controller/schema";
+
+/** An item's place in the file. */
+export interface Place {
+  /** Such as `device pump`. */
+  readonly label: string;
+  readonly node: TypedNode;
+}
+
+const MAX_SHOWN = 30;
+
+/** Collects everything that is wrong with a file, so that it can be fixed in one go. */
+export class Problems {
+  readonly file: string;
+  readonly #found: { readonly line: number; readonly message: string }[] = [];
+
+  constructor(file: string) {
+    this.file = file;
+  }
+
+  add(line: number, message: string): void {
+    this.#found.push({ line, message });
+  }
+
+  addField({ label, node }: Place, { field, message }: FieldProblem): void {
+    this.add(lineOf(node, field), [label, field, message].filter((part) => part !== "").join(": "));
+  }
+
+  /**
+   * Runs a check, and records its refusal.
+   *
+   * @param field blamed if the error names none
+   * @returns undefined after a refusal
+   * @throws errors that are not about the file, such as a lost connection
+   */
+  async attempt<T>(place: Place, check: () => T | Promise<T>, field = ""): Promise<T | undefined> {
+    try {
+      return await check();
+    } catch (error) {
+      if (!isAboutInput(error)) throw error;
+      const [, line, rest] = /^, line (\d+): (.*)$/s.exec(error.message.replace(this.file, "")) ?? [];
+      const fields = error instanceof MeshError ? error.details.fields : undefined;
+      if (line !== undefined) this.add(Number(line), `${place.label}: ${rest}`);
+      // The readers of values are shared with the command line, and speak of flags.
+      else
+        for (const problem of fields ?? [{ field, message: error.message.replace(/^--\S+ /, "") }])
+          this.addField(place, problem);
+      return undefined;
+    }
+  }
+
+  /** @throws UsageError that lists the problems, if there are any */
+  throwIfAny(): void {
+    if (this.#found.length === 0) return;
+    const lines = this.#found
+      .toSorted((one, other) => one.line - other.line)
+      .map(({ line, message }) => plainText(`${this.file}, line ${line}: ${message}`));
+    const more = lines.length > MAX_SHOWN ? [`... and ${lines.length - MAX_SHOWN} more`] : [];
+    throw new UsageError([...lines.slice(0, MAX_SHOWN), ...more, "Nothing was changed."].join("\n"));
+  }
+}
+
+function isAboutInput(error: unknown): error is MeshError | UsageError {
+  const codes = ["INVALID_ARGUMENT", "NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION"];
+  return error instanceof UsageError || (error instanceof MeshError && codes.includes(error.code));
+}
+
+/** @param field such as `actions[0].device` @returns the line of the field, or else of the closest thing around it */
+function lineOf(item: TypedNode, field: string): number {
+  let [node, line] = [item, item.line];
+  for (const part of field.split(/[.[\]]+/).filter((part) => part !== "")) {
+    // A duration may be spelled without its unit.
+    const spellings = [part, durationField(part.replace(/[A-Z][a-z]*$/, "-$&").toLowerCase())?.flag ?? part];
+    const entry = node.kind === "map" ? node.entries.find(({ key }) => matchKey(key, spellings)) : undefined;
+    const next = node.kind === "list" ? node.items[Number(part)] : entry?.value;
+    if (next === undefined) break;
+    [node, line] = [next, entry?.line ?? next.line];
+  }
+  return line;
+}

@@ -1,0 +1,121 @@
+import { didYouMean, type NameLookup, UsageError } from "@pi-controller/cli-kit";
+import {
+  isEmpty,
+  matchKey,
+  parseTypedYaml,
+  type TypedMap,
+  type TypedNode,
+} from "@pi-controller/runtime/yaml";
+import { parseInput } from "@pi-controller/schema";
+import { type Field, fieldsOfObject } from "../input/fields.ts";
+import { keysOf, readEntries } from "../input/read-file-fields.ts";
+import { type Names, readFields } from "../input/read-value.ts";
+import type { Place, Problems } from "./problems.ts";
+import { type Item, type Section, sections } from "./sections.ts";
+
+export interface FileItem<Spec extends Item = Item> extends Place {
+  readonly spec: Spec;
+}
+
+/** The sections that a file has. One that it leaves out is not touched, even by `--prune`. */
+export type HomeFile = ReadonlyMap<Section, readonly FileItem[]>;
+
+const sectionKeys = sections.map(({ key }) => key);
+
+/**
+ * Reads a home file, as leniently as any `--file`, and replaces the names of nodes by their ids.
+ *
+ * @throws UsageError with the line and field of every problem
+ */
+export async function readHome(
+  text: string,
+  lookup: Pick<NameLookup, "id">,
+  problems: Problems,
+): Promise<HomeFile> {
+  const keys = [...sectionKeys, ...sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))];
+  const { problems: syntaxErrors, root } = parseTypedYaml(text, keys);
+  for (const { line, message } of syntaxErrors) problems.add(line, message);
+  problems.throwIfAny();
+  if (root?.kind !== "map") {
+    throw new UsageError(
+      `${problems.file} must have at least one of devices:, rules: and jobs:, as pictl export prints them`,
+    );
+  }
+  const names: Names = {
+    id: (kind, name) => lookup.id(kind, name),
+    reservation: () => Promise.reject(new UsageError("A home file cannot refer to reservations")),
+  };
+  const file = new Map<Section, readonly FileItem[]>();
+  for (const { key, line, value } of root.entries) {
+    const section = sections.find((each) => each.key === matchKey(key, sectionKeys));
+    if (section === undefined) {
+      problems.add(
+        line,
+        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, sectionKeys)}`,
+      );
+    } else if (file.has(section)) problems.add(line, `${section.key} is there twice; join the two lists`);
+    else if (value.kind === "list") file.set(section, await readItems(section, value.items, names, problems));
+    else if (isEmpty(value)) file.set(section, []);
+    else
+      problems.add(
+        line,
+        `${section.key} must be a list, in which each ${section.noun} starts with “- name:”`,
+      );
+  }
+  problems.throwIfAny();
+  return file;
+}
+
+async function readItems(
+  section: Section,
+  nodes: readonly TypedNode[],
+  names: Names,
+  problems: Problems,
+): Promise<FileItem[]> {
+  const fields = fieldsOfObject(section.schema);
+  const items = new Map<string, FileItem>();
+  for (const node of nodes) {
+    if (node.kind !== "map") {
+      problems.add(node.line, `a ${section.noun} must have fields, such as name:`);
+      continue;
+    }
+    const name = node.entries.find(({ key }) => matchKey(key, ["name"]))?.value;
+    const place = {
+      label: `${section.noun} ${name?.kind === "scalar" ? name.text.slice(0, 63) : ""}`.trim(),
+      node,
+    };
+    const values = await readValues(place, fields, names, problems);
+    const spec =
+      values &&
+      (await problems.attempt(place, () => parseInput(section.schema, values, section.noun) as Item));
+    if (spec === undefined) continue;
+    const first = items.get(spec.name);
+    if (first === undefined) items.set(spec.name, { ...place, spec });
+    else problems.addField(place, { field: "name", message: `is already used in line ${first.node.line}` });
+  }
+  return [...items.values()];
+}
+
+/** @returns undefined if a value could not be read */
+async function readValues(
+  place: Place & { readonly node: TypedMap },
+  fields: readonly Field[],
+  names: Names,
+  problems: Problems,
+): Promise<object | undefined> {
+  const given = await problems.attempt(place, () => readEntries(problems.file, place.node.entries, fields));
+  if (given === undefined) return undefined;
+  const values: (object | undefined)[] = [];
+  for (const [key, value] of Object.entries(given)) {
+    const read = (): Promise<object> => {
+      // Like any list on the command line, it would be split at its commas.
+      if (key === "command" && typeof value === "string")
+        throw new UsageError("must be a list, such as [ls, -l]; or use script");
+      return readFields({ [key]: value }, fields, names);
+    };
+    values.push(await problems.attempt(place, read, key));
+  }
+  return values.includes(undefined)
+    ? undefined
+    : Object.fromEntries(values.flatMap((value = {}) => Object.entries(value)));
+}

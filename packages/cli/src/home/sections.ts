@@ -1,0 +1,122 @@
+// The sections of a home file: what their items look like, and how they are read from a mesh and written to it.
+import { isDeepStrictEqual } from "node:util";
+import type { Caller } from "@pi-controller/cli-kit";
+import {
+  createDevice,
+  deleteDevice,
+  listDevices,
+  type NewDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import {
+  deleteJob,
+  getJob,
+  jobNameSchema,
+  jobSpecSchema,
+  listJobs,
+  pauseJob,
+  resumeJob,
+  secretNameSchema,
+  submitJob,
+} from "@pi-controller/jobs/contract";
+import {
+  createRule,
+  deleteRule,
+  listRules,
+  type RuleSpec,
+  ruleSpecSchema,
+  specOf,
+  updateRule,
+} from "@pi-controller/rules/contract";
+import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
+
+export interface Item {
+  readonly name: string;
+}
+
+export interface Section<Spec extends Item = Item> {
+  readonly key: "devices" | "jobs" | "rules";
+  readonly noun: string;
+  /** An item, with the ids of nodes in place of their names. */
+  readonly schema: z.ZodObject & z.ZodType<Spec>;
+  load(mesh: Caller): Promise<readonly Spec[]>;
+  /** @param before undefined for a new item @param env has the values of secrets */
+  save(mesh: Caller, spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): Promise<unknown>;
+  remove(mesh: Caller, name: string): Promise<unknown>;
+}
+
+export const devices: Section<NewDevice> = {
+  key: "devices",
+  noun: "device",
+  schema: createDevice.input,
+  async load(mesh) {
+    const { items } = await mesh.call(listDevices, {});
+    return items.map(({ name, node, settings }) => ({ name, node, ...settings }));
+  },
+  save: (mesh, spec, before) =>
+    before === undefined
+      ? mesh.call(createDevice, spec)
+      : mesh.call(updateDevice, { ...spec, replace: true }),
+  remove: (mesh, name) => mesh.call(deleteDevice, { name }),
+};
+
+export const rules: Section<RuleSpec> = {
+  key: "rules",
+  noun: "rule",
+  schema: ruleSpecSchema,
+  load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),
+  save: (mesh, spec, before) => mesh.call(before === undefined ? createRule : updateRule, spec),
+  remove: (mesh, name) => mesh.call(deleteRule, { name }),
+};
+
+const homeJobSchema = jobSpecSchema.extend({
+  name: jobNameSchema,
+  paused: z.boolean().default(false),
+  /** Only their names; see `secretVariable`. */
+  secrets: z
+    .array(secretNameSchema, "must be a list of names; the values do not belong in this file")
+    .transform((names) => [...new Set(names)].toSorted())
+    .default([]),
+});
+export type HomeJob = z.infer<typeof homeJobSchema>;
+
+/** The environment variable with a secret's value. The prefix keeps a file from sending any other variable to a job. */
+export function secretVariable(name: string): string {
+  return `PICTL_SECRET_${name}`;
+}
+
+/** Whether a job must be submitted, rather than only paused or resumed. */
+export function needsSubmission(job: HomeJob, before: HomeJob | undefined): boolean {
+  return !isDeepStrictEqual({ ...before, paused: job.paused }, job);
+}
+
+export const jobs: Section<HomeJob> = {
+  key: "jobs",
+  noun: "job",
+  schema: homeJobSchema,
+  async load(mesh) {
+    const loaded: HomeJob[] = [];
+    // The first page has all schedules and services.
+    const { items } = await mesh.call(listJobs, { limit: 1 });
+    for (const { id, name } of items.filter(({ kind }) => kind !== "once")) {
+      const { secretNames, spec, state } = await mesh.call(getJob, { id });
+      if (spec === null)
+        throw new MeshError(
+          "PERMISSION_DENIED",
+          `Reading the job ${name} needs the right to get job-execution`,
+        );
+      loaded.push({ ...spec, name, paused: state === "paused", secrets: secretNames.toSorted() });
+    }
+    return loaded;
+  },
+  save(mesh, job, before, env) {
+    if (!needsSubmission(job, before)) return mesh.call(job.paused ? pauseJob : resumeJob, { id: job.name });
+    const secrets = Object.fromEntries(job.secrets.map((name) => [name, env[secretVariable(name)] ?? ""]));
+    return mesh.call(submitJob, { ...job, secrets });
+  },
+  remove: (mesh, name) => mesh.call(deleteJob, { id: name }),
+};
+
+/** In the order in which they are saved: rules refer to the other two. */
+export const sections: readonly Section[] = [devices, jobs, rules];

@@ -3,6 +3,7 @@ import { Button } from "../../components/button.tsx";
 import { BackLink } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
 import { HistoryChart } from "../../history/history-chart.tsx";
+import { DeviceRules } from "../../rules/device-rules.tsx";
 import { useNameOf } from "../../session/session-context.ts";
 import { DeviceDialog } from "../edit/device-dialog.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
@@ -69,6 +70,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       <DuplicatesWarning device={device} />
       <StatePanel device={device} />
       <HistoryChart device={device} />
+      <DeviceRules device={device} />
       {(mayEdit || may("list", "nodes")) && (
         <div class="columns">
           <SettingsPanel device={device} />

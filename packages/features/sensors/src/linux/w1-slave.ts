@@ -1,5 +1,5 @@
 import type { ResolvedSensor } from "../chips/describe.ts";
-import { notAnswering, sensorFailure } from "../driver.ts";
+import { sensorFailure } from "../driver.ts";
 
 const ANSWER = /^((?:[0-9a-f]{2} ){9}): crc=\w\w (YES|NO) .*t=(-?\d+)$/;
 const POWER_ON_MILLIDEGREES = 85_000;
@@ -7,8 +7,8 @@ const POWER_ON_MILLIDEGREES = 85_000;
 const MEASURED_85 = "10";
 
 /**
- * Parses a DS18B20's attribute `w1_slave`. It is the only one with the raw bytes: the attribute `temperature` is empty after a
- * bad CRC, and passes the power-on value and a shorted wire as readings.
+ * Parses a DS18B20's attribute `w1_slave`. It is the only one with the raw bytes: the attribute `temperature` passes
+ * the power-on value and a shorted wire as readings.
  *
  * @returns thousandths of a degree Celsius
  * @throws MeshError UNAVAILABLE
@@ -16,9 +16,12 @@ const MEASURED_85 = "10";
 export function parseW1Slave(sensor: ResolvedSensor, text: string): number {
   const [, scratchpad = "", verdict, value] = ANSWER.exec(text) ?? [];
   const bytes = scratchpad.trim().split(" ");
-  if (value === undefined || bytes.every((byte) => byte === "ff")) throw notAnswering(sensor);
-  if (verdict === "NO") {
-    throw sensorFailure(sensor, "sent a bad checksum. Check the pull-up resistor, and shorten long wires");
+  // After a bad CRC, the attribute is empty. The silence of an unplugged sensor is a bad CRC too.
+  if (verdict !== "YES") {
+    throw sensorFailure(
+      sensor,
+      "does not answer, or sent a bad checksum. Check its wiring and the pull-up resistor",
+    );
   }
   // The CRC of zeros is zero.
   if (bytes.every((byte) => byte === "00")) {

@@ -61,8 +61,8 @@ export function describeSensorsContract(name: string, createRig: () => SensorsRi
 
     it("refuse a value that the chip cannot measure", async () => {
       const { read, rig } = await open("ds18b20");
-      rig.setDs18b20(127.9375);
-      await expect(read()).rejects.toThrow("impossible temperature of 127.9375 °C");
+      rig.setDs18b20(127.5);
+      await expect(read()).rejects.toThrow("impossible temperature of 127.5 °C");
     });
 
     it("give up a read that is aborted, and refuse one after closing", async () => {

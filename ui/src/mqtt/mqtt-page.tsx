@@ -10,7 +10,7 @@ import { ConnectionDialog } from "./connection-dialog.tsx";
 import { NodeStatuses } from "./node-statuses.tsx";
 
 const LEAD =
-  "Connect to the MQTT broker that Home Assistant uses. Your devices and nodes then appear there automatically.";
+  "Home Assistant finds your devices and nodes automatically, through the MQTT broker that it uses.";
 
 /** Shows the connection to the MQTT broker with its status on each node, and changes it. */
 export function MqttPage() {

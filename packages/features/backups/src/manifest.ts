@@ -15,5 +15,12 @@ export const manifest = defineManifest({
     "backup.failed": meshEvent({ backup: z.string(), problem: z.string() }, ({ problem }) =>
       bad(`failed the backup’s trial restore: ${problem}`),
     ),
+    /** Emitted for the first of several failures in a row, like the next one. */
+    "backup.creation.failed": meshEvent({ problem: z.string() }, ({ problem }) =>
+      bad(`could not make the scheduled backup: ${problem}`),
+    ),
+    "backup.copy.failed": meshEvent({ target: z.string(), problem: z.string() }, ({ problem }) =>
+      bad(`could not copy backups to a target: ${problem}`),
+    ),
   },
 });

@@ -109,7 +109,12 @@ export function createModules(
     options,
   );
   const secrets = new TargetSecrets(shared, { path: options.targetsPath });
-  const targets = new Targets({ ...shared, secrets });
+  const targets = new Targets({
+    ...shared,
+    secrets,
+    onCopyFailed: (target, problem) =>
+      context.events.emit("backup.copy.failed", { node: nodes.self, data: { target, problem } }),
+  });
   const clusters = createClusterBackups(
     {
       ...shared,
@@ -122,6 +127,12 @@ export function createModules(
     options,
   );
   const modules = { deleted, directory, kit, maker, schedule, targets };
-  const upkeep: Upkeep = new Upkeep({ ...shared, ...modules, clusters: clusters.clusterDirectory });
+  const upkeep: Upkeep = new Upkeep({
+    ...shared,
+    ...modules,
+    clusters: clusters.clusterDirectory,
+    onBackupFailed: (problem) =>
+      context.events.emit("backup.creation.failed", { node: nodes.self, data: { problem } }),
+  });
   return { ...modules, clusters, finisher, lostNodes, secrets, upkeep };
 }

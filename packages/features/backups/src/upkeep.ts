@@ -2,6 +2,7 @@ import type { CollectionDefinition, WritableDocument } from "@pi-controller/docu
 import type { FileStore, StoredFile } from "@pi-controller/files";
 import {
   type Clock,
+  errorMessage,
   type Logger,
   rendezvousOrder,
   repeat,
@@ -39,6 +40,8 @@ export interface UpkeepComponents {
   readonly now: () => number;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Called for the first of several scheduled backups in a row that could not be made. */
+  readonly onBackupFailed?: (problem: string) => void;
 }
 
 /** Makes backups when they are due, distributes their copies, and drops old ones. */
@@ -49,6 +52,7 @@ export class Upkeep implements Service {
   /** The backups that this node has seen, by hash, so that their files can be removed once they are no longer kept. */
   readonly #seen = new Map<string, BackupFile>();
   #timer: Timer | undefined;
+  #isFailing = false;
   readonly #queue = new SerialQueue();
 
   constructor(components: UpkeepComponents) {
@@ -85,7 +89,7 @@ export class Upkeep implements Service {
   }
 
   async #check(): Promise<void> {
-    const { deleted, directory, kit, maker, nodes, now, schedule } = this.#components;
+    const { deleted, directory, kit, nodes, now, schedule } = this.#components;
     await deleted?.look();
     const all = directory.all();
     const alive = nodes.all().filter((node) => nodes.isAlive(node));
@@ -100,9 +104,22 @@ export class Upkeep implements Service {
       present !== undefined &&
       isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) })
     ) {
-      await maker.make(null);
+      await this.#makeScheduled();
     }
     await this.#spread(alive);
+  }
+
+  async #makeScheduled(): Promise<void> {
+    const { maker, onBackupFailed } = this.#components;
+    try {
+      await maker.make(null);
+      this.#isFailing = false;
+    } catch (error) {
+      if (!this.#isFailing && !this.#stopped.signal.aborted)
+        onBackupFailed?.(errorMessage(error).slice(0, 500));
+      this.#isFailing = true;
+      throw error;
+    }
   }
 
   async #spread(alive: readonly NodeId[]): Promise<void> {

@@ -30,6 +30,8 @@ export interface TargetsComponents extends TargetSyncComponents {
   readonly secrets: TargetSecrets;
   readonly newId: () => string;
   readonly logger: Logger;
+  /** Called when a target that worked begins to fail. */
+  readonly onCopyFailed?: (target: string, problem: string) => void;
 }
 
 /** The storage outside the mesh that this node copies backups to. */
@@ -200,6 +202,7 @@ export class Targets {
       if (!(error instanceof MeshError)) throw error;
       problem = error.message.slice(0, MAX_PROBLEM_CHARACTERS);
       if (problem !== before.problem) logger.warn({ target: id, problem }, "Backups could not be copied");
+      if (before.problem === null) this.#components.onCopyFailed?.(id, problem);
     }
     const after = { ...sync.record, problem };
     if (!isDeepStrictEqual(after, before)) await own.collection(targetsCollection).put(id, after);

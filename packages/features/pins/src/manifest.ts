@@ -61,7 +61,14 @@ export const manifest = defineManifest({
       ({ resource, problem }) => bad(`reports a problem with ${resource}: ${problem}`),
     ),
     "gpio.stop.set": meshEvent(
-      { scope: stopScope, cause: z.string(), by: z.string(), reason: z.string() },
+      // `stop` is its id, which all nodes share for a stop of the mesh. Earlier releases leave it out.
+      {
+        scope: stopScope,
+        cause: z.string(),
+        by: z.string(),
+        reason: z.string(),
+        stop: z.string().optional(),
+      },
       ({ scope, cause, by, reason }) =>
         bad(`${stopLabel(scope)} by ${cause === "user" ? by : cause}${reason === "" ? "" : `: ${reason}`}`),
     ),

@@ -147,7 +147,7 @@ export class EmergencyStops {
     this.#log();
     await this.#halting;
     const { cause, by, reason } = stop;
-    if (isOneMore) events.emit("gpio.stop.set", { scope, cause, by, reason }, correlationId);
+    if (isOneMore) events.emit("gpio.stop.set", { scope, cause, by, reason, stop: stop.id }, correlationId);
     try {
       // A repeated request must not be acknowledged before the first one is on the disk.
       await (isOneMore ? stops.store(stop, scope) : stops.storeLatched());

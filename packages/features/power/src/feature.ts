@@ -28,6 +28,8 @@ import { surveyNodes } from "./survey.ts";
 export interface PowerFeature extends Feature {
   /** @returns `restarting` or `shutting down` while a node is doing that */
   readonly activityOf: (node: NodeId) => string | undefined;
+  /** The restart or shutdown that a node has announced, and not come back from. */
+  readonly downtimeOf: (node: NodeId) => PowerAction | undefined;
   /** Restarts this node at once, without a plan, and shows it as restarting. */
   readonly restartNow: () => Promise<void>;
 }
@@ -49,13 +51,11 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     isSigned: signatures.accepted({ verb: "update", resource: "power" }),
   });
 
+  const downtime = (node: NodeId) => documents.node(node).collection(downtimeCollection).get(node);
+
   function stateOf(node: NodeId): PowerState {
     if (!nodes.all().includes(node)) return "offline";
-    return powerState(
-      documents.node(node).collection(downtimeCollection).get(node),
-      nodes.isAlive(node),
-      now(),
-    );
+    return powerState(downtime(node), nodes.isAlive(node), now());
   }
 
   async function list(): Promise<NodePower[]> {
@@ -97,6 +97,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       const state = stateOf(node);
       return state === "restarting" || state === "shutting down" ? state : undefined;
     },
+    downtimeOf: (node) => downtime(node)?.action,
     restartNow: () => machine.goDown("restart"),
   };
 }

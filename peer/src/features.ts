@@ -123,7 +123,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       pins: jobPinsPorts(member, pins.local),
     }),
     ...createApps(member, context, { clusters, pins }),
-    ...createHomeFeatures(member, context, { pins: pins.local }),
+    ...createHomeFeatures(member, context, { pins: pins.local, downtimeOf: power.downtimeOf }),
     address,
     flags,
     topologyFeature(context(manifests.topology), {

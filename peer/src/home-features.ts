@@ -1,5 +1,6 @@
 // The features for everyday use: sensors, devices, and what is built on them.
 import { join } from "node:path";
+import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { devicesFeature, textFile } from "@pi-controller/devices";
 import { historyFeature } from "@pi-controller/history";
@@ -9,20 +10,30 @@ import { sensorsFeature } from "@pi-controller/sensors";
 import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { mqttPorts } from "./member/mqtt-ports.ts";
-import { DEVICE_STATES, DEVICES, HISTORY, LOST_HISTORY, MQTT_CONNECTION } from "./storage/data-directory.ts";
+import { ownVault } from "./member/own-seal.ts";
+import {
+  ALERT_CHANNELS,
+  ALERT_QUEUE,
+  DEVICE_STATES,
+  DEVICES,
+  HISTORY,
+  LOST_HISTORY,
+  MQTT_CONNECTION,
+} from "./storage/data-directory.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
 
 /** What they need from the other features. */
 export interface HomePorts {
   readonly pins: PinsFeature["local"];
+  readonly downtimeOf: AlertsPorts["downtimeOf"];
 }
 
 /** In the order in which their services start. */
 export function createHomeFeatures(
   member: Member,
   context: Context,
-  { pins }: HomePorts,
+  { downtimeOf, pins }: HomePorts,
 ): readonly MemberFeature[] {
   const pathOf = (name: string) => join(member.config.dataDir, name);
   const sensors = sensorsFeature(
@@ -42,10 +53,23 @@ export function createHomeFeatures(
     { devices: devices.directory },
     { path: pathOf(HISTORY), lostPath: pathOf(LOST_HISTORY) },
   );
+  const alerts = alertsFeature(
+    context(manifests.alerts),
+    {
+      devices: devices.directory,
+      downtimeOf,
+      observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
+    },
+    {
+      vault: ownVault(member.privateKey, "alert channels"),
+      channelsPath: pathOf(ALERT_CHANNELS),
+      queuePath: pathOf(ALERT_QUEUE),
+    },
+  );
   const mqttContext = context(manifests.mqtt);
   const mqtt = mqttFeature(
     { ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) },
     { path: pathOf(MQTT_CONNECTION) },
   );
-  return [sensors, devices, history, mqtt];
+  return [sensors, devices, history, alerts, mqtt];
 }

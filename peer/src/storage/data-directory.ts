@@ -53,6 +53,10 @@ export const ACCEPTED = "accepted-signatures";
 export const ACCEPTED_FLAGS = "accepted-flag-signatures";
 /** The same for packages, deployments and container images. */
 export const ACCEPTED_DEPLOYMENTS = "accepted-deployment-signatures";
+/** The alert channels, with the secrets of those that this node sends for, encrypted. */
+export const ALERT_CHANNELS = "alert-channels";
+/** The alerts that wait for delivery, and those that were delivered lately, encrypted. */
+export const ALERT_QUEUE = "alert-queue";
 /** How far the journal was forwarded to syslog. */
 export const LOG_FORWARDING = "log-forwarding";
 /** The MQTT connection that this node has accepted, and its password, encrypted. */
@@ -95,6 +99,8 @@ export const KEPT = [
   ACCEPTED,
   ACCEPTED_FLAGS,
   ACCEPTED_DEPLOYMENTS,
+  ALERT_CHANNELS,
+  ALERT_QUEUE,
   LOG_FORWARDING,
   MQTT_CONNECTION,
   TRIAL,

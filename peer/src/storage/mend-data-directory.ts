@@ -7,6 +7,8 @@ import { MeshError } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
 import {
   ACCEPTED,
+  ALERT_CHANNELS,
+  ALERT_QUEUE,
   AUTHORITY_KEY,
   BOOT_EPOCH,
   CLUSTER_KEYS,
@@ -50,6 +52,9 @@ const REPLACED: Readonly<Record<string, string>> = {
   [CLUSTER_KEYS]: "a cluster that was being restored has to be restored again",
   [MQTT_CONNECTION]: "the MQTT connection is taken from other nodes again",
   [ACCEPTED]: "users' signatures are checked again",
+  [ALERT_CHANNELS]:
+    "alert channels are taken from other nodes again, or need their destinations entered again",
+  [ALERT_QUEUE]: "alerts that no other node has are not sent",
   [LOG_FORWARDING]: "log forwarding continues with new lines",
 };
 const JSON_FILES: ReadonlySet<string> = new Set([RESTORED, DEVICES, DEVICE_STATES]);

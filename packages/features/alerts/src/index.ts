@@ -1,1 +1,2 @@
-export type { AlertSender } from "./ports.ts";
+export { type AlertsFeature, alertsFeature } from "./feature.ts";
+export type { AlertSender, AlertsPorts } from "./ports.ts";

@@ -1,7 +1,49 @@
+import type { DeviceDirectory } from "@pi-controller/device-model";
+import type { KnownNodes, MeshContext, UserSignatures } from "@pi-controller/feature";
+import type { SealedMap } from "@pi-controller/feature/sealed-map";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { MeshEvent, MetricsSample, NodeId } from "@pi-controller/schema";
 import type { CustomAlert } from "./contract/index.ts";
 
 /** What rules use to send alerts. */
 export interface AlertSender {
   /** Queues an alert for every channel with the topic `rules`. Does nothing if there is none, and does not wait for delivery. */
   readonly send: (alert: CustomAlert) => Promise<void>;
+}
+
+export interface AlertsPorts {
+  readonly devices: Pick<DeviceDirectory, "list" | "stateOf">;
+  /** Calls back with the events of all features and nodes. */
+  readonly observeEvents: (listener: (event: MeshEvent) => void) => Unsubscribe;
+  /** The restart or shutdown that a node has announced, and not come back from. */
+  readonly downtimeOf: (node: NodeId) => "restart" | "shutdown" | undefined;
+}
+
+/** The part of a node's view that alerts depend on. */
+export interface NodeFacts {
+  readonly membership: { readonly bootEpoch: number };
+  readonly metrics: {
+    readonly value: Pick<MetricsSample, "diskTotalBytes" | "diskUsedBytes" | "temperatureCelsius"> | null;
+  };
+}
+
+export interface AlertsContext
+  extends Pick<MeshContext, "calls" | "clock" | "logger" | "network" | "newId" | "now" | "random"> {
+  readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
+  readonly nodes: KnownNodes;
+  readonly membership: Pick<MeshContext["membership"], "stateOf">;
+  /** `get` throws NOT_FOUND for a member that is not in the roster yet. */
+  readonly roster: { get(id: NodeId): { readonly value: NodeFacts } };
+  readonly signatures: Pick<UserSignatures, "current">;
+}
+
+/** An encrypted file of this node. */
+export type SealedFile<T> = Pick<SealedMap<T>, "all" | "get" | "load" | "set">;
+
+/** This node's hardware alarms. */
+export interface Alarms {
+  isHot: boolean;
+  isVoltageLow: boolean;
+  /** When the latest under-voltage alarms began, by the monotonic clock. */
+  voltageDipsMs: readonly number[];
 }

@@ -1,3 +1,73 @@
-import type { FeatureCli } from "@pi-controller/cli-kit";
+import { command, type FeatureCli } from "@pi-controller/cli-kit";
+import {
+  type ChannelView,
+  createChannel,
+  deleteChannel,
+  listAlerts,
+  listChannels,
+  sendAlert,
+  TOPICS,
+  testChannel,
+  updateChannel,
+} from "../contract/index.ts";
 
-export const cli: FeatureCli = { commands: [] };
+const columns = [
+  { title: "Name", of: ({ name }: ChannelView) => name },
+  { title: "Kind", of: ({ kind }: ChannelView) => kind },
+  { title: "State", of: ({ state }: ChannelView) => state },
+  { title: "Waiting", of: ({ waiting }: ChannelView) => waiting },
+  { title: "Delivered", of: ({ deliveredAt }: ChannelView) => deliveredAt },
+  { title: "Senders", of: ({ senders }: ChannelView) => senders.map(senderText).join(", ") },
+  {
+    title: "Topics",
+    of: ({ topics }: ChannelView) => (topics.length === TOPICS.length ? "all" : topics.join(",")),
+  },
+  { title: "Delay", of: ({ delaySeconds }: ChannelView) => `${delaySeconds}s`, isWide: true },
+  { title: "Problem", of: ({ problem }: ChannelView) => problem, isOptional: true },
+];
+
+export const cli: FeatureCli = {
+  commands: [
+    command(listAlerts, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Time", of: ({ at }) => at },
+        { title: "Severity", of: ({ severity }) => severity },
+        { title: "Alert", of: ({ title }) => title },
+        { title: "Delivered by", of: ({ delivered }) => delivered.join(", ") },
+        { title: "Waiting for", of: ({ waiting }) => waiting.join(", ") || null, isOptional: true },
+        { title: "Details", of: ({ text }) => text, isWide: true },
+      ],
+    }),
+    command(listChannels, {
+      rows: ({ items }) => items,
+      columns,
+      note: ({ items }) =>
+        items.length === 0
+          ? "Nobody is told when something fails. See: pictl alerts create-channel --help"
+          : null,
+    }),
+    command([createChannel, updateChannel], {
+      rows: (channel) => [channel],
+      columns,
+      note: ({ name }) => `To try it, run: pictl alerts test ${name}`,
+    }),
+    command(createChannel, { example: "phone ntfy --url https://ntfy.example.org/TOPIC" }),
+    command(updateChannel, { example: "phone --delay-seconds 300" }),
+    command(deleteChannel, { example: "phone" }),
+    command(testChannel, {
+      example: "phone",
+      text: async ({ problem, sender }) => (problem === null ? `${sender} delivered a test message.\n` : ""),
+      problems: ({ problem, sender }) =>
+        problem === null ? [] : [`The test from ${sender} failed. ${problem}`],
+    }),
+    command(sendAlert, {
+      example: '"The freezer is open" --severity critical',
+      text: async ({ channels }) => `Queued for ${channels.join(", ")}.\n`,
+    }),
+  ],
+};
+
+function senderText({ isAlive, name }: ChannelView["senders"][number]): string {
+  return isAlive ? name : `${name} (down)`;
+}

@@ -4,7 +4,8 @@ import { TOPICS, topicSchema } from "./alert.ts";
 
 export const MAX_CHANNELS = 16;
 export const DEFAULT_DELAY_SECONDS = 60;
-export const MIN_SECRET_CHARACTERS = 16;
+export const DEFAULT_SMTP_PORTS = { starttls: 587, tls: 465, none: 25 } as const;
+const MIN_SECRET_CHARACTERS = 16;
 
 export const channelNameSchema = dnsLabelSchema;
 export const channelKindSchema = z.enum(["ntfy", "webhook", "email"], "must be ntfy, webhook or email");

@@ -1,0 +1,250 @@
+import { Reconciler, repeat, type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
+import { ChannelEditor } from "./channels/channel-editor.ts";
+import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
+import { Holders } from "./channels/holders.ts";
+import type { Alert, CustomAlert, TestResult } from "./contract/index.ts";
+import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
+import { AlertState, type SavedState } from "./queue/alert-state.ts";
+import { Courier, type Deliver } from "./queue/courier.ts";
+import { emptyJournal, enqueue, merge, reportOf } from "./queue/journal.ts";
+import { channelsCollection, type Method } from "./records.ts";
+import { answer, asker, type Handlers } from "./requests.ts";
+import { ConditionWatch } from "./sources/condition-watch.ts";
+import { ownConditions } from "./sources/conditions.ts";
+import { Departures } from "./sources/departures.ts";
+import { alertOfEvent } from "./sources/event-alerts.ts";
+import { alertId, newAlert } from "./sources/new-alert.ts";
+import { Outages } from "./sources/outages.ts";
+import { Views } from "./views.ts";
+
+const TICK_MS = 2_000;
+/** How often holders are topped up, and records that could not be verified are tried again. */
+const UPKEEP_MS = 10_000;
+
+export interface AlertingComponents extends AlertsContext, AlertsPorts {
+  readonly alarms: Readonly<Alarms>;
+  readonly channelsFile: SealedFile<StoredChannel>;
+  readonly stateFile: SealedFile<SavedState>;
+  /** @param stopped aborts when the service stops */
+  readonly delivery: (stopped: AbortSignal) => Deliver;
+}
+
+/** What runs for one channel. */
+interface Worker {
+  readonly courier: Courier;
+  readonly outages: Outages;
+  readonly conditions: ConditionWatch;
+  secretDigest: string;
+}
+
+/** Connects the parts of alerting. It runs on every node of a mesh that has a channel. */
+export class Alerting implements Service {
+  readonly name = "alerts";
+  readonly editor: ChannelEditor;
+  readonly store: ChannelStore;
+  readonly views: Views;
+  readonly #parts;
+  readonly #stopped = new AbortController();
+  readonly #subscriptions = new Subscriptions();
+  readonly #upkeep: Reconciler;
+  /** By channel id. */
+  readonly #workers = new Map<string, Worker>();
+
+  constructor(components: AlertingComponents) {
+    const { signal } = this.#stopped;
+    const base = { ...components, ask: asker(components, signal), deliver: components.delivery(signal) };
+    const store = new ChannelStore({ ...base, file: components.channelsFile });
+    const state = new AlertState({ ...base, file: components.stateFile });
+    const holders = new Holders({ ...base, store });
+    this.#parts = { ...base, store, state, holders, departures: new Departures({ ...base, state }) };
+    this.#upkeep = new Reconciler(components.clock, () => this.#keepUp());
+    this.store = store;
+    this.editor = new ChannelEditor(this.#parts);
+    this.views = new Views(this.#parts);
+  }
+
+  async start(): Promise<void> {
+    const { clock, documents, logger, observeEvents, state, store } = this.#parts;
+    const onError = (error: unknown) => logger.warn({ error }, "Could not check for alerts");
+    await Promise.all([store.load(), state.load()]);
+    this.#subscriptions.add(
+      observeEvents((event) => this.#onEvent(event)),
+      documents.mesh.collection(channelsCollection).observe(() => this.#upkeep.trigger()),
+      repeat(clock, TICK_MS, () => this.#tick(), onError),
+      repeat(clock, UPKEEP_MS, () => this.#upkeep.trigger(), onError),
+    );
+    this.#upkeep.trigger();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#upkeep.stop();
+    this.#stopped.abort();
+    await Promise.all([
+      this.#upkeep.settled(),
+      ...[...this.#workers.values()].map(({ courier }) => courier.settled()),
+    ]);
+    await this.#parts.state.close();
+  }
+
+  /** Resolves once this node knows every channel that its copy of the mesh document has. */
+  async caughtUp(): Promise<void> {
+    const { documents, store } = this.#parts;
+    const published = documents.mesh.collection(channelsCollection).all();
+    const isBehind = published.some(
+      ({ name, version }) => version > (store.latest(name)?.record.version ?? 0),
+    );
+    if (isBehind) await store.reconcile();
+  }
+
+  /** @returns the channels that will deliver the alert, and whether it is on this node's disk */
+  async send({ id, ...alert }: CustomAlert): Promise<{ channels: string[]; isSaved: boolean }> {
+    const { newId, nodes, now, state, store } = this.#parts;
+    const fields = {
+      ...alert,
+      id: alertId("custom", id ?? newId()),
+      topic: "rules",
+      node: nodes.self,
+    } as const;
+    const channels = this.#raise(newAlert(fields, now()), store.all());
+    return { channels, isSaved: await state.saved() };
+  }
+
+  /** @returns the node that sends for this channel now, if any is alive. @throws MeshError NOT_FOUND */
+  senderOf(name: string): NodeId | undefined {
+    const { holders, nodes, store } = this.#parts;
+    return holders.of(store.get(name)).find((node) => nodes.isAlive(node));
+  }
+
+  /** Sends a test message from this node. @throws MeshError NOT_FOUND; FAILED_PRECONDITION unless it is a holder */
+  async test(name: string): Promise<TestResult> {
+    const { nodes, store } = this.#parts;
+    const channel = store.get(name);
+    const sender = nodes.nameOf(nodes.self);
+    if (channel.secret === undefined) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${sender} does not have the secret of ${name} yet: try again`,
+      );
+    }
+    return {
+      sender,
+      problem: await this.#workerOf(channel).courier.test(channel, channel.secret.destination),
+    };
+  }
+
+  answer(
+    method: Method,
+    request: { readonly from: NodeId; readonly payload: Uint8Array },
+  ): Promise<Uint8Array> {
+    return answer(this.#handlers, method, request);
+  }
+
+  readonly #handlers: Handlers = {
+    "alerts.vouch": ({ name }) => {
+      const channel = this.store.latest(name);
+      return {
+        digest: channel === undefined ? null : recordDigest(channel.record),
+        isHolder: !!channel?.secret,
+      };
+    },
+    "alerts.hand-over": async ({ record, secret }, from) => {
+      const { holders, store } = this.#parts;
+      await store.accept(record, secret);
+      const stored = store.latest(record.name);
+      if (stored?.secret === undefined || stored.record.secretDigest !== record.secretDigest) {
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          "This node cannot verify the channel, or has a newer version",
+        );
+      }
+      holders.noteHolder(from, record);
+      await store.publish();
+      return {};
+    },
+    "alerts.sync": ({ channel: id, journal }, from) => {
+      const { holders, nodes, state } = this.#parts;
+      const channel = this.#held(id);
+      // Only holders can know what was delivered.
+      const offered = holders.of(channel).includes(from)
+        ? journal
+        : { ...emptyJournal, waiting: journal.waiting, dropped: journal.dropped };
+      state.updateJournal(id, (own) => merge(own, offered, nodes.all()));
+      return { journal: state.journal(id), ...this.#workerOf(channel).courier.status };
+    },
+    "alerts.report": ({ channel, withAlerts }) =>
+      reportOf(this.#parts.state.journal(this.#held(channel).record.id), withAlerts),
+  };
+
+  #held(id: string): StoredChannel {
+    const channel = this.store.all().find(({ record, secret }) => record.id === id && secret !== undefined);
+    if (channel === undefined)
+      throw new MeshError("FAILED_PRECONDITION", "This node does not hold the channel");
+    return channel;
+  }
+
+  /** Gossip may lose an event, so its source queues the alert as well. Holders cover for sources of earlier releases. */
+  #onEvent(event: MeshEvent): void {
+    const { departures, nodes, store } = this.#parts;
+    if (this.#workers.size > 0) departures.onEvent(event);
+    const alert = alertOfEvent(event, (node) => nodes.nameOf(node));
+    if (alert === undefined) return;
+    const channels = store.all().filter(({ secret }) => secret !== undefined || event.source === nodes.self);
+    this.#raise(alert, channels);
+  }
+
+  /** @returns the names of the channels that want the alert */
+  #raise(alert: Alert, channels: readonly StoredChannel[]): string[] {
+    const records = channels.map(({ record }) => record);
+    const wanting = records.filter(
+      ({ paused, topics }) => !paused && topics.some((each) => each === alert.topic),
+    );
+    for (const { id } of wanting) this.#parts.state.updateJournal(id, (journal) => enqueue(journal, [alert]));
+    return wanting.map(({ name }) => name);
+  }
+
+  #tick(): void {
+    const { departures, store } = this.#parts;
+    const channels = store.all();
+    if (channels.length === 0) return;
+    departures.tick();
+    const conditions = ownConditions(this.#parts);
+    for (const channel of channels) {
+      const worker = this.#workerOf(channel);
+      if (worker.secretDigest !== channel.record.secretDigest) worker.courier.retryNow();
+      worker.secretDigest = channel.record.secretDigest;
+      worker.conditions.tick(channel.record, conditions);
+      worker.outages.tick(channel);
+      worker.courier.tick(channel);
+    }
+  }
+
+  #workerOf({ record }: StoredChannel): Worker {
+    const worker = this.#workers.get(record.id) ?? {
+      courier: new Courier(this.#parts),
+      outages: new Outages(this.#parts),
+      conditions: new ConditionWatch(this.#parts),
+      secretDigest: record.secretDigest,
+    };
+    this.#workers.set(record.id, worker);
+    return worker;
+  }
+
+  async #keepUp(): Promise<void> {
+    const { holders, logger, state, store } = this.#parts;
+    try {
+      const isComplete = await store.reconcile();
+      const channels = store.all();
+      const isGone = (id: string) => !channels.some(({ record }) => record.id === id);
+      for (const id of [...this.#workers.keys()].filter(isGone)) this.#workers.delete(id);
+      // A channel that could not be verified yet may be the one that a queue belongs to.
+      if (isComplete) for (const id of state.channels().filter(isGone)) state.forgetChannel(id);
+      for (const channel of channels.filter(({ secret }) => secret !== undefined)) {
+        await (holders.isFirst(channel) ? holders.spread(channel) : holders.withdrawIfSurplus(channel));
+      }
+    } catch (error) {
+      if (!this.#stopped.signal.aborted) logger.warn({ error }, "Could not update the alert channels");
+    }
+  }
+}

@@ -1,0 +1,96 @@
+import {
+  type BackupPart,
+  type Difference,
+  describeChanges,
+  type PartRestoreRequest,
+} from "@pi-controller/feature/backup";
+import * as z from "zod";
+import type { StoredChannel } from "./channels/channel-store.ts";
+import {
+  channelKindSchema,
+  channelNameSchema,
+  channelOptionsSchema,
+  createChannel,
+  destinationFieldsSchema,
+  updateChannel,
+} from "./contract/index.ts";
+import type { LazyAlerting } from "./procedures.ts";
+
+const savedChannelSchema = z.object({
+  name: channelNameSchema,
+  kind: channelKindSchema,
+  options: channelOptionsSchema,
+  /** Left out if the node that made the backup was not a holder. */
+  destination: destinationFieldsSchema.optional(),
+});
+type SavedChannel = z.infer<typeof savedChannelSchema>;
+
+/** There is no `restore`: a channel needs the signature of a user who is logged in, and a trial restore must send nothing. */
+export function alertsBackupPart(alerting: LazyAlerting): BackupPart<{ channels: SavedChannel[] }> {
+  const current = async () => (await alerting.loadIfUsed())?.store.all().map(toSaved) ?? [];
+  return {
+    name: "alerts",
+    description: "Alert channels",
+    schema: z.object({ channels: z.array(savedChannelSchema) }),
+
+    async save() {
+      const channels = await current();
+      return channels.length === 0 ? undefined : { channels };
+    },
+
+    async compare({ channels }, request) {
+      const existing = new Map((await current()).map((channel) => [channel.name, channel]));
+      return {
+        names: channels.map(({ name }) => name),
+        differences: channels.flatMap(
+          (saved) => differenceOf(saved, existing.get(saved.name), request) ?? [],
+        ),
+      };
+    },
+  };
+}
+
+function toSaved({ record, secret }: StoredChannel): SavedChannel {
+  const { delaySeconds, kind, name, paused, topics } = record;
+  const saved = { name, kind, options: { topics, delaySeconds, paused } };
+  if (secret === undefined) return saved;
+  const { kind: _, ...destination } = secret.destination;
+  return { ...saved, destination };
+}
+
+function differenceOf(
+  { destination, kind, name, options }: SavedChannel,
+  existing: SavedChannel | undefined,
+  { calls, context }: PartRestoreRequest,
+): Difference | undefined {
+  if (existing === undefined) {
+    const change = `Create the ${kind} channel`;
+    if (destination === undefined) {
+      return {
+        name,
+        change,
+        problem: "The node that made this backup did not have its secret: add it again",
+      };
+    }
+    return {
+      name,
+      change,
+      apply: () => calls.call(createChannel, { name, kind, ...options, ...destination }, context),
+    };
+  }
+  if (existing.kind !== kind) {
+    return {
+      name,
+      change: `kind: ${kind}, now ${existing.kind}`,
+      problem: "Delete the present channel first",
+    };
+  }
+  // The description must not quote a destination.
+  const hasMoved = destination && existing.destination && describeChanges(existing.destination, destination);
+  const changes = [describeChanges(existing.options, options), hasMoved && "another destination"].filter(
+    Boolean,
+  );
+  if (changes.length === 0) return undefined;
+  const input = { name, ...options, ...(hasMoved ? destination : {}) };
+  return { name, change: changes.join("; "), apply: () => calls.call(updateChannel, input, context) };
+}

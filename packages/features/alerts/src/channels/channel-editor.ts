@@ -1,0 +1,123 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { SerialQueue } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import {
+  type ChannelCreation,
+  type ChannelOptions,
+  type ChannelUpdate,
+  DEFAULT_DELAY_SECONDS,
+  MAX_CHANNELS,
+  TOPICS,
+} from "../contract/index.ts";
+import type { AlertsContext } from "../ports.ts";
+import { type ChannelRecord, channelsCollection } from "../records.ts";
+import { type ChannelStore, recordDigest } from "./channel-store.ts";
+import { newSecret, type Secret, secretDigest, toDestination } from "./destination.ts";
+import type { Holders } from "./holders.ts";
+
+/** Irrelevant for a lasting decision, whose check ignores the expiry. */
+const SIGNED_FOR_MS = 1_000;
+const DEFAULTS: ChannelOptions = { topics: [...TOPICS], delaySeconds: DEFAULT_DELAY_SECONDS, paused: false };
+
+type Signer = Pick<CallContext, "signIntent">;
+type GivenOptions = Pick<ChannelUpdate, keyof ChannelOptions>;
+
+export interface ChannelEditorComponents extends Pick<AlertsContext, "documents" | "newId"> {
+  readonly store: ChannelStore;
+  readonly holders: Pick<Holders, "spread">;
+}
+
+/** Makes users' changes. Each resolves once it is on this node's disk, and a new secret on the other holders' too. */
+export class ChannelEditor {
+  readonly #components: ChannelEditorComponents;
+  readonly #changes = new SerialQueue();
+
+  constructor(components: ChannelEditorComponents) {
+    this.#components = components;
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, ALREADY_EXISTS, RESOURCE_EXHAUSTED */
+  create(input: ChannelCreation, call: Signer): Promise<void> {
+    const { name, kind, topics, delaySeconds, paused, ...fields } = input;
+    const { newId, store } = this.#components;
+    return this.#change(async () => {
+      const secret = newSecret(toDestination(kind, fields));
+      if (store.all().some(({ record }) => record.name === name)) {
+        throw new MeshError("ALREADY_EXISTS", `There already is an alert channel called ${name}`);
+      }
+      if (store.all().length >= MAX_CHANNELS) {
+        throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_CHANNELS} alert channels`);
+      }
+      const options = withOptions(DEFAULTS, { topics, delaySeconds, paused });
+      await this.#save(
+        { name, id: newId(), verb: "create", kind, ...options, ...describe(secret) },
+        call,
+        secret,
+      );
+    });
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND */
+  update(input: ChannelUpdate, call: Signer): Promise<void> {
+    const { name, topics, delaySeconds, paused, ...fields } = input;
+    return this.#change(async () => {
+      const { record } = this.#components.store.get(name);
+      const hasDestination = Object.values(fields).some((value) => value !== undefined);
+      const secret = hasDestination ? newSecret(toDestination(record.kind, fields)) : undefined;
+      const changes = {
+        ...withOptions(record, { topics, delaySeconds, paused }),
+        ...(secret && describe(secret)),
+      };
+      await this.#save({ ...record, ...changes, verb: "update" }, call, secret);
+    });
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  delete(name: string, call: Signer): Promise<void> {
+    return this.#change(() =>
+      this.#save({ ...this.#components.store.get(name).record, verb: "delete", to: [] }, call),
+    );
+  }
+
+  /** Catches up first, so that a change builds on one that was just made at another node. */
+  #change(change: () => Promise<void>): Promise<void> {
+    return this.#changes.run(async () => {
+      await this.#components.store.reconcile();
+      await change();
+    });
+  }
+
+  async #save(
+    fields: Omit<ChannelRecord, "signature" | "version">,
+    call: Signer,
+    secret?: Secret,
+  ): Promise<void> {
+    const { documents, holders, store } = this.#components;
+    const { name } = fields;
+    const unsigned = { ...fields, version: (store.latest(name)?.record.version ?? 0) + 1 };
+    const record = { ...unsigned, signature: await call.signIntent(recordDigest(unsigned), SIGNED_FOR_MS) };
+    await store.store(record, secret);
+    // Before the record is published, because that makes the holders of the old secret delete it.
+    if (secret !== undefined) await holders.spread({ record, secret });
+    // Also replaces a forged record with a higher version, which `publish` leaves alone.
+    await documents.mesh.collection(channelsCollection).put(name, record);
+    await store.publish();
+  }
+}
+
+function withOptions(
+  current: ChannelOptions,
+  { delaySeconds, paused, topics }: GivenOptions,
+): ChannelOptions {
+  return {
+    topics: TOPICS.filter((topic) => (topics ?? current.topics).includes(topic)),
+    delaySeconds: delaySeconds ?? current.delaySeconds,
+    paused: paused ?? current.paused,
+  };
+}
+
+/** The part of a record that follows from its secret. */
+function describe(secret: Secret): Pick<ChannelRecord, "secretDigest" | "to"> {
+  const { destination } = secret;
+  return { secretDigest: secretDigest(secret), to: destination.kind === "email" ? destination.to : [] };
+}

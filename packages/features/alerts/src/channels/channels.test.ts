@@ -1,0 +1,113 @@
+import { describe, expect, it, vi } from "vitest";
+import { alertsBackupPart } from "../backup-part.ts";
+import { channelsCollection } from "../records.ts";
+import { asAda, SECRET_URL, TestMesh } from "../testing/mesh.fixture.ts";
+import { toDestination } from "./destination.ts";
+
+const holdersOf = (mesh: TestMesh) =>
+  mesh.members.filter(({ hasSecret }) => hasSecret).map(({ name }) => name);
+
+describe("a channel's secret", () => {
+  it("goes to three nodes, and into no document or view", async () => {
+    const mesh = await TestMesh.withChannel("abcdef");
+    expect(holdersOf(mesh)).toHaveLength(3);
+    const shown = [
+      mesh.collection("mesh", channelsCollection).all(),
+      await mesh.node("a").alerting.views.channels(),
+    ];
+    expect(JSON.stringify(shown)).not.toMatch(/example\.org|secret-topic/);
+  });
+
+  it("goes to nodes that join, and to a replacement even after the signature has lapsed", async () => {
+    const mesh = await TestMesh.withChannel("a");
+    for (const name of "bc") await mesh.add(name);
+    await mesh.minutes(1);
+    expect(holdersOf(mesh)).toEqual(["a", "b", "c"]);
+
+    await mesh.members.shift()?.kill();
+    mesh.areSignaturesValid = false;
+    await mesh.add("d");
+    await mesh.minutes(1);
+    expect(holdersOf(mesh)).toEqual(["b", "c", "d"]);
+  });
+
+  it("is erased by a holder that was down when the channel was deleted", async () => {
+    const mesh = await TestMesh.withChannel("abc");
+    await mesh.node("c").kill();
+    await mesh.node("b").alerting.editor.delete("phone", asAda);
+    await mesh.start(mesh.node("c"));
+    await mesh.minutes(5);
+    expect(holdersOf(mesh)).toEqual([]);
+    expect(await mesh.node("c").alerting.views.channels()).toEqual([]);
+  });
+
+  it("survives a change of options, and is replaced by a new destination", async () => {
+    const mesh = await TestMesh.withChannel("abcd");
+    await mesh.node("d").alerting.editor.update({ name: "phone", delaySeconds: 5 }, asAda);
+    await mesh.minutes(1);
+    expect(holdersOf(mesh)).toHaveLength(3);
+    await mesh
+      .node("d")
+      .alerting.editor.update({ name: "phone", url: "https://ntfy.example.org/other" }, asAda);
+    await mesh.minutes(1);
+    expect(holdersOf(mesh)).toEqual([]);
+    const { delaySeconds, senders } = await mesh.node("a").alerting.views.channel("phone");
+    expect([delaySeconds, senders.length]).toEqual([5, 3]);
+  });
+
+  it("is missed when all its holders are down", async () => {
+    const mesh = await TestMesh.withChannel("abcd");
+    for (const name of holdersOf(mesh)) await mesh.node(name).kill();
+    const views = await mesh.members.find(({ running }) => running)?.alerting.views.channels();
+    expect(views).toMatchObject([{ state: "failing", problem: expect.stringMatching(/^None of the nodes/) }]);
+  });
+});
+
+it("ignores a record that no user signed, and restores one that was removed from the document", async () => {
+  const mesh = await TestMesh.withChannel("abc");
+  const records = mesh.collection("mesh", channelsCollection);
+  const { record } = mesh.node("a").alerting.store.get("phone");
+  await records.put("phone", { ...record, version: 9, verb: "delete" });
+  await mesh.minutes(1);
+  expect(holdersOf(mesh)).toHaveLength(3);
+  await records.delete("phone");
+  await mesh.minutes(1);
+  expect(records.get("phone")).toEqual(record);
+});
+
+it("restores a deleted channel from a backup, without showing its destination", async () => {
+  const { alerting } = (await TestMesh.withChannel("a")).node("a");
+  const part = alertsBackupPart({ load: async () => alerting, loadIfUsed: async () => alerting });
+  const saved = part.schema.parse(JSON.parse(JSON.stringify(await part.save())));
+  const call = vi.fn(async (_procedure: unknown, input: never) => alerting.editor.create(input, asAda));
+  const compare = async () => (await part.compare?.(saved, { calls: { call } } as never))?.differences ?? [];
+  expect(await compare()).toEqual([]);
+
+  await alerting.editor.update({ name: "phone", url: "https://ntfy.example.org/other" }, asAda);
+  expect(await compare()).toMatchObject([{ change: "another destination" }]);
+  await alerting.editor.delete("phone", asAda);
+  for (const difference of await compare()) if ("apply" in difference) await difference.apply();
+  expect(alerting.store.get("phone").secret?.destination).toMatchObject({ url: SECRET_URL });
+});
+
+describe("a destination", () => {
+  const email = { host: "smtp.example.org", from: "pi@example.org", to: ["ada@example.org"] };
+
+  it.each([
+    ["ntfy", {}, "url is required"],
+    ["ntfy", { url: "https://ntfy.example.org" }, "url must end in a topic"],
+    ["ntfy", { url: SECRET_URL, host: "x" }, "host does not apply"],
+    ["webhook", { url: "file:///etc/passwd" }, "url must be a URL that starts with"],
+    ["webhook", { url: SECRET_URL }, "signingSecret is required"],
+    ["email", { ...email, smtpUser: "ada" }, "smtpPassword is required"],
+    ["email", { ...email, smtpUser: "ada", smtpPassword: "x", security: "none" }, "never sent unencrypted"],
+  ] as const)("for %s is refused with %j", (kind, fields, message) => {
+    expect(() => toDestination(kind, fields)).toThrow(message);
+  });
+
+  it("takes its encryption from the port, and its port from the encryption", () => {
+    expect(toDestination("email", email)).toMatchObject({ port: 587, security: "starttls" });
+    expect(toDestination("email", { ...email, port: 465 })).toMatchObject({ security: "tls" });
+    expect(toDestination("email", { ...email, security: "tls" })).toMatchObject({ port: 465 });
+  });
+});

@@ -1,0 +1,76 @@
+import { type Implementation, implement, procedure } from "@pi-controller/procedures";
+import { MeshError, nodeIdSchema } from "@pi-controller/schema";
+import type { Alerting } from "./alerting.ts";
+import {
+  createChannel,
+  deleteChannel,
+  listAlerts,
+  listChannels,
+  sendAlert,
+  testChannel,
+  updateChannel,
+} from "./contract/index.ts";
+import type { AlertsContext } from "./ports.ts";
+
+export interface LazyAlerting {
+  load(): Promise<Alerting>;
+  /** Loads nothing in a mesh without channels. */
+  loadIfUsed(): Promise<Alerting | undefined>;
+}
+
+const testFromNode = procedure({
+  name: "alerts.test-from",
+  summary: "Send a test message from a node that has the channel's secret",
+  input: testChannel.input.extend({ node: nodeIdSchema }),
+  output: testChannel.output,
+  right: testChannel.right,
+  at: ({ node }) => node,
+  isPart: true,
+  isUntimed: true,
+});
+
+export function alertProcedures(
+  alerting: LazyAlerting,
+  { calls, nodes }: Pick<AlertsContext, "calls" | "nodes">,
+): readonly Implementation[] {
+  return [
+    implement(listAlerts, async () => ({
+      items: (await (await alerting.loadIfUsed())?.views.alerts()) ?? [],
+    })),
+    implement(listChannels, async () => ({
+      items: (await (await alerting.loadIfUsed())?.views.channels()) ?? [],
+    })),
+    implement(createChannel, async (input, call) => {
+      const { editor, views } = await alerting.load();
+      await editor.create(input, call);
+      call.tell?.({ target: input.name });
+      return views.channel(input.name);
+    }),
+    implement(updateChannel, async (input, call) => {
+      const { editor, views } = await alerting.load();
+      await editor.update(input, call);
+      return views.channel(input.name);
+    }),
+    implement(deleteChannel, async ({ name }, call) => (await alerting.load()).editor.delete(name, call)),
+    implement(testChannel, async ({ name }, call) => {
+      const loaded = await alerting.load();
+      const node = loaded.senderOf(name);
+      if (node !== undefined) return calls.call(testFromNode, { name, node }, call);
+      return { sender: nodes.nameOf(nodes.self), problem: loaded.views.whyUnreachable(name) };
+    }),
+    implement(testFromNode, async ({ name }) => (await alerting.load()).test(name)),
+    implement(sendAlert, async (alert) => {
+      const queued = await (await alerting.loadIfUsed())?.send(alert);
+      if (queued === undefined || queued.channels.length === 0) {
+        throw new MeshError("FAILED_PRECONDITION", "No active alert channel has the topic rules");
+      }
+      if (!queued.isSaved) {
+        throw new MeshError(
+          "UNAVAILABLE",
+          "The alert is queued, but could not be saved: a restart may lose it",
+        );
+      }
+      return { channels: queued.channels };
+    }),
+  ];
+}

@@ -1,0 +1,111 @@
+import { isDeepStrictEqual } from "node:util";
+import { Reconciler } from "@pi-controller/runtime";
+import { type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import type { AlertsContext, SealedFile } from "../ports.ts";
+import { emptyJournal, type Journal, journalSchema } from "./journal.ts";
+
+export const savedStateSchema = z.object({
+  /** By channel id. A node that is not a holder has only its own alerts here. */
+  journals: z.record(ulidSchema, journalSchema),
+  /** By channel id: this node's own problems that it has reported, and that have not ended. */
+  reported: z.record(ulidSchema, z.array(z.string())),
+  /** Nodes whose peer said goodbye, and whether it meant to come back. */
+  departures: z.record(nodeIdSchema, z.enum(["restart", "shutdown"])),
+});
+export type SavedState = z.infer<typeof savedStateSchema>;
+export type Departure = SavedState["departures"][NodeId];
+
+const KEY = "state";
+
+export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "logger"> {
+  readonly file: SealedFile<SavedState>;
+}
+
+/** What must survive a restart. Changes apply at once and are written behind, so that a full disk can still be reported. */
+export class AlertState {
+  readonly #components: AlertStateComponents;
+  readonly #writer: Reconciler;
+  #state: SavedState = { journals: {}, reported: {}, departures: {} };
+  #isUnsaved = false;
+
+  constructor(components: AlertStateComponents) {
+    this.#components = components;
+    this.#writer = new Reconciler(components.clock, () => this.#write());
+  }
+
+  async load(): Promise<void> {
+    const { file } = this.#components;
+    await file.load();
+    this.#state = file.get(KEY) ?? this.#state;
+  }
+
+  async close(): Promise<void> {
+    await this.saved();
+    this.#writer.stop();
+  }
+
+  /** Waits for the changes so far to be written. @returns false if that failed; it is then tried again */
+  async saved(): Promise<boolean> {
+    // A change that arrives as the writer finishes starts it again.
+    await this.#writer.settled();
+    await this.#writer.settled();
+    return !this.#isUnsaved;
+  }
+
+  /** The same object until the journal changes. */
+  journal(channel: string): Journal {
+    return this.#state.journals[channel] ?? emptyJournal;
+  }
+
+  updateJournal(channel: string, update: (journal: Journal) => Journal): void {
+    const journal = update(this.journal(channel));
+    if (isDeepStrictEqual(journal, this.journal(channel))) return;
+    this.#change({ journals: { ...this.#state.journals, [channel]: journal } });
+  }
+
+  reported(channel: string): readonly string[] {
+    return this.#state.reported[channel] ?? [];
+  }
+
+  setReported(channel: string, problems: string[]): void {
+    this.#change({ reported: { ...this.#state.reported, [channel]: problems } });
+  }
+
+  get departures(): Readonly<SavedState["departures"]> {
+    return this.#state.departures;
+  }
+
+  setDeparture(node: NodeId, departure: Departure | undefined): void {
+    const { [node]: current, ...others } = this.#state.departures;
+    if (departure === current) return;
+    this.#change({ departures: departure === undefined ? others : { ...others, [node]: departure } });
+  }
+
+  forgetChannel(channel: string): void {
+    const { [channel]: _journal, ...journals } = this.#state.journals;
+    const { [channel]: _reported, ...reported } = this.#state.reported;
+    this.#change({ journals, reported });
+  }
+
+  channels(): readonly string[] {
+    return Object.keys({ ...this.#state.journals, ...this.#state.reported });
+  }
+
+  #change(changes: Partial<SavedState>): void {
+    this.#state = { ...this.#state, ...changes };
+    this.#writer.trigger();
+  }
+
+  async #write(): Promise<void> {
+    const { file, logger } = this.#components;
+    try {
+      await file.set(KEY, this.#state);
+      this.#isUnsaved = false;
+    } catch (error) {
+      if (!this.#isUnsaved) logger.warn({ error }, "Could not save the queue of alerts; they are still sent");
+      this.#isUnsaved = true;
+      this.#writer.retryLater();
+    }
+  }
+}

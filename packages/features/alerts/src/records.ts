@@ -1,0 +1,34 @@
+import { defineCollection } from "@pi-controller/document";
+import { sha256Schema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { channelKindSchema, channelNameSchema, channelOptionsSchema } from "./contract/index.ts";
+
+/** One version of a channel, without its secret. A deleted channel keeps its record, so that no node brings it back. */
+export const channelRecordSchema = z.object({
+  name: channelNameSchema,
+  /** Stays the same until the channel is deleted. */
+  id: ulidSchema,
+  /** The higher one wins. */
+  version: z.int().positive(),
+  /** The change that made this version, and so the right that its signer needs. */
+  verb: z.enum(["create", "update", "delete"]),
+  kind: channelKindSchema,
+  ...channelOptionsSchema.shape,
+  to: z.array(z.string().max(254)).max(10),
+  secretDigest: sha256Schema,
+  signature: z.string().max(8_192),
+});
+export type ChannelRecord = z.infer<typeof channelRecordSchema>;
+
+/** In the mesh document, by name. */
+export const channelsCollection = defineCollection({ name: "alert-channels", schema: channelRecordSchema });
+
+/** In a node's own document, by digest: the secrets that it holds. */
+export const holdingsCollection = defineCollection({
+  name: "alert-holdings",
+  schema: z.object({ secretDigest: sha256Schema }),
+});
+
+/** The requests between peers. See `requests.ts`. */
+export const METHODS = ["alerts.vouch", "alerts.hand-over", "alerts.sync", "alerts.report"] as const;
+export type Method = (typeof METHODS)[number];

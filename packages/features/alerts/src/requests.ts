@@ -1,0 +1,78 @@
+import { encodeJson, readPayload } from "@pi-controller/mesh";
+import { MeshError, type NodeId, sha256Schema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { secretSchema } from "./channels/destination.ts";
+import { channelNameSchema } from "./contract/index.ts";
+import type { AlertsContext } from "./ports.ts";
+import { journalSchema, reportSchema } from "./queue/journal.ts";
+import { channelRecordSchema, type Method } from "./records.ts";
+
+const requests = {
+  /** Asks which version of a channel a node trusts. */
+  "alerts.vouch": {
+    input: z.object({ name: channelNameSchema }),
+    output: z.object({ digest: sha256Schema.nullable(), isHolder: z.boolean() }),
+  },
+  "alerts.hand-over": {
+    input: z.object({ record: channelRecordSchema, secret: secretSchema }),
+    output: z.object({}),
+  },
+  /** Exchanges journals with a holder. */
+  "alerts.sync": {
+    input: z.object({ channel: ulidSchema, journal: journalSchema }),
+    output: z.object({ journal: journalSchema, isSending: z.boolean(), isFailing: z.boolean() }),
+  },
+  "alerts.report": {
+    input: z.object({ channel: ulidSchema, withAlerts: z.boolean() }),
+    output: reportSchema,
+  },
+} as const satisfies Record<Method, unknown>;
+
+export type Input<M extends Method> = z.infer<(typeof requests)[M]["input"]>;
+export type Output<M extends Method> = z.infer<(typeof requests)[M]["output"]>;
+export type Handlers = {
+  readonly [M in Method]: (input: Input<M>, from: NodeId) => Output<M> | Promise<Output<M>>;
+};
+
+/** Resolves with undefined if the node is out of reach, refuses, or is too old. */
+export type Ask = <M extends Method>(
+  node: NodeId,
+  method: M,
+  input: Input<M>,
+) => Promise<Output<M> | undefined>;
+
+/** Above a full journal of the longest alerts. */
+const MAX_PAYLOAD_BYTES = 4 * 1024 * 1024;
+const TIMEOUT_MS = 8_000;
+/** A node that is believed to be down is still asked, briefly, because the belief lags when a network heals. */
+const ABSENT_TIMEOUT_MS = 2_000;
+
+/** @param signal cancels the requests in flight */
+export function asker(
+  { logger, network, nodes }: Pick<AlertsContext, "logger" | "network" | "nodes">,
+  signal: AbortSignal,
+): Ask {
+  return async <M extends Method>(node: NodeId, method: M, input: Input<M>) => {
+    const timeoutMs = nodes.isAlive(node) ? TIMEOUT_MS : ABSENT_TIMEOUT_MS;
+    try {
+      const response = await network.request(node, method, encodeJson(input), { timeoutMs, signal });
+      return readPayload<unknown>(requests[method].output, response, MAX_PAYLOAD_BYTES) as
+        | Output<M>
+        | undefined;
+    } catch (error) {
+      logger.debug({ error, method, node }, "A node did not answer a request about alerts");
+      return undefined;
+    }
+  };
+}
+
+/** @throws MeshError INVALID_ARGUMENT; the handler's errors */
+export async function answer<M extends Method>(
+  handlers: Handlers,
+  method: M,
+  { from, payload }: { readonly from: NodeId; readonly payload: Uint8Array },
+): Promise<Uint8Array> {
+  const input = readPayload<unknown>(requests[method].input, payload, MAX_PAYLOAD_BYTES);
+  if (input === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid ${method} request`);
+  return encodeJson(await handlers[method](input as Input<M>, from));
+}

@@ -1,0 +1,75 @@
+import { expect, it } from "vitest";
+import { TestMesh } from "../testing/mesh.fixture.ts";
+
+it("reports heat that lasts, and not again while it comes and goes or the node restarts", async () => {
+  const mesh = await TestMesh.withChannel("abcd");
+  const node = mesh.node("d");
+  for (const minutes of [0.5, 3, 3, 3]) {
+    node.alarms.isHot = true;
+    await mesh.minutes(minutes);
+    if (minutes < 1) expect(mesh.titles).toEqual([]);
+    node.alarms.isHot = false;
+    await node.kill();
+    await mesh.start(node);
+    await mesh.minutes(2);
+  }
+  await mesh.minutes(5);
+  expect(mesh.titles).toEqual([["d is too hot"], ["d has cooled down"]]);
+});
+
+it("reports repeated voltage dips, but not a single one", async () => {
+  const mesh = await TestMesh.withChannel("a");
+  const { alarms } = mesh.node("a");
+  for (let dip = 0; dip < 3; dip++) {
+    expect(mesh.titles).toEqual([]);
+    alarms.voltageDipsMs = [...alarms.voltageDipsMs, mesh.clock.monotonic()];
+    await mesh.minutes(2);
+  }
+  expect(mesh.titles).toEqual([["a has under-voltage"]]);
+});
+
+it("reports a disk that is too full to store the alert", async () => {
+  const mesh = await TestMesh.withChannel("a");
+  const node = mesh.node("a");
+  node.stateFile.isFull = true;
+  for (const used of [1, 0.87, 0.95, 0.5]) {
+    node.diskUsed = used;
+    await mesh.minutes(10);
+  }
+  expect(mesh.titles).toEqual([["The disk of a is nearly full"], ["The disk of a has space again"]]);
+});
+
+it("groups sensors that fail together, and does not take an unread one for recovered", async () => {
+  const mesh = await TestMesh.withChannel("ab");
+  const { devices } = mesh.node("b");
+  for (const name of ["soil", "air"]) devices.set(name, { status: "failed", values: {}, problem: "Bad CRC" });
+  await mesh.minutes(2);
+  devices.set("soil", { status: "ok", values: {} }).set("air", { status: "unknown", values: {} });
+  await mesh.minutes(10);
+  expect(mesh.titles.map((titles) => titles.sort())).toEqual([
+    ["air on b has failed", "soil on b has failed"],
+    ["soil works again"],
+  ]);
+  expect(mesh.received[0]?.text).toContain("Bad CRC");
+});
+
+it("reports an event that gossip has lost, and a job that keeps failing once an hour", async () => {
+  const mesh = await TestMesh.withChannel("abcd");
+  const [outsider = mesh.node("none")] = mesh.members.filter(({ hasSecret }) => !hasSecret);
+  for (let minute = 0; minute < 90; minute++) {
+    mesh.emit(outsider, "jobs.run.failed", { name: "sync", reason: "exit 1" }, [outsider]);
+    await mesh.minutes(1);
+  }
+  const title = `The job sync failed on ${outsider.name}`;
+  expect(mesh.titles).toEqual([[title], [title]]);
+});
+
+it("reports a stop of all nodes once, and leaves out topics that were not chosen", async () => {
+  const mesh = await TestMesh.withChannel("abc", { topics: ["stops"] });
+  for (const node of mesh.members) {
+    mesh.emit(node, "gpio.stop.set", { scope: "mesh", cause: "user", by: "ada", reason: "", stop: "stop-1" });
+    mesh.emit(node, "backup.copy.failed", { target: "usb", problem: "No drive" });
+    await mesh.minutes(1);
+  }
+  expect(mesh.titles).toEqual([["Emergency stop on all nodes"]]);
+});

@@ -1,0 +1,89 @@
+import type { Severity, Topic } from "../contract/index.ts";
+import type { Alarms, AlertsContext, AlertsPorts } from "../ports.ts";
+import { factsOf } from "./outages.ts";
+
+/** Something about this node that can go wrong and recover. */
+export interface Condition {
+  /** Stored while the problem lasts, so it must not change. */
+  readonly key: string;
+  readonly topic: Topic;
+  readonly severity: Severity;
+  /** Undefined while it is unknown, or between two thresholds. */
+  readonly isBad: boolean | undefined;
+  readonly title: string;
+  readonly text: string;
+  readonly recoveryTitle: string;
+}
+
+export interface ConditionSources
+  extends Pick<AlertsContext, "clock" | "nodes" | "roster">,
+    Pick<AlertsPorts, "devices"> {
+  readonly alarms: Readonly<Alarms>;
+}
+
+const DISK_FULL = 0.9;
+const DISK_RECOVERED = 0.85;
+/** A weak supply sags only at load peaks, so repeated dips count as one lasting problem. */
+const REPEATED_DIPS = 3;
+const DIPS_WITHIN_MS = 10 * 60_000;
+
+/** Each node judges its own hardware and devices, so nothing has to be streamed to the holders. */
+export function ownConditions(sources: ConditionSources): readonly Condition[] {
+  return [...machineConditions(sources), ...deviceConditions(sources)];
+}
+
+function machineConditions({ alarms, clock, nodes, roster }: ConditionSources): Condition[] {
+  const name = nodes.nameOf(nodes.self);
+  const { diskTotalBytes, diskUsedBytes, temperatureCelsius } =
+    factsOf(roster, nodes.self)?.metrics.value ?? {};
+  // NaN if it is not measured, which is neither full nor recovered.
+  const used = (diskUsedBytes ?? Number.NaN) / (diskTotalBytes || Number.NaN);
+  const dips = alarms.voltageDipsMs.filter((atMs) => clock.monotonic() - atMs < DIPS_WITHIN_MS);
+  const celsius =
+    typeof temperatureCelsius === "number" ? `It is at ${Math.round(temperatureCelsius)} °C. ` : "";
+  return [
+    {
+      key: "voltage",
+      topic: "voltage",
+      severity: "warning",
+      isBad: alarms.isVoltageLow || dips.length >= REPEATED_DIPS,
+      title: `${name} has under-voltage`,
+      text: "Check its power supply and cable. Under-voltage can corrupt the SD card.",
+      recoveryTitle: `${name} has enough voltage again`,
+    },
+    {
+      key: "temperature",
+      topic: "temperature",
+      severity: "warning",
+      isBad: alarms.isHot,
+      title: `${name} is too hot`,
+      text: `${celsius}Check its cooling.`,
+      recoveryTitle: `${name} has cooled down`,
+    },
+    {
+      key: "disk",
+      topic: "disks",
+      severity: "warning",
+      isBad: used >= DISK_FULL || (used < DISK_RECOVERED ? false : undefined),
+      title: `The disk of ${name} is nearly full`,
+      text: `${Math.round(used * 100)}% of it is used.`,
+      recoveryTitle: `The disk of ${name} has space again`,
+    },
+  ];
+}
+
+function deviceConditions({ devices, nodes }: ConditionSources): Condition[] {
+  const own = devices.list().filter(({ node }) => node === nodes.self);
+  return own.map(({ displayName, name }) => {
+    const { problem, status } = devices.stateOf(name);
+    return {
+      key: `device ${name}`,
+      topic: "sensors",
+      severity: "warning",
+      isBad: status === "unknown" ? undefined : status === "failed",
+      title: `${displayName} on ${nodes.nameOf(nodes.self)} has failed`,
+      text: problem ?? "",
+      recoveryTitle: `${displayName} works again`,
+    };
+  });
+}

@@ -1,0 +1,54 @@
+import type { MeshEvent, NodeId } from "@pi-controller/schema";
+import type { AlertsContext, AlertsPorts } from "../ports.ts";
+import type { AlertState, Departure } from "../queue/alert-state.ts";
+import { Debouncer } from "./debouncer.ts";
+
+/** A node is still alive for a moment after its goodbye. After this long, it must have come back. */
+const BACK_AFTER_MS = 30_000;
+
+export interface DeparturesComponents
+  extends Pick<AlertsContext, "clock" | "membership" | "nodes">,
+    Pick<AlertsPorts, "downtimeOf"> {
+  readonly state: Pick<AlertState, "departures" | "setDeparture">;
+}
+
+/** Knows which nodes are away on purpose. */
+export class Departures {
+  readonly #components: DeparturesComponents;
+  readonly #returns: Debouncer;
+
+  constructor(components: DeparturesComponents) {
+    this.#components = components;
+    this.#returns = new Debouncer(components.clock);
+  }
+
+  /** @returns undefined if nobody planned for the node to be away */
+  of(node: NodeId): Departure | undefined {
+    const { downtimeOf, state } = this.#components;
+    return downtimeOf(node) ?? state.departures[node];
+  }
+
+  onEvent({ data, source, type }: MeshEvent): void {
+    const { nodes, state } = this.#components;
+    if (source === nodes.self) return;
+    if (type === "cluster.node.started") state.setDeparture(source, undefined);
+    if (type === "cluster.node.stopping") {
+      state.setDeparture(source, data["reason"] === "restarted" ? "restart" : "shutdown");
+    }
+  }
+
+  /** Follows membership too, because events can be lost. */
+  tick(): void {
+    const { membership, nodes, state } = this.#components;
+    const members = nodes.all();
+    for (const node of members) {
+      if (membership.stateOf(node) === "left") state.setDeparture(node, state.departures[node] ?? "shutdown");
+    }
+    const obsolete = Object.keys(state.departures).filter(
+      (node) => nodes.isAlive(node) || !members.includes(node),
+    );
+    for (const [node, ageMs] of this.#returns.observe(obsolete)) {
+      if (ageMs >= BACK_AFTER_MS) state.setDeparture(node, undefined);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+import type { MeshEvent } from "@pi-controller/schema";
+import type { Alert, Severity, Topic } from "../contract/index.ts";
+import { alertId, newAlert } from "./new-alert.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+
+interface Description {
+  readonly topic: Topic;
+  readonly severity: Severity;
+  readonly title: string;
+  readonly text: string;
+  /** Events of one type with the same subject are reported once. Without one, each event is. */
+  readonly subject?: readonly (string | number)[] | undefined;
+}
+
+interface Facts {
+  /** The name of the node that the event is about. */
+  readonly node: string;
+  /** A field of the event's data, or "". */
+  readonly field: (name: string) => string;
+  /** The number of the period in which the event happened, for subjects that may be reported again. */
+  readonly period: (lengthMs: number) => number;
+}
+
+function failedJob({ field, node, period }: Facts): Description {
+  const title = `The job ${field("name")} failed on ${node}`;
+  // A job that runs every minute may fail every minute.
+  const subject = [field("name"), node, period(HOUR_MS)];
+  return { topic: "jobs", severity: "warning", title, text: field("reason"), subject };
+}
+
+function stoppedJob(what: string): (facts: Facts) => Description {
+  return ({ field, period }) => ({
+    topic: "jobs",
+    severity: "warning",
+    title: `The job ${field("name")} ${what}`,
+    text: field("reason"),
+    subject: [field("name"), period(HOUR_MS)],
+  });
+}
+
+function failedBackup(title: (node: string) => string): (facts: Facts) => Description {
+  return ({ field, node, period }) => ({
+    topic: "backups",
+    severity: "warning",
+    title: title(node),
+    text: field("problem"),
+    subject: [node, field("backup"), field("target"), period(DAY_MS)],
+  });
+}
+
+function emergencyStop({ field, node }: Facts): Description {
+  const isMesh = field("scope") === "mesh";
+  const cause = field("cause") === "user" ? field("by") : field("cause");
+  return {
+    topic: "stops",
+    severity: "critical",
+    title: `Emergency stop on ${isMesh ? "all nodes" : node}`,
+    text: `Outputs were stopped by ${cause}${field("reason") === "" ? "." : `: ${field("reason")}`}`,
+    // Every node reports a stop of the whole mesh. Those of earlier releases leave out its id.
+    subject: isMesh && field("stop") !== "" ? [field("stop")] : undefined,
+  };
+}
+
+const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map([
+  ["gpio.stop.set", emergencyStop],
+  ["jobs.run.failed", failedJob],
+  ["jobs.run.lost", stoppedJob("has lost a run")],
+  ["jobs.job.expired", stoppedJob("never ran")],
+  ["jobs.job.suspended", stoppedJob("was suspended")],
+  ["backup.failed", failedBackup((node) => `A backup failed on ${node}`)],
+  ["backup.creation.failed", failedBackup((node) => `${node} could not make the scheduled backup`)],
+  ["backup.copy.failed", failedBackup((node) => `${node} could not copy backups to a target`)],
+  [
+    "storage.wear.high",
+    ({ field, node, period }) => ({
+      topic: "disks",
+      severity: "warning",
+      title: `The disk of ${node} is wearing out`,
+      text: field("problem"),
+      // The node reports it again after every restart.
+      subject: [node, period(7 * DAY_MS)],
+    }),
+  ],
+]);
+
+/** @returns undefined for an event that is no reason for an alert. Every node derives the same id from an event */
+export function alertOfEvent(event: MeshEvent, nameOf: (node: string) => string): Alert | undefined {
+  const describe = DESCRIPTIONS.get(event.type);
+  if (describe === undefined) return undefined;
+  const atMs = Date.parse(event.timestamp);
+  const { subject = [event.id], ...description } = describe({
+    node: nameOf(event.node),
+    field(name) {
+      const value = event.data[name];
+      return typeof value === "string" ? value : "";
+    },
+    period: (lengthMs) => Math.floor(atMs / lengthMs),
+  });
+  return newAlert({ ...description, id: alertId(event.type, ...subject), node: event.node }, atMs);
+}

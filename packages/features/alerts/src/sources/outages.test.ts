@@ -1,0 +1,116 @@
+import { describe, expect, it } from "vitest";
+import { TestMesh } from "../testing/mesh.fixture.ts";
+
+describe("a node that dies", () => {
+  it.each(["a", "b", "c", "d"])("is reported once, and once more when it is back: %s", async (name) => {
+    const mesh = await TestMesh.withChannel("abcd");
+    await mesh.node(name).kill();
+    await mesh.minutes(30);
+    expect(mesh.titles).toEqual([[`${name} is down`]]);
+    await mesh.start(mesh.node(name));
+    await mesh.minutes(10);
+    expect(mesh.titles).toEqual([[`${name} is down`], [`${name} is back`]]);
+  });
+
+  it("is reported by the only other node, even after the receiver was down as well", async () => {
+    const mesh = await TestMesh.withChannel("ab");
+    mesh.isReceiverUp = false;
+    await mesh.node("a").kill();
+    await mesh.minutes(10);
+    await mesh.start(mesh.node("a"));
+    await mesh.minutes(2);
+    mesh.isReceiverUp = true;
+    await mesh.minutes(10);
+    expect(mesh.titles.flat()).toEqual(["a is down", "a is back"]);
+  });
+
+  it("is not reported for a blip", async () => {
+    const mesh = await TestMesh.withChannel("abc");
+    for (let blip = 0; blip < 5; blip++) {
+      await mesh.node("b").kill();
+      await mesh.minutes(0.8);
+      await mesh.start(mesh.node("b"));
+      await mesh.minutes(0.2);
+    }
+    await mesh.minutes(5);
+    expect(mesh.titles).toEqual([]);
+  });
+
+  it("shares a message with one that dies seconds later", async () => {
+    const mesh = await TestMesh.withChannel("abcde");
+    await mesh.node("b").kill();
+    await mesh.minutes(0.25);
+    await mesh.node("c").kill();
+    await mesh.minutes(5);
+    expect(mesh.titles.map((titles) => titles.sort())).toEqual([["b is down", "c is down"]]);
+  });
+
+  it("is not reported again when the whole mesh restarts", async () => {
+    const mesh = await TestMesh.withChannel("abc");
+    await mesh.node("c").kill();
+    await mesh.minutes(5);
+    for (const name of "ab") await mesh.node(name).kill();
+    for (const name of "ab") await mesh.start(mesh.node(name));
+    await mesh.minutes(10);
+    expect(mesh.titles).toEqual([["c is down"]]);
+  });
+});
+
+describe("a holder that was cut off", () => {
+  it.each([0, 1, 2])("does not report the others when it is back: rank %i", async (rank) => {
+    const mesh = await TestMesh.withChannel("abcde");
+    const node = await mesh.holder(rank);
+    node.isCutOff = true;
+    await mesh.minutes(20);
+    // It reaches the receiver again before its membership has caught up.
+    Object.assign(node, { isCutOff: false, seemsCutOff: true });
+    await mesh.minutes(6);
+    node.seemsCutOff = false;
+    await mesh.minutes(10);
+    expect(mesh.titles).toEqual([[`${node.name} is down`], [`${node.name} is back`]]);
+  });
+
+  it("still reports a node that really died meanwhile", async () => {
+    const mesh = await TestMesh.withChannel("ab");
+    mesh.node("a").isCutOff = true;
+    await mesh.node("b").kill();
+    await mesh.minutes(10);
+    mesh.node("a").isCutOff = false;
+    await mesh.minutes(10);
+    expect(mesh.titles).toEqual([["b is down"]]);
+  });
+});
+
+describe("a planned absence", () => {
+  it("alerts nobody after a shutdown, even once the others have restarted and forgotten its goodbye", async () => {
+    const mesh = await TestMesh.withChannel("abc");
+    const node = mesh.node("c");
+    node.absence = "left";
+    await node.kill();
+    await mesh.minutes(5);
+    node.absence = "unknown";
+    for (const name of "ab") await mesh.node(name).kill();
+    for (const name of "ab") await mesh.start(mesh.node(name));
+    await mesh.minutes(30);
+    await mesh.start(node);
+    await mesh.minutes(2);
+    expect(mesh.titles).toEqual([]);
+
+    await node.kill();
+    await mesh.minutes(2);
+    expect(mesh.titles).toEqual([["c is down"]]);
+  });
+
+  it.each(["machine", "peer"])("alerts only if a restarting %s does not return", async (what) => {
+    const mesh = await TestMesh.withChannel("abc");
+    const node = mesh.node("c");
+    if (what === "machine") node.downtime = "restart";
+    else mesh.emit(node, "cluster.node.stopping", { reason: "restarted" });
+    node.absence = "left";
+    await node.kill();
+    await mesh.minutes(9);
+    expect(mesh.titles).toEqual([]);
+    await mesh.minutes(2);
+    expect(mesh.titles).toEqual([["c is not back from its restart"]]);
+  });
+});

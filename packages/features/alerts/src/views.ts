@@ -1,0 +1,94 @@
+import type { NodeId } from "@pi-controller/schema";
+import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
+import type { Holders } from "./channels/holders.ts";
+import type { AlertView, ChannelView } from "./contract/index.ts";
+import type { AlertsContext } from "./ports.ts";
+import type { AlertState } from "./queue/alert-state.ts";
+import { byTime, MAX_RECENT, type Report, reportOf } from "./queue/journal.ts";
+import type { Ask } from "./requests.ts";
+
+export interface ViewsComponents extends Pick<AlertsContext, "nodes"> {
+  readonly store: Pick<ChannelStore, "all" | "get">;
+  readonly holders: Pick<Holders, "of">;
+  readonly state: Pick<AlertState, "journal">;
+  readonly ask: Ask;
+}
+
+/** Shows channels and alerts at any node, by asking a holder. */
+export class Views {
+  readonly #components: ViewsComponents;
+
+  constructor(components: ViewsComponents) {
+    this.#components = components;
+  }
+
+  channels(): Promise<ChannelView[]> {
+    return Promise.all(this.#components.store.all().map((channel) => this.#view(channel)));
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  channel(name: string): Promise<ChannelView> {
+    return this.#view(this.#components.store.get(name));
+  }
+
+  /** Newest first. */
+  async alerts(): Promise<AlertView[]> {
+    const channels = this.#components.store.all();
+    const reports = await Promise.all(channels.map((channel) => this.#report(channel, true)));
+    const views = new Map<string, AlertView>();
+    for (const [index, channel] of channels.entries()) {
+      const { recent, waiting } = reports[index] ?? this.#ownReport(channel, true);
+      for (const alert of [...recent, ...waiting]) {
+        const view = views.get(alert.id) ?? { ...alert, delivered: [], waiting: [] };
+        views.set(alert.id, view);
+        (waiting.includes(alert) ? view.waiting : view.delivered).push(channel.record.name);
+      }
+    }
+    return [...views.values()].sort(byTime).slice(-MAX_RECENT).reverse();
+  }
+
+  /** Explains why no node can send for a channel. @throws MeshError NOT_FOUND */
+  whyUnreachable(name: string): string {
+    const { holders, nodes, store } = this.#components;
+    const names = holders.of(store.get(name)).map((node) => nodes.nameOf(node));
+    return names.length === 0
+      ? "No node has its secret any more: enter its destination again"
+      : `None of the nodes that have its secret can be reached: ${names.join(", ")}`;
+  }
+
+  async #view(channel: StoredChannel): Promise<ChannelView> {
+    const { holders, nodes } = this.#components;
+    const { delaySeconds, kind, name, paused, to, topics } = channel.record;
+    const unreachable = this.whyUnreachable(name);
+    const report = await this.#report(channel, false);
+    const { deliveredMs, problem, waitingCount } = report ?? {
+      ...this.#ownReport(channel, false),
+      problem: unreachable,
+    };
+    const health = problem !== null ? "failing" : deliveredMs === null ? "untested" : "ok";
+    const sender = (node: NodeId) => ({ node, name: nodes.nameOf(node), isAlive: nodes.isAlive(node) });
+    return {
+      ...{ name, kind, topics, delaySeconds, paused, to, problem },
+      state: paused ? "paused" : health,
+      waiting: waitingCount,
+      deliveredAt: deliveredMs === null ? null : new Date(deliveredMs).toISOString(),
+      senders: holders.of(channel).map(sender),
+    };
+  }
+
+  /** From the first holder that answers, since that one sends and so knows first. */
+  async #report(channel: StoredChannel, withAlerts: boolean): Promise<Report | undefined> {
+    const { ask, holders, nodes } = this.#components;
+    for (const node of holders.of(channel)) {
+      if (node === nodes.self) return this.#ownReport(channel, withAlerts);
+      if (!nodes.isAlive(node)) continue;
+      const report = await ask(node, "alerts.report", { channel: channel.record.id, withAlerts });
+      if (report !== undefined) return report;
+    }
+    return undefined;
+  }
+
+  #ownReport({ record }: StoredChannel, withAlerts: boolean): Report {
+    return reportOf(this.#components.state.journal(record.id), withAlerts);
+  }
+}

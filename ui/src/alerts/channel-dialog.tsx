@@ -1,0 +1,131 @@
+import {
+  type ChannelView,
+  createChannel,
+  DEFAULT_DELAY_SECONDS,
+  deleteChannel,
+  TOPICS,
+  type Topic,
+  updateChannel,
+} from "@pi-controller/alerts/contract";
+import { parseInput } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { useClient } from "../context.ts";
+import { Checkbox, choicesOf, Field, SelectField, useDraft } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { NameField } from "../forms/name-field.tsx";
+import { destinationOf, newDestinationDraft } from "./destination-draft.ts";
+import { DestinationForm } from "./destination-form.tsx";
+import { kindLabels, topicLabels } from "./labels.ts";
+
+/** The call waits until other nodes have the secret. */
+const SAVING = { timeoutMs: 45_000 };
+
+interface Properties extends DialogCallbacks {
+  /** Undefined for a new one. */
+  readonly channel: ChannelView | undefined;
+  readonly taken: readonly string[];
+}
+
+/** Adds or changes a channel. */
+export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
+  const client = useClient();
+  const [draft, field] = useDraft({
+    name: channel?.name ?? "",
+    kind: channel?.kind ?? "ntfy",
+    topics: channel?.topics ?? [...TOPICS],
+    delaySeconds: String(channel?.delaySeconds ?? DEFAULT_DELAY_SECONDS),
+    paused: channel?.paused ?? false,
+    hasNewDestination: channel === undefined || channel.senders.length === 0,
+  });
+  const [destination, setDestination] = useState(() => newDestinationDraft(channel?.to ?? []));
+  const { hasNewDestination, kind, name, paused, topics } = draft;
+  const save = async () => {
+    const delaySeconds =
+      draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : Number(draft.delaySeconds);
+    const input = {
+      name,
+      topics,
+      delaySeconds,
+      paused,
+      ...(hasNewDestination && destinationOf(kind, destination)),
+    };
+    return channel === undefined
+      ? client.call(createChannel, parseInput(createChannel.input, { ...input, kind }, "channel"), SAVING)
+      : client.call(updateChannel, parseInput(updateChannel.input, input, "channel"), SAVING);
+  };
+  return (
+    <FormDialog
+      title={channel === undefined ? "Add an alert channel" : `Edit ${channel.name}`}
+      action={channel === undefined ? "Add" : "Save"}
+      busyText="Saving…"
+      disabled={name === "" || topics.length === 0}
+      onSubmit={save}
+      {...callbacks}
+    >
+      {channel === undefined ? (
+        <>
+          <NameField label="Name" {...field("name")} taken={taken} hint="Such as phone" autoFocus />
+          <SelectField label="Send by" {...field("kind")} choices={choicesOf(kindLabels)} />
+        </>
+      ) : (
+        <>
+          <Checkbox {...field("paused")}>Pause this channel</Checkbox>
+          <Checkbox {...field("hasNewDestination")}>Replace its destination, which is kept secret</Checkbox>
+        </>
+      )}
+      {hasNewDestination && <DestinationForm kind={kind} draft={destination} onChange={setDestination} />}
+      <TopicChoices {...field("topics")} />
+      <Field
+        label="Delay in seconds"
+        {...field("delaySeconds")}
+        inputMode="numeric"
+        hint="An outage or other problem that ends sooner is not reported."
+      />
+    </FormDialog>
+  );
+}
+
+function TopicChoices({
+  value,
+  onChange,
+}: {
+  readonly value: Topic[];
+  readonly onChange: (topics: Topic[]) => void;
+}) {
+  const choose = (topic: Topic, isChosen: boolean) =>
+    onChange(TOPICS.filter((each) => (each === topic ? isChosen : value.includes(each))));
+  return (
+    <fieldset class="choices alert-topics">
+      <legend>Report</legend>
+      {TOPICS.map((topic) => (
+        <Checkbox key={topic} value={value.includes(topic)} onChange={(isChosen) => choose(topic, isChosen)}>
+          {topicLabels[topic]}
+        </Checkbox>
+      ))}
+      {value.length === 0 && <p class="problem">Choose at least one.</p>}
+    </fieldset>
+  );
+}
+
+export function DeleteChannelDialog({
+  channel,
+  ...callbacks
+}: DialogCallbacks & { readonly channel: ChannelView }) {
+  const client = useClient();
+  const { name, waiting } = channel;
+  return (
+    <FormDialog
+      title={`Delete ${name}?`}
+      action="Delete"
+      busyText="Deleting…"
+      danger
+      onSubmit={() => client.call(deleteChannel, { name })}
+      {...callbacks}
+    >
+      <p>
+        Its destination is erased from all nodes.
+        {waiting > 0 && " The alerts that are waiting for it will not be sent."}
+      </p>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,121 @@
+import { type ChannelView, TOPICS, testChannel } from "@pi-controller/alerts/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { Icon } from "../components/icon.tsx";
+import { ListTable } from "../components/list-table.tsx";
+import { Ago } from "../components/time.tsx";
+import { useClient, useMay } from "../context.ts";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { kindLabels, topicLabels } from "./labels.ts";
+
+/** Longer than a node waits for the receiver. */
+const TEST_TIMEOUT_MS = 45_000;
+
+const states = {
+  ok: { look: "alive", label: "working" },
+  untested: { look: "unknown", label: "not tested" },
+  failing: { look: "dead", label: "failing" },
+  paused: { look: "left", label: "paused" },
+} as const;
+
+interface Properties {
+  readonly channels: readonly ChannelView[];
+  readonly onEdit: (channel: ChannelView) => void;
+  readonly onDelete: (channel: ChannelView) => void;
+  readonly onChange: () => void;
+}
+
+export function ChannelTable({ channels, onEdit, onDelete, onChange }: Properties) {
+  const client = useClient();
+  const may = useMay();
+  const testing = useSubmission(onChange);
+  const [status, setStatus] = useState("");
+  const test = async ({ name }: ChannelView) => {
+    setStatus(`Sending a test message to ${name}…`);
+    const { problem, sender } = await client
+      .call(testChannel, { name }, { timeoutMs: TEST_TIMEOUT_MS })
+      .finally(() => setStatus(""));
+    setStatus(
+      problem === null
+        ? `${sender} delivered a test message to ${name}.`
+        : `${sender} could not deliver a test message to ${name}. ${problem}`,
+    );
+  };
+  const actions = (channel: ChannelView) => (
+    <>
+      {may("update", "alerts") && (
+        <>
+          <Button
+            text="Test"
+            of={channel.name}
+            disabled={testing.busy}
+            onClick={() => void testing.run(() => test(channel))}
+          />
+          <Button text="Edit" of={channel.name} onClick={() => onEdit(channel)} />
+        </>
+      )}
+      {may("delete", "alerts") && (
+        <Button text="Delete" of={channel.name} look="danger" onClick={() => onDelete(channel)} />
+      )}
+    </>
+  );
+  return (
+    <>
+      <ListTable
+        label="Alert channels"
+        rows={channels}
+        keyOf={({ name }) => name}
+        empty={
+          <p>No channels yet. Add one to get a message on your phone or by email when something fails.</p>
+        }
+        columns={[
+          { label: "Channel", cell: (channel) => <Identity {...channel} /> },
+          { label: "State", cell: (channel) => <State {...channel} /> },
+          { label: "Last delivery", cell: ({ deliveredAt }) => <Ago timestamp={deliveredAt} /> },
+          { label: "Reports", cell: reports },
+          { label: "Sent by", cell: senders },
+        ]}
+        actions={may("update", "alerts") || may("delete", "alerts") ? actions : undefined}
+      />
+      <p class="alert-test" role="status">
+        {status}
+      </p>
+      <SubmissionError of={testing} what="The test failed" />
+    </>
+  );
+}
+
+function Identity({ kind, name, to }: ChannelView) {
+  return (
+    <div class="alert-cell">
+      <b>{name}</b>
+      <span class="muted">{to.length === 0 ? kindLabels[kind] : `Email to ${to.join(", ")}`}</span>
+    </div>
+  );
+}
+
+function State({ problem, state, waiting }: ChannelView) {
+  const { label, look } = states[state];
+  return (
+    <div class="alert-cell">
+      <span class={`badge badge-${look}`}>
+        <Icon name={look} />
+        {label}
+      </span>
+      {state === "failing" && <span class="problem">{problem}</span>}
+      {waiting > 0 && <span>{waiting === 1 ? "1 alert is waiting" : `${waiting} alerts are waiting`}</span>}
+    </div>
+  );
+}
+
+function reports({ topics }: ChannelView): string {
+  return topics.length === TOPICS.length
+    ? "Everything"
+    : topics.map((topic) => topicLabels[topic]).join(", ");
+}
+
+function senders(channel: ChannelView): string {
+  return (
+    channel.senders.map(({ isAlive, name }) => (isAlive ? name : `${name} (down)`)).join(", ") || "no node"
+  );
+}

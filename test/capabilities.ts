@@ -198,6 +198,14 @@ export const capabilities = {
       ? kubernetesToolsMissing()
       : "needs valkey-server 8 or later (conda-forge's valkey-server)",
   },
+  alertReceivers: {
+    name: "receivers of alerts",
+    missing:
+      programMissing("webhook", "webhook") ??
+      programMissing("aiosmtpd", "python3-aiosmtpd") ??
+      programMissing("openssl", "openssl") ??
+      (findProgram("ntfy") === undefined ? "needs ntfy (conda-forge's ntfy)" : undefined),
+  },
   s3Servers: { name: "S3 servers", missing: s3ServersMissing() },
   usbFileSystems: { name: "exFAT and NTFS", missing: usbFileSystemsMissing() },
   pigpiod: { name: "pigpiod", missing: pigpiodMissing() },

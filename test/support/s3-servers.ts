@@ -85,7 +85,7 @@ export function createCertificate(cleanup: Cleanup): { readonly certificate: str
 }
 
 /** Runs a server on a free port until the cleanup. @returns its host and port, once it accepts connections */
-async function serve(
+export async function serve(
   cleanup: Cleanup,
   command: (address: string) => readonly string[],
   env: Readonly<Record<string, string>> = {},

@@ -24,7 +24,7 @@ const columns = [
   },
   { title: "Delay", of: ({ delaySeconds }: ChannelView) => `${delaySeconds}s`, isWide: true },
   { title: "Problem", of: ({ problem }: ChannelView) => problem, isOptional: true },
-];
+] as const;
 
 export const cli: FeatureCli = {
   commands: [

@@ -74,9 +74,10 @@ function mailOf({ from, to }: DestinationOf<"email">, { id, sender, text, title 
 }
 
 function explain(error: unknown): never {
-  const stage = STAGES[errorCode(error) ?? ""];
-  throw new MeshError(
-    "UNAVAILABLE",
-    stage === undefined ? errorMessage(error) : `${stage} (${errorMessage(error)})`,
-  );
+  // Node appends advice about its own flags to certificate errors.
+  const detail = errorMessage(error).replace(/; if the root CA .*/, "");
+  const code = errorCode(error) ?? "";
+  const isUntrusted = code === "ESOCKET" && detail.includes("certificate");
+  const stage = isUntrusted ? "its TLS certificate is not trusted" : STAGES[code];
+  throw new MeshError("UNAVAILABLE", stage === undefined ? detail : `${stage} (${detail})`);
 }

@@ -124,7 +124,7 @@ function AlertFields({ action, onChange, path }: Properties) {
       <Field label="Text" hint="By default, the rule in words" {...field("text", `${path}.text`)} />
       <SelectField
         label="Severity"
-        choices={asChoices(["info", "warning", "critical"])}
+        choices={asChoices(["info", "warning", "critical"] as const)}
         {...field("severity")}
       />
     </div>

@@ -92,7 +92,7 @@ const UNITS = [
 export function DurationField({ onChange, value, ...frame }: ChoiceProperties & { readonly label: string }) {
   const [entry, setEntry] = useState(() => {
     const seconds = Number(value);
-    const size = seconds > 0 ? (UNITS.find(([, each]) => seconds % each === 0)?.[1] ?? 1) : 60;
+    const size: number = seconds > 0 ? (UNITS.find(([, each]) => seconds % each === 0)?.[1] ?? 1) : 60;
     return { size, text: value === "" || Number.isNaN(seconds) ? value : String(seconds / size) };
   });
   const change = (text: string, size: number) => {

@@ -93,7 +93,7 @@ function ReadingFields({ devices, draft, onChange }: EditorProperties) {
         {...field("channel", "when.channel")}
         value={channel?.name ?? ""}
       />
-      <SelectField label="Is" choices={asChoices(["above", "below"])} {...field("side")} />
+      <SelectField label="Is" choices={asChoices(["above", "below"] as const)} {...field("side")} />
       <Field label={withUnit("Threshold", channel?.unit)} {...field("threshold", `when.${draft.side}`)} />
       <Field
         label={withUnit("Hysteresis", channel?.unit)}

@@ -1,0 +1,22 @@
+import { manifests } from "@pi-controller/catalog/manifests";
+import { operating, seeing } from "@pi-controller/devices/contract";
+import { RUN_JOBS } from "@pi-controller/jobs/contract";
+import type { RulesPorts } from "@pi-controller/rules";
+import { eventTypesOf } from "@pi-controller/schema";
+import type { Member } from "./feature-context.ts";
+
+/** What rules need to know about all other features: their events, and the rights that their actions take. */
+export function rulesPorts({ eventLog }: Pick<Member, "eventLog">): Pick<RulesPorts, "eventLog" | "rights"> {
+  return {
+    eventLog: {
+      types: () => [...eventTypesOf(Object.values(manifests)).keys()],
+      observe: (listener) => eventLog.observe(({ event }) => listener(event)),
+    },
+    rights: {
+      seeing,
+      operating,
+      runningJobs: RUN_JOBS,
+      sendingAlerts: { verb: "create", resource: "alert-messages" },
+    },
+  };
+}

@@ -11,7 +11,7 @@ import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { imagesFeature } from "@pi-controller/images";
-import { type JobsPorts, jobsFeature } from "@pi-controller/jobs";
+import { type JobsFeature, type JobsPorts, jobsFeature } from "@pi-controller/jobs";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
 import { logsFeature } from "@pi-controller/logs";
@@ -89,6 +89,11 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     confirm: context(manifests.locks).confirm,
     clusterLocks: clusterLocks.backend,
   });
+  const jobs = createJobs(member, context, {
+    clusters: clusters.access,
+    locks: locks.locks,
+    pins: jobPinsPorts(member, pins.local),
+  });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -117,13 +122,13 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     power,
     clusterLocks,
     locks,
-    createJobs(member, context, {
-      clusters: clusters.access,
-      locks: locks.locks,
-      pins: jobPinsPorts(member, pins.local),
-    }),
+    jobs,
     ...createApps(member, context, { clusters, pins }),
-    ...createHomeFeatures(member, context, { pins: pins.local, downtimeOf: power.downtimeOf }),
+    ...createHomeFeatures(member, context, {
+      jobs: jobs.triggers,
+      pins: pins.local,
+      downtimeOf: power.downtimeOf,
+    }),
     address,
     flags,
     topologyFeature(context(manifests.topology), {
@@ -223,7 +228,7 @@ function createJobs(
   member: Member,
   context: Context,
   ports: Pick<JobsPorts, "clusters" | "locks" | "pins">,
-): MemberFeature {
+): JobsFeature {
   return jobsFeature(
     context(manifests.jobs),
     {

@@ -6,11 +6,13 @@ import { devicesFeature, textFile } from "@pi-controller/devices";
 import { historyFeature } from "@pi-controller/history";
 import { mqttFeature } from "@pi-controller/mqtt";
 import type { PinsFeature } from "@pi-controller/pins";
+import { type RulesPorts, rulesFeature } from "@pi-controller/rules";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { mqttPorts } from "./member/mqtt-ports.ts";
 import { ownVault } from "./member/own-seal.ts";
+import { rulesPorts } from "./member/rules-ports.ts";
 import {
   ALERT_CHANNELS,
   ALERT_QUEUE,
@@ -19,12 +21,14 @@ import {
   HISTORY,
   LOST_HISTORY,
   MQTT_CONNECTION,
+  RULES,
 } from "./storage/data-directory.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
 
 /** What they need from the other features. */
 export interface HomePorts {
+  readonly jobs: RulesPorts["jobs"];
   readonly pins: PinsFeature["local"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
 }
@@ -33,7 +37,7 @@ export interface HomePorts {
 export function createHomeFeatures(
   member: Member,
   context: Context,
-  { downtimeOf, pins }: HomePorts,
+  { downtimeOf, pins, jobs }: HomePorts,
 ): readonly MemberFeature[] {
   const pathOf = (name: string) => join(member.config.dataDir, name);
   const sensors = sensorsFeature(
@@ -66,10 +70,15 @@ export function createHomeFeatures(
       queuePath: pathOf(ALERT_QUEUE),
     },
   );
+  const rules = rulesFeature(
+    context(manifests.rules),
+    { ...rulesPorts(member), devices: devices.directory, alerts, jobs },
+    { path: pathOf(RULES) },
+  );
   const mqttContext = context(manifests.mqtt);
   const mqtt = mqttFeature(
     { ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) },
     { path: pathOf(MQTT_CONNECTION) },
   );
-  return [sensors, devices, history, alerts, mqtt];
+  return [sensors, devices, history, alerts, rules, mqtt];
 }

@@ -31,6 +31,8 @@ export const JOBS = "jobs";
 export const DEVICES = "devices.json";
 /** The totals of this node's counters, and the states that its outputs return to after a restart. */
 export const DEVICE_STATES = "device-states.json";
+/** The rules that this node runs. */
+export const RULES = "rules.json";
 /** The history of this node's devices and metrics. */
 export const HISTORY = "history";
 /** The history of lost nodes from a restored backup, until machines replace them. */
@@ -91,6 +93,7 @@ export const KEPT = [
   JOBS,
   DEVICES,
   DEVICE_STATES,
+  RULES,
   RESTORED,
   TARGETS,
   SCHEDULE,

@@ -24,6 +24,7 @@ import {
   LOG_FORWARDING,
   MQTT_CONNECTION,
   RESTORED,
+  RULES,
   SCHEDULE,
   TARGETS,
   TRUST,
@@ -45,6 +46,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   [IDENTITY_CONTEST]: "another machine with this identity is looked for again",
   [DEVICES]: "this node's devices have to be restored from a backup, or added again",
   [DEVICE_STATES]: "counters start again, and outputs forget their last state",
+  [RULES]: "this node's rules do not run until they are saved again",
   [FILES]: "files are fetched from other nodes again",
   [RESTORED]: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
   [SCHEDULE]: "the backup schedule is taken from the mesh again",
@@ -57,7 +59,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   [ALERT_QUEUE]: "alerts that no other node has are not sent",
   [LOG_FORWARDING]: "log forwarding continues with new lines",
 };
-const JSON_FILES: ReadonlySet<string> = new Set([RESTORED, DEVICES, DEVICE_STATES]);
+const JSON_FILES: ReadonlySet<string> = new Set([RESTORED, DEVICES, DEVICE_STATES, RULES]);
 const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
 /** LevelDB's subdirectory in the documents' directory. */
 const LEVEL = "level";

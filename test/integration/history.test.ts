@@ -109,7 +109,8 @@ it("shows a token that is limited to one device no other history", async () => {
   };
   const { token } = await clientOf(a).call(createApiToken, request);
   const family = createClient({ baseUrl: a.url, credentials: { bearer: token } });
-  expect(await family.call(getDeviceHistory, { name: "pump" })).toMatchObject({ node });
+  // Pi-b has to hear of the token first.
+  await expect.poll(() => family.call(getDeviceHistory, { name: "pump" }), PATIENT).toMatchObject({ node });
   expect(await family.call(listHistory, { node })).toMatchObject({ items: [{ name: "pump" }] });
   for (const refused of [
     () => family.call(getDeviceHistory, { name: "greenhouse", node }),

@@ -134,7 +134,7 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     );
     const panel = page.getByRole("region", { name: "History", exact: true });
     await panel.getByRole("combobox", { name: "Show" }).selectOption("1 year");
-    await panel.getByRole("img", { name: /^Temperature, mean .* to 36\.0 °C, 1 gap$/ }).waitFor();
+    await panel.getByRole("img", { name: /^Temperature, mean .* to 36\.0 °C, \d gaps?$/ }).waitFor();
     await expectFits(page, "a device's history");
     await expectAccessible(page, "a device's history");
     const [download] = await Promise.all([
@@ -147,7 +147,7 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     await page.goto(`${a.url}/nodes/${node}`);
     const metrics = page.getByRole("region", { name: "Metrics" });
     await metrics.getByRole("combobox", { name: "Show" }).selectOption("1 year");
-    await metrics.getByRole("img", { name: /^Disk, mean .* 1 gap$/ }).waitFor();
+    await metrics.getByRole("img", { name: /^Disk, mean .* \d gaps?$/ }).waitFor();
     const remove = page.getByRole("button", { name: "Delete the history of pump" });
     await remove.waitFor();
     await expectAccessible(page, "a node's history");

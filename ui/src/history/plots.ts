@@ -27,6 +27,7 @@ function shapeOf({ type, unit, decimals }: ChannelInfo): ChartShape {
   const shape = shapes.get(key) ?? {
     format: (value: number) => `${value.toFixed(decimals)} ${unit}`.trim(),
     formatAxis: axisText,
+    minMargin: 2 * 10 ** -decimals,
     ...(type === "total" ? { hasBars: true, atLeast: [0, 10 ** -decimals] as const } : {}),
   };
   shapes.set(key, shape);

@@ -17,6 +17,8 @@ export interface ChartShape {
   readonly formatAxis: (value: number) => string;
   /** The minimum range of the value axis. It grows to fit the data. Without one, the axis follows the data alone. */
   readonly atLeast?: readonly [low: number, high: number];
+  /** The least room above and below the data without `atLeast`, so that noise does not fill the chart. */
+  readonly minMargin?: number;
   /** The allowed tick intervals of the value axis. Defaults to uPlot's decimal ones. */
   readonly steps?: readonly number[];
   /** Draws bars instead of a line, for amounts per step. */
@@ -55,7 +57,7 @@ export function chartOptions(
     cursor: { y: false, sync: { key: "metrics" }, drag: { x: false, y: false }, points: { size: 6 } },
     scales: {
       x: { range: () => [...window()] as [number, number] },
-      y: { range: (_chart, low, high) => rangeAround(low, high, shape.atLeast) },
+      y: { range: (_chart, low, high) => rangeAround(low, high, shape) },
     },
     axes: [
       {
@@ -68,7 +70,7 @@ export function chartOptions(
       {
         ...axis,
         ...(shape.steps === undefined ? {} : { incrs: [...shape.steps] }),
-        space: 30,
+        space: shape.atLeast === undefined ? 18 : 30,
         size: 58,
         values: (_chart, splits) => splits.map(shape.formatAxis),
       },
@@ -115,11 +117,11 @@ function isolatedPoints(chart: uPlot, series: number): number[] | null {
 function rangeAround(
   low: number | null,
   high: number | null,
-  atLeast: ChartShape["atLeast"],
+  { atLeast, minMargin = 1 }: ChartShape,
 ): [number, number] {
   if (atLeast === undefined) {
     if (low === null || high === null) return [0, 1];
-    const margin = (high - low) * 0.1 || 1;
+    const margin = Math.max((high - low) * 0.1, minMargin);
     return [low < 0 ? low - margin : Math.max(low - margin, 0), high + margin];
   }
   const [atLeastLow, atLeastHigh] = atLeast;

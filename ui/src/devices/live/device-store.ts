@@ -93,7 +93,7 @@ export class DeviceStore {
     return this.#hasList.value && !this.#interrupted.value ? this.#signalOf(name).value : NOT_CURRENT;
   }
 
-  /** Lists a device that was just added. The serving peer may hear of it only a moment later. */
+  /** Lists a device that was just added. The stream delivers it a moment later. */
   include(device: Device): void {
     const devices = this.devices.peek() ?? [];
     if (devices.some(({ name }) => name === device.name)) return;

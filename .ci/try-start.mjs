@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 
 const WITHIN_MS = 5 * 60_000;
 const PEERS = 3;
+const DEVICES = 7;
 
 const child = spawn("npm", ["start"], { stdio: ["ignore", "pipe", "inherit"], detached: true });
 const deadline = setTimeout(() => fail(`not up within ${WITHIN_MS / 1000} s`), WITHIN_MS);
@@ -49,8 +50,22 @@ async function tryPages() {
     await new Promise((wake) => setTimeout(wake, 100));
   }
   console.log(`All ${PEERS} peers see each other alive, and serve the UI.`);
+  await tryDemo(urls[0], cookies[0]);
   // What a terminal does on Ctrl-C: the signal goes to the whole foreground group.
   signalGroup("SIGINT");
+}
+
+async function tryDemo(url, cookie) {
+  const list = async (what) =>
+    (await (await fetch(`${url}/api/v1/${what}`, { headers: { cookie } })).json()).items;
+  for (let left = 300; ; left--) {
+    const [devices, rules, jobs] = await Promise.all(["devices", "rules", "jobs"].map(list));
+    const working = devices.filter(({ state }) => state.status === "ok");
+    if (working.length === DEVICES && rules.length === 1 && jobs.length === 1) break;
+    if (left === 0) throw new Error(`the demo is incomplete: ${JSON.stringify({ devices, rules, jobs })}`);
+    await new Promise((wake) => setTimeout(wake, 200));
+  }
+  console.log(`All ${DEVICES} sample devices work, and the rule and the job are there.`);
 }
 
 /** As printed for people: one password for every peer. */

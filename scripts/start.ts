@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { makeDirectory } from "../packages/core/runtime/src/files.ts";
 import { buildUi, uiDirectory } from "./build-ui.ts";
 import { startDemoClusters } from "./demo-clusters.ts";
+import { createDemoHome, DEMO_DOOR_PIN } from "./demo-home.ts";
 import {
   askAt,
   claimMesh,
@@ -29,6 +30,7 @@ Usage: npm start -- [flags]
   --data-dir DIRECTORY  keep the mesh here for the next start; by default it is deleted at the end
   --port PORT           port of the first peer's web UI (default 8080, or the next free port)
   --log-level LEVELS    what the peers log, such as info or warn,mesh=debug (default warn)
+  --empty               start a new mesh without the sample devices, rule and job
   --help                print this help and exit
 `;
 /** Any three of the first four can be servers of a cluster; with four or more a plan has three by itself. */
@@ -68,6 +70,7 @@ function parseFlags() {
         "data-dir": { type: "string" },
         port: { type: "string", default: "8080" },
         "log-level": { type: "string", default: "warn" },
+        empty: { type: "boolean", default: false },
         help: { type: "boolean", default: false },
       },
     });
@@ -341,6 +344,7 @@ async function run(first: (typeof ports)[number], others: typeof ports): Promise
   const standings = await Promise.all(
     others.map((its, index) => startOther(index + 1, its, access, joinToken)),
   );
+  if (access !== undefined && !flags.empty && !state.stopping) await addDemo(leader, standings[0], access);
   if (state.stopping) return;
   if (standings.every((standing) => standing === "member")) rmSync(unfinishedFile, { force: true });
   const rows = peers.map((peer, index) => {
@@ -361,6 +365,14 @@ ${loginText(access)}
 `);
 }
 
+/** The mesh is still worth having without its sample devices, so a failure is only reported. */
+async function addDemo(first: Peer, secondStanding: Standing | undefined, access: MeshAccess): Promise<void> {
+  const second = (secondStanding === "member" ? peers[1] : undefined) ?? first;
+  await createDemoHome(askAt(first.url), askAt(second.url), access).catch((error: unknown) => {
+    if (!state.stopping) console.error(`Cannot create the sample devices: ${String(error)}`);
+  });
+}
+
 /** What can be done to the mesh from another terminal. */
 function tips([first, second = first]: readonly Peer[]): string[] {
   if (first === undefined || second === undefined) return [];
@@ -370,6 +382,9 @@ function tips([first, second = first]: readonly Peer[]): string[] {
     `  overheat a board:     echo overheat > ${first.dataDirectory}/board-faults`,
     `  or lower its voltage: echo brown-out > ${first.dataDirectory}/board-faults`,
     `  end both:             : > ${first.dataDirectory}/board-faults`,
+    ...(flags.empty
+      ? []
+      : [`  open the front door:  echo "${DEMO_DOOR_PIN} high" > ${first.dataDirectory}/simulated-pins`]),
     `  change an input:      echo "GPIO17 high" > ${first.dataDirectory}/simulated-pins`,
     `  use the API:          send the token in ${join(dataDirectory, "api-token")} as "Authorization: Bearer TOKEN"`,
   ];

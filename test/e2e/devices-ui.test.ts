@@ -1,0 +1,187 @@
+import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { expectAccessible } from "../support/accessibility.ts";
+import { nodeOf } from "../support/acts.ts";
+import { expectFits, launchBrowser, onPhone, openLoggedIn } from "../support/browser.ts";
+import { allConnected, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { setSensors } from "../support/sensors.ts";
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+const SOON = { timeout: 30_000 };
+const ANN = { userName: "ann", password: "tomatoes-need-water-daily" };
+
+describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeout: 120_000 }, () => {
+  let browser: Browser;
+  let house: PeerProcess;
+  let garden: PeerProcess;
+  let page: Page;
+  let annsPage: Page;
+  const complaints: string[][] = [];
+
+  beforeAll(async () => {
+    browser = await launchBrowser(cleanup);
+    const [first, second] = await startMesh(cleanup, 2, { meshName: "devices-ui" });
+    if (first === undefined || second === undefined) throw new Error("Two peers were started");
+    [house, garden] = [first, second];
+    await allConnected([house, garden]);
+    page = await logIn(house.access);
+  }, 240_000);
+
+  afterEach(() => expect(complaints.flatMap((ofPage) => ofPage.splice(0))).toEqual([]));
+
+  async function logIn(user: typeof ANN): Promise<Page> {
+    const opened = await openLoggedIn(cleanup, browser, house.url, user, onPhone);
+    complaints.push(opened.complaints);
+    return opened.page;
+  }
+
+  async function expectUsable(on: Page, step: string): Promise<void> {
+    await expectAccessible(on, step);
+    await expectFits(on, step);
+  }
+
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const field = (label: string) => page.getByLabel(label, { exact: true });
+  const region = (name: string, on = page) => on.getByRole("region", { name, exact: true });
+  const tile = (name: string, on = page) =>
+    region("Devices", on).getByRole("listitem").filter({ hasText: name });
+  const deviceOf = (name: string) => async () => (await house.request(`/api/v1/devices/${name}`)).body;
+
+  it("adds a relay on another node in one dialog, which shows where the wires go", async () => {
+    await button("Add device").click();
+    await field("Display name").fill("Garden pump");
+    await field("Room (optional)").fill("Garden");
+    expect(await field("Name").inputValue()).toBe("garden-pump");
+    await field("Node").selectOption("pi-b");
+    await field("Pin").selectOption("GPIO27 (pin 13)");
+    await page
+      .getByRole("img", { name: "IN to pin 13 (GPIO27), VCC to pin 4 (5 V), GND to pin 14 (Ground)" })
+      .waitFor();
+    await field("After a restart").selectOption("As it was before");
+    await field("Longest time on (s)").fill("soon");
+    await button("Add").click();
+    await page.locator('[aria-invalid="true"]:focus').fill("3600");
+    await expectUsable(page, "add-device");
+    await button("Add").click();
+
+    await page.getByRole("heading", { name: "Garden pump", level: 1 }).waitFor();
+    await expect.poll(deviceOf("garden-pump"), SOON).toMatchObject({
+      nodeName: "pi-b",
+      settings: { kind: "switch", room: "Garden", gpio: 27, afterRestart: "last", maxOnSeconds: 3_600 },
+    });
+    await button("On for 10 min").click();
+    await region("State")
+      .getByText(/off in (9:\d\d|10:0\d) min/)
+      .waitFor();
+    await button("Off").click();
+    await region("State").locator("p", { hasText: /^Off$/ }).waitFor();
+    await expectUsable(page, "device");
+  });
+
+  it("offers neither a used name nor a used pin, and adds and calibrates a sensor that a scan found", async () => {
+    await page.goto(`${house.url}/nodes/${await nodeOf(garden)}`);
+    await tile("Garden pump").waitFor();
+    await button("Add device").click();
+    await field("Name").fill("garden-pump");
+    await page.getByText("This name is already in use.").waitFor();
+    await field("Pin").waitFor();
+    const pins = await field("Pin").getByRole("option").allTextContents();
+    expect(pins.filter((pin) => /^GPIO(0|17|27) /.test(pin))).toEqual(["GPIO17 (pin 11)"]);
+
+    setSensors(garden, "bme280 temperature=20");
+    await page.getByRole("radio", { name: "Sensor" }).check();
+    await field("Display name").fill("<b>Air</b>");
+    await field("Name").fill("air");
+    await page.getByRole("button", { name: /^BME280 .*i2c-1:0x76/ }).click();
+    await page
+      .getByRole("img", { name: "SDA to pin 3 (GPIO2), SCL to pin 5 (GPIO3), VCC to pin 1 (3.3 V)" })
+      .waitFor();
+    await field("Reading interval (s)").fill("1");
+    await button("Add").click();
+    await region("State").getByText("20.0 °C").first().waitFor();
+    await button("Calibrate").click();
+    await page.getByRole("group", { name: "Temperature" }).getByLabel("Offset").fill("-0.5");
+    await button("Save").click();
+    await region("State").getByText("19.5 °C").first().waitFor();
+
+    await button("Edit").click();
+    await field("Room (optional)").fill("Garden");
+    await button("Save").click();
+    await expect.poll(deviceOf("air"), SOON).toMatchObject({
+      settings: { room: "Garden", address: 0x76, calibration: { temperature: { offset: -0.5 } } },
+    });
+  });
+
+  it("lets two users switch the relay with one tap, one of whom sees nothing else", async () => {
+    await page.goto(`${house.url}/devices`);
+    await button("Add family member").click();
+    await field("User name").fill(ANN.userName);
+    await page.getByRole("checkbox", { name: "Garden pump" }).check();
+    await field("Initial password").fill(ANN.password);
+    await field("Repeat initial password").fill(ANN.password);
+    await field("Your password").fill(house.access.password);
+    await expectAccessible(page, "add-family-member");
+    await button("Create user").click();
+    await button("Done").click();
+    await page.goto(house.url);
+    annsPage = await logIn(ANN);
+
+    await annsPage.getByRole("switch", { name: "Garden pump", checked: false }).click();
+    await tile("Garden pump").getByText("by ann").waitFor();
+    expect(await deviceOf("garden-pump")()).toMatchObject({ state: { values: { on: 1 } } });
+    await page.getByRole("switch", { name: "Garden pump", checked: true }).click();
+    await tile("Garden pump", annsPage).getByText("by admin").waitFor();
+    expect(await deviceOf("garden-pump")()).toMatchObject({ state: { values: { on: 0 } } });
+
+    expect(await region("Devices", annsPage).getByRole("listitem").count()).toBe(1);
+    expect(await annsPage.getByRole("main").getByRole("alert").count()).toBe(0);
+    await expectUsable(annsPage, "family-overview");
+    await annsPage.getByRole("link", { name: "Details of Garden pump" }).click();
+    await region("State", annsPage).waitFor();
+    expect(await annsPage.getByRole("button", { name: /^(Edit|Delete)$/ }).count()).toBe(0);
+  });
+
+  it("changes a role's devices in the role editor", async () => {
+    await page.goto(`${house.url}/security/roles`);
+    await button("Change devices-ann").click();
+    await page.getByRole("checkbox", { name: "Garden pump", checked: true }).waitFor();
+    await page.getByRole("checkbox", { name: "<b>Air</b>" }).check();
+    await field("Your password").fill(house.access.password);
+    await button("Save").click();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await annsPage.goto(house.url);
+    await tile("<b>Air</b>", annsPage).getByText("19.5 °C").waitFor();
+    await annsPage.close();
+  });
+
+  it("sets a dimmer with its slider, and deletes it", async () => {
+    const lamp = { name: "lamp", displayName: "Lamp", node: await nodeOf(house), kind: "dimmer", gpio: 12 };
+    expect(await house.send("POST", "/api/v1/devices", lamp)).toMatchObject({ status: 201 });
+    await page.goto(house.url);
+    await page.getByRole("slider", { name: "Level of Lamp" }).fill("40");
+    await expect.poll(deviceOf("lamp"), SOON).toMatchObject({ state: { values: { level: 40 } } });
+    await page.getByRole("link", { name: "Details of Lamp" }).click();
+    await button("Delete").click();
+    await button("Delete device").click();
+    await page.getByRole("heading", { name: "Devices", level: 1 }).waitFor();
+    expect(await deviceOf("lamp")()).toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("shows neither a number for a failed sensor, nor off for a relay that is stopped or out of reach", async () => {
+    await page.goto(house.url);
+    setSensors(garden, "bme280 unplugged");
+    await page.getByText("<b>Air</b> has failed").waitFor();
+    expect(await tile("<b>Air</b>").textContent()).not.toContain("°C");
+    await expectUsable(page, "overview-with-failure");
+
+    await house.send("POST", "/api/v1/gpio-stops", {});
+    await tile("Garden pump").getByText("Stopped", { exact: true }).waitFor();
+
+    await garden.kill("SIGKILL");
+    await tile("Garden pump").getByText("Unknown", { exact: true }).waitFor();
+    expect(await page.getByRole("switch").count()).toBe(0);
+  });
+});

@@ -1,0 +1,90 @@
+// pictl apply, export and sensors, against two peers with simulated boards.
+import { X509Certificate } from "node:crypto";
+import { join } from "node:path";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { run } from "../../packages/cli/src/run.ts";
+import { examplesInSection } from "../support/examples.ts";
+import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { setSensors } from "../support/sensors.ts";
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+/** The guide's example, on the node that pictl does not talk to, and with a secret. */
+const HOME =
+  `${examplesInSection("docs/home-file.md", "Format")[0]?.text.trimEnd()}\n    secrets: [API_KEY]\n`
+    .replaceAll("pi-a", "pi-b")
+    .replace("chip: bme280", "chip: bme280\n    interval: 1s");
+const SECRET = "correct horse battery staple";
+const UNTIL = { timeout: 20_000, interval: 200 };
+
+let env: NodeJS.ProcessEnv;
+let owner: PeerProcess;
+
+async function pictl(line: string, input = "", moreEnv: NodeJS.ProcessEnv = {}) {
+  const { notes, printed, terminal } = testTerminal({
+    isInteractive: false,
+    readInput: async () => Buffer.from(input),
+  });
+  const code = await run(line.split(" "), { terminal, env: { ...env, ...moreEnv } });
+  return { code, stdout: printed.join(""), stderr: notes.join("") };
+}
+
+async function succeed(...args: Parameters<typeof pictl>): Promise<string> {
+  const { code, stderr, stdout } = await pictl(...args);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+beforeAll(async () => {
+  const [entry, second] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  owner = second;
+  env = {
+    PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
+    PICTL_PASSWORD: entry.access.password,
+  };
+  const { fingerprint256 } = new X509Certificate(await (await fetch(`${entry.url}/root.pem`)).text());
+  await succeed(`login ${entry.url.replace("http:", "https:")} --user admin --fingerprint ${fingerprint256}`);
+}, 120_000);
+
+it("changes nothing if a node finds fault with the last item of a file", async () => {
+  const { code, stderr } = await pictl("apply -f -", HOME.replace("0 7 * * *", "0 25 * * *"), {
+    PICTL_SECRET_API_KEY: SECRET,
+  });
+  expect(stderr).toContain("standard input, line 25: job report: schedule.cron");
+  expect(code).toBe(2);
+  expect(await succeed("export")).toBe("devices: []\nrules: []\njobs: []\n");
+});
+
+it("applies a file, after which neither it nor an export changes anything", async () => {
+  await succeed("apply -f -", `\uFEFF${HOME.replaceAll("\n", "\r\n")}`, { PICTL_SECRET_API_KEY: SECRET });
+  const exported = await succeed("export");
+  expect(exported).toMatch(/name: heater\n {4}node: pi-b\n.*name: frost-guard.*secrets: \[API_KEY\]/s);
+  expect(exported).not.toContain(SECRET);
+  for (const text of [HOME, exported])
+    expect(await succeed("apply -f - --prune", text)).toBe("Nothing to change.\n");
+});
+
+it("scans another node, and reads the sensor until it is unplugged", async () => {
+  expect(await succeed("sensors scan pi-b")).toMatch(
+    /28-0316a279b1ff +ds18b20 +no.*i2c-1:0x76 +bme280 or bmp280 +yes/s,
+  );
+  const state = async (): Promise<unknown> => JSON.parse(await succeed("devices get air -o json")).state;
+  setSensors(owner, "i2c-1:0x76 temperature=12.5");
+  await expect.poll(state, UNTIL).toMatchObject({ status: "ok", values: { temperature: 12.5 } });
+  setSensors(owner, "bme280 unplugged");
+  await expect
+    .poll(state, UNTIL)
+    .toMatchObject({ status: "failed", problem: expect.stringContaining("does not answer") });
+});
+
+it("updates items, and prunes only after a confirmation", async () => {
+  const changed = `${HOME.replace("    maxOn: 2h\n", "").replace("target: 8", "target: 5")}    paused: true\n`;
+  expect((await succeed("apply -f -", changed)).match(/^update/gm)).toHaveLength(3);
+  expect(await succeed("apply -f -", changed)).toBe("Nothing to change.\n");
+  const empty = "devices: []\nrules: []\njobs: []\n";
+  expect(await pictl("apply -f - --prune", empty)).toMatchObject({ code: 2 });
+  expect((await succeed("apply -f - --prune --yes", empty)).match(/^delete/gm)).toHaveLength(5);
+  await expect.poll(() => succeed("export"), UNTIL).toBe(empty);
+});

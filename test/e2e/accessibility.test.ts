@@ -8,6 +8,8 @@ import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts
 const PAGES = [
   "",
   "devices",
+  "rules",
+  "alerts",
   "home-assistant",
   "nodes",
   "upgrades",

@@ -17,7 +17,10 @@ const ONE_WIRE = "1-wire:";
 const RATE_UNITS = { second: "s", minute: "min", hour: "h" } as const;
 
 /** @throws MeshError INVALID_ARGUMENT that names the field */
-export async function planDevice(settings: DeviceSettings, sensors: Sensors): Promise<DevicePlan> {
+export async function planDevice(
+  settings: DeviceSettings,
+  sensors: Pick<Sensors, "describe">,
+): Promise<DevicePlan> {
   checkSettings(settings);
   const { gpio, intervalSeconds = settingDefaults.intervalSeconds.counter, kind } = settings;
   if (kind === "sensor") return planSensor(settings, sensors);
@@ -43,7 +46,10 @@ export function sourceOf(settings: DeviceSettings): SensorSource {
  *
  * @throws MeshError ALREADY_EXISTS
  */
-export function checkWiring(plan: DevicePlan, others: readonly DeviceRecord[]): void {
+export function checkWiring(
+  plan: DevicePlan,
+  others: readonly Omit<DeviceRecord, "id" | "revision">[],
+): void {
   const { gpio } = plan.settings;
   const isOneWire = ({ resource }: DevicePlan) => resource.startsWith(ONE_WIRE);
   for (const other of others) {
@@ -118,7 +124,7 @@ function counterChannels(settings: DeviceSettings): Channel[] {
   ];
 }
 
-async function planSensor(settings: DeviceSettings, sensors: Sensors): Promise<DevicePlan> {
+async function planSensor(settings: DeviceSettings, sensors: Pick<Sensors, "describe">): Promise<DevicePlan> {
   const { channels, claim, minIntervalSeconds, source } = await sensors.describe(sourceOf(settings));
   const { calibration = {} } = settings;
   const { intervalSeconds = Math.max(settingDefaults.intervalSeconds.sensor, minIntervalSeconds) } = settings;

@@ -22,8 +22,8 @@ export type ValueType =
   /** Typed as `high` or `50%`. */
   | { readonly kind: "pin value" }
   | { readonly kind: "list"; readonly of: ValueType; readonly isCommaSeparated?: true }
-  /** Typed as `role=door`. */
-  | { readonly kind: "entries" }
+  /** Typed as `role=door`. `of` is there if the values are objects, as in `temperature=-0.5,scale=2`. */
+  | { readonly kind: "entries"; readonly of?: ValueType }
   /** Typed as `kitchen,role=server`; only the first field needs no name. */
   | { readonly kind: "object"; readonly fields: readonly Field[] };
 
@@ -173,14 +173,19 @@ function typeOf(schema: z.ZodType): ValueType {
   const known = knownTypes.get(schema.def);
   if (known !== undefined) return known;
   if (schema instanceof z.ZodBoolean) return { kind: "switch" };
-  if (schema instanceof z.ZodNumber) return { kind: "number" };
+  if (schema instanceof z.ZodNumber || isNumberOrWord(schema)) return { kind: "number" };
   // A boolean in a query string.
   if (schema instanceof z.ZodEnum && schema.options.join() === "true,false") return { kind: "switch" };
   if (schema instanceof z.ZodEnum) return { kind: "choice", choices: schema.options.map(String) };
   if (schema instanceof z.ZodArray) {
     return { kind: "list", of: typeOf(unwrapped(schema.element as z.ZodType).schema) };
   }
-  if (schema instanceof z.ZodRecord) return { kind: "entries" };
+  if (schema instanceof z.ZodRecord) {
+    const { valueType } = schema;
+    return valueType instanceof z.ZodObject
+      ? { kind: "entries", of: typeOf(valueType) }
+      : { kind: "entries" };
+  }
   if (schema instanceof z.ZodObject) return { kind: "object", fields: fieldsIn(schema.shape, [], true) };
   if (schema instanceof z.ZodDiscriminatedUnion) {
     const shapes = schema.options.map((option) => (option as z.ZodObject).shape);
@@ -191,6 +196,13 @@ function typeOf(schema: z.ZodType): ValueType {
     return { kind: "object", fields };
   }
   return { kind: "text" };
+}
+
+/** Such as `on`, `off` or 40. Text that is not a number is passed on as it is. */
+function isNumberOrWord(schema: z.ZodType): boolean {
+  if (!(schema instanceof z.ZodUnion)) return false;
+  const others = schema.options.filter((option) => !(option instanceof z.ZodEnum));
+  return others.length === 1 && others[0] instanceof z.ZodNumber;
 }
 
 function kebab(name: string): string {

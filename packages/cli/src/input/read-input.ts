@@ -133,12 +133,12 @@ function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers) 
   }
   if (type.kind === "reservation") return texts.join("/");
   if (type.kind === "list") return readList(texts, type, names);
-  if (type.kind === "entries") return readEntries(texts, names);
+  if (type.kind === "entries") return readEntries(texts, type, names);
   return readField(texts.at(-1) ?? "", field, names);
 }
 
-async function readEntries(texts: readonly string[], names: Names): Promise<Fields> {
-  const entries = texts.map((text) => readValue(text, { kind: "entries" }, names));
+async function readEntries(texts: readonly string[], type: Field["type"], names: Names): Promise<Fields> {
+  const entries = texts.map((text) => readValue(text, type, names));
   return Object.assign({}, ...(await Promise.all(entries))) as Fields;
 }
 

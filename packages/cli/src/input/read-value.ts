@@ -51,8 +51,12 @@ export async function readValue(text: string, type: ValueType, names: Names): Pr
       return readPinValue(text);
     case "list":
       return readList([text], type, names);
-    case "entries":
-      return Object.fromEntries([split(text)]);
+    case "entries": {
+      const [name, value] = split(text);
+      return Object.fromEntries([
+        [name, type.of === undefined ? value : await readValue(value, type.of, names)],
+      ]);
+    }
     case "object":
       return readGiven(splitObject(text, type.fields), type, names);
   }

@@ -64,7 +64,7 @@ export type Actor = z.infer<typeof actorSchema>;
 export const deviceStateSchema = z.object({
   /** `stopped`: the emergency stop holds the output. `unknown`: not read yet, or its node is out of reach. */
   status: z.enum(["ok", "failed", "stopped", "unknown"]),
-  /** By channel. Empty if the status is `failed` or `unknown`, so that a failed read is never a number. */
+  /** By channel. Empty if the status is `failed` or `unknown`, so that a failed read is never a number. Also empty for a servo without a signal. */
   values: z.record(channelNameSchema, z.number()),
   /** When the values were read or set, or the failure was seen. */
   at: timestampSchema.optional(),

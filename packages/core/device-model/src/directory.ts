@@ -21,7 +21,8 @@ export interface DeviceDirectory {
   /**
    * Sets an output of this node.
    *
-   * @throws MeshError NOT_FOUND; INVALID_ARGUMENT for an input or a value out of range; FAILED_PRECONDITION during an emergency stop
+   * @throws MeshError NOT_FOUND; INVALID_ARGUMENT for an input or a value out of range; FAILED_PRECONDITION during an emergency stop;
+   *   UNAVAILABLE while the device is starting or has failed
    */
   operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState>;
 }

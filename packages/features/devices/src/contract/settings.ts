@@ -18,8 +18,8 @@ const pulseWidthSchema = z.int().min(100).max(5_000);
 
 /** A reading becomes `reading * scale + offset`. */
 export const calibrationSchema = z.strictObject({
-  scale: amountSchema.refine((scale) => scale !== 0, "must not be 0").optional(),
   offset: amountSchema.optional(),
+  scale: amountSchema.refine((scale) => scale !== 0, "must not be 0").optional(),
   /** Replaces the chip's unit, as when an ADC measures soil moisture. */
   unit: unitSchema.optional(),
 });
@@ -55,7 +55,7 @@ export const deviceSettingsSchema = z.strictObject({
   calibration: z
     .record(channelNameSchema, calibrationSchema)
     .optional()
-    .describe('Corrections by channel, such as {"temperature":{"offset":-0.5}}'),
+    .describe("An offset, a scale and a unit for each channel that needs them"),
 });
 export type DeviceSettings = z.infer<typeof deviceSettingsSchema>;
 export type SettingName = keyof DeviceSettings;

@@ -1,4 +1,4 @@
-import type { Actor, Channel } from "@pi-controller/device-model";
+import type { Actor, Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
 
 const BINARY_WORDS: Readonly<Record<string, readonly [string, string]>> = {
   closed: ["open", "closed"],
@@ -23,4 +23,17 @@ export function describeActor({ name, type }: Actor): string {
     stop: "safety stop",
   };
   return causes[type];
+}
+
+/** All values of a device, such as `21.5 °C, 40 %`, or else its status. */
+export function describeState({
+  channels,
+  state,
+}: Pick<DeviceInfo, "channels"> & { state: DeviceState }): string {
+  if (state.status !== "ok") return state.status;
+  const values = channels.flatMap((channel) => {
+    const value = state.values[channel.name];
+    return value === undefined ? [] : formatValue(channel, value);
+  });
+  return values.join(", ") || "idle";
 }

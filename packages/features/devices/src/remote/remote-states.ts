@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { DeviceState } from "@pi-controller/device-model";
 import { type Service, sleep, sleepUntilWoken } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -103,9 +104,13 @@ export class RemoteStates implements Service {
   #take(followed: Followed, answer: StatesAnswer): void {
     const { node, states } = followed;
     followed.unreachable = undefined;
+    const before = answer.isComplete ? new Map(states) : undefined;
     if (answer.isComplete) states.clear();
-    for (const [name, state] of answer.states) {
+    for (const [name, received] of answer.states) {
       if (!states.has(name) && states.size >= MAX_DEVICES_PER_NODE) continue;
+      // Watchers compare by identity, and must not take an old state in a complete answer for a new one.
+      const known = before?.get(name);
+      const state = known !== undefined && isDeepStrictEqual(known, received) ? known : received;
       states.set(name, state);
       this.#components.onState(node, name, state);
     }

@@ -13,6 +13,7 @@ const readTools = [
   "explain_node",
   "list_events",
   "read_logs",
+  "read_devices",
   "read_pins",
   "find_deployments",
   "wait_for",

@@ -1,6 +1,7 @@
 import type { Tool } from "../tool.ts";
 import { applyPlan, planChange } from "./changes.ts";
 import { deploy, findDeployments } from "./deployments.ts";
+import { operateDevice, readDevices } from "./devices.ts";
 import { explainNode, listRecentEvents, readLogs } from "./diagnosis.ts";
 import { runJob, waitFor } from "./jobs.ts";
 import { findNodes, getOverview } from "./overview.ts";
@@ -13,6 +14,8 @@ export const tools: readonly Tool[] = [
   explainNode,
   listRecentEvents,
   readLogs,
+  readDevices,
+  operateDevice,
   readPins,
   setPin,
   stopOutputs,

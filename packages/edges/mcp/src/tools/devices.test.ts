@@ -1,0 +1,64 @@
+import { type Device, familyRules, getDevice, listDevices, setDevice } from "@pi-controller/devices/contract";
+import { expect, it } from "vitest";
+import { agree, startEdge } from "../testing/test-edge.ts";
+
+const pump: Device = {
+  name: "pump",
+  displayName: "pump",
+  room: "Garden",
+  node: "node-garden",
+  nodeName: "shed",
+  kind: "switch",
+  channels: [{ name: "on", type: "binary", unit: "", decimals: 0 }],
+  settings: { kind: "switch", gpio: 17, maxOnSeconds: 600 },
+  state: { status: "ok", values: { on: 0 } },
+};
+const thermometer: Device = {
+  ...pump,
+  name: "soil",
+  kind: "sensor",
+  channels: [{ name: "temperature", type: "gauge", unit: "°C", decimals: 1 }],
+  state: { status: "failed", values: {}, problem: "It does not answer" },
+};
+
+async function start() {
+  const { changes, connect, standIn } = await startEdge();
+  const devices = [{ ...pump, name: "lamp", room: "Hall" }, pump, thermometer];
+  standIn(listDevices, () => ({ items: devices }));
+  standIn(getDevice, ({ name }) => devices.find((each) => each.name === name));
+  standIn(setDevice, () => ({ status: "ok", values: { on: 1 }, changedBy: { type: "user", name: "ada" } }));
+  const questions: string[] = [];
+  const reply = (question: string) => {
+    questions.push(question);
+    return agree();
+  };
+  const { call } = await connect({ reply, rules: familyRules(["pump", "soil"]) });
+  return { call, changes, questions };
+}
+
+it("finds the devices of a room, with failed ones first and without a number", async () => {
+  const { call } = await start();
+  const { data } = await call("read_devices", { search: "garden" });
+  expect(data).toMatchObject({
+    devices: [
+      { name: "soil", status: "failed", problem: "It does not answer" },
+      { name: "pump", values: { on: "off" } },
+    ],
+  });
+  expect(data).toHaveProperty("devices.0.values", {});
+});
+
+it("has the user confirm the state that a toggle leads to, and its time limit", async () => {
+  const { call, changes, questions } = await start();
+  const { data } = await call("set_device", { name: "pump", value: "toggle" });
+  expect(questions.join()).toMatch(/Set pump on shed to on.*within 600 s/s);
+  expect(changes).toEqual([{ name: "devices.set", input: { name: "pump", value: "on" } }]);
+  expect(data).toMatchObject({ values: { on: "on" }, changedBy: "ada" });
+});
+
+it("sets neither a sensor nor a device outside the role", async () => {
+  const { call, changes } = await start();
+  expect(JSON.stringify(await call("set_device", { name: "soil", value: "on" }))).toContain("cannot be set");
+  expect(JSON.stringify(await call("set_device", { name: "lamp", value: "on" }))).toContain("no permission");
+  expect(changes).toEqual([]);
+});

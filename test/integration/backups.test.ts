@@ -98,6 +98,14 @@ beforeAll(async () => {
     };
     expect(await peer.send("POST", "/api/v1/gpio", request)).toMatchObject({ status: 201 });
   }
+  const soil = {
+    name: "soil",
+    node: await nodeOf(second),
+    kind: "sensor",
+    chip: "ds18b20",
+    serial: "28-0316a279b1ff",
+  };
+  expect(await second.send("POST", "/api/v1/devices", soil)).toMatchObject({ status: 201 });
   expect(await endOfOperation(first, begun.body as ClusterChange)).toMatchObject({ state: "done" });
   const recipe = {
     apiVersion: "v1",
@@ -231,6 +239,7 @@ describe("a mesh of which a backup and the kit are left", () => {
     const pins = (await next.request(`/api/v1/gpio?node=${node}`)).body as { items: GpioView[] };
     expect(pins.items).toMatchObject([{ resource: "GPIO27", name: "pump-pi-b" }]);
     expect((await next.request("/api/v1/gpio-quotas")).body).toMatchObject({ items: [{ pins: 5 }] });
+    expect((await next.request("/api/v1/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
     expect((await listOf(next)).lostNodes).toEqual([]);
   }, 120_000);
 

@@ -2,7 +2,7 @@ import { createHmac } from "node:crypto";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import { openPinHardware, type PinSimulation, simulatedMachine } from "@pi-controller/hardware";
-import { AddressBook } from "@pi-controller/mesh";
+import { AddressBook, type Network } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import { Dispatcher, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import {
@@ -22,6 +22,7 @@ import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "../mesh/owner-procedures.ts";
 import type { GpioEvents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
+import type { OwnerService } from "../owner/owner-service.ts";
 import { type Seal, StoredAtStart } from "../owner/records/sealing.ts";
 import { pinProcedures } from "../procedures.ts";
 import { AgreedSettings } from "../settings/agreed-settings.ts";
@@ -41,6 +42,14 @@ export interface GpioPeer {
   /** The events that its owner emitted, such as `gpio.reservation.granted`. */
   readonly events: { readonly type: string; readonly data: unknown }[];
   readonly services: readonly Service[];
+  /** What a feature that is built on pins needs, to run in this process. */
+  readonly parts: {
+    readonly clock: Clock;
+    readonly network: Network;
+    readonly nodes: MeshNodes;
+    readonly dispatcher: Dispatcher;
+    readonly pins: OwnerService;
+  };
   connect(other: NodeId): Promise<void>;
 }
 
@@ -268,6 +277,7 @@ export class GpioMesh {
       settings,
       events,
       services: [documents, settings, pins, service, network],
+      parts: { clock, network, nodes, dispatcher: procedures, pins: service },
       get simulation() {
         if (hardware.simulation === null)
           throw new MeshError("FAILED_PRECONDITION", "The pins are not started");

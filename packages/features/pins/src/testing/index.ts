@@ -2,7 +2,7 @@
 export { desiredCollection, reservationsCollection } from "../collections.ts";
 export { compareTokens } from "../ledger/token.ts";
 export { exchangeFixture, OWNER } from "./exchange.fixture.ts";
-export { GpioMesh, type GpioMeshOptions, type GpioPeer, startGpioMesh } from "./gpio-mesh.ts";
+export { GpioMesh, type GpioMeshOptions, type GpioPeer, nodeIdOf, startGpioMesh } from "./gpio-mesh.ts";
 export * from "./gpio-samples.ts";
 export * from "./memory-gpio.ts";
 export { contextOf, evidence, requesterOf, rivals } from "./test-users.ts";

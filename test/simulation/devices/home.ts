@@ -1,0 +1,240 @@
+// The devices feature on real pin owners, documents and dispatchers, with simulated boards and a virtual clock.
+import type { DeviceDirectory, DeviceState, Sensors } from "@pi-controller/device-model";
+import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
+import {
+  createDevice,
+  type Device,
+  type DeviceSettings,
+  type DeviceValue,
+  getDevice,
+  listDevices,
+  setDevice,
+} from "@pi-controller/devices/contract";
+import {
+  contextOf,
+  evidence,
+  GpioMesh,
+  type GpioPeer,
+  nodeIdOf,
+  reservationsCollection,
+} from "@pi-controller/pins/testing";
+import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
+import { seededRandom, silentLogger, startAll, stopAll, ulidFactory } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
+import { expect, onTestFinished, vi } from "vitest";
+import type * as z from "zod";
+
+class MemoryFile {
+  text: string | undefined;
+  writes = 0;
+  /** Runs before each write, to delay or fail it. */
+  beforeWrite: () => Promise<void> = async () => {};
+
+  async read(): Promise<string | undefined> {
+    return this.text;
+  }
+
+  async write(text: string): Promise<void> {
+    await this.beforeWrite();
+    this.text = text;
+    this.writes++;
+  }
+}
+
+interface Machine {
+  readonly definitionsFile: MemoryFile;
+  readonly statesFile: MemoryFile;
+  bootId: string;
+  /** How far its wall clock is off. */
+  clockErrorMs: number;
+}
+
+type Reader = () => Promise<Record<string, number>>;
+
+export class Home {
+  readonly clock = new VirtualClock();
+  readonly mesh = new GpioMesh({ clock: this.clock });
+  readonly events: { readonly type: string; readonly data: unknown }[] = [];
+  /** How each sensor answers, by its 1-Wire id. Others read 20 °C. */
+  readonly readers = new Map<string, Reader>();
+  readonly #features = new Map<number, DevicesFeature>();
+  readonly #machines = new Map<number, Machine>();
+  readonly #newId = ulidFactory({ clock: this.clock, random: seededRandom(1) });
+  readonly #errors: unknown[] = [];
+
+  static async start(nodes = 1, { isConnected = true } = {}): Promise<Home> {
+    const home = new Home();
+    onTestFinished(() => home.#dispose());
+    for (let index = 0; index < nodes; index++) await home.begin(index);
+    if (isConnected) await home.mesh.connectAll();
+    return home;
+  }
+
+  machine(index = 0): Machine {
+    const machine = this.#machines.get(index) ?? {
+      definitionsFile: new MemoryFile(),
+      statesFile: new MemoryFile(),
+      bootId: "first",
+      clockErrorMs: 0,
+    };
+    this.#machines.set(index, machine);
+    return machine;
+  }
+
+  feature(index = 0): DevicesFeature {
+    const feature = this.#features.get(index);
+    if (feature === undefined) throw new Error(`Node ${index} is not running`);
+    return feature;
+  }
+
+  directory(index = 0): DeviceDirectory {
+    return this.feature(index).directory;
+  }
+
+  pins(index = 0): GpioPeer["simulation"]["pins"] {
+    return this.mesh.peer(index).simulation.pins;
+  }
+
+  async begin(index = 0): Promise<void> {
+    const peer = await this.mesh.begin(index);
+    const feature = this.#createFeature(peer, this.machine(index));
+    peer.parts.dispatcher.add(feature.procedures ?? []);
+    this.#features.set(index, feature);
+    await this.finish(startAll(feature.services ?? [], new AbortController().signal));
+    await this.run(100);
+  }
+
+  async end(index = 0): Promise<void> {
+    await this.finish(stopAll(this.feature(index).services ?? []));
+    this.#features.delete(index);
+    await this.mesh.end(index);
+  }
+
+  kill(index = 0): void {
+    this.#features.delete(index);
+    this.mesh.kill(index);
+  }
+
+  /** Kills the first node, and starts it again after some time. */
+  async crash(downMs = 0): Promise<void> {
+    this.kill();
+    await this.run(downMs);
+    await this.begin();
+  }
+
+  run(durationMs: number): Promise<void> {
+    return this.mesh.run(durationMs);
+  }
+
+  /** Waits for work that takes virtual time, imports code, or both. */
+  async finish<T>(work: Promise<T>): Promise<T> {
+    const progress = { isDone: false };
+    const markDone = () => {
+      progress.isDone = true;
+    };
+    work.then(markDone, markDone);
+    await this.until(() => progress.isDone);
+    return work;
+  }
+
+  /** No virtual time passes during an import, so that a slow machine cannot cause a timeout. */
+  async until(holds: () => boolean): Promise<void> {
+    for (let waitedMs = 0; !holds(); waitedMs += 5) {
+      if (waitedMs > 60_000) throw new Error("The condition does not hold after a minute");
+      await vi.dynamicImportSettled();
+      await this.run(5);
+    }
+  }
+
+  call<Input extends z.ZodObject, Output extends z.ZodType>(
+    definition: ProcedureDefinition<Input, Output>,
+    input: z.input<Input>,
+    { at = 0, context = contextOf() }: { readonly at?: number; readonly context?: CallContext } = {},
+  ): Promise<z.output<Output>> {
+    return this.finish(this.mesh.peer(at).procedures.call(definition, input, context));
+  }
+
+  add(name: string, settings: DeviceSettings, index = 0): Promise<Device> {
+    return this.call(createDevice, { name, node: nodeIdOf(index), ...settings }, { at: index });
+  }
+
+  set(name: string, value: DeviceValue, forSeconds?: number): Promise<DeviceState> {
+    return this.call(setDevice, { name, value, forSeconds });
+  }
+
+  async state(name: string): Promise<DeviceState> {
+    return (await this.call(getDevice, { name })).state;
+  }
+
+  async names(at = 0): Promise<string[]> {
+    return (await this.call(listDevices, {}, { at })).items.map(({ name }) => name);
+  }
+
+  eventsOf(what: string): unknown[] {
+    return this.events.filter(({ type }) => type === `devices.device.${what}`).map(({ data }) => data);
+  }
+
+  #createFeature({ documents, parts }: GpioPeer, machine: Machine): DevicesFeature {
+    const { clock, dispatcher, network, nodes, pins } = parts;
+    const isSigned = (signature: string, digest: string) =>
+      evidence.verifyIntent(signature, digest).then(Boolean, () => false);
+    const context = {
+      calls: dispatcher,
+      clock,
+      documents,
+      events: { emit: (type: string, { data }: { data: unknown }) => void this.events.push({ type, data }) },
+      logger: { ...silentLogger, error: (fields: object) => void this.#errors.push(fields) },
+      membership: nodes,
+      network,
+      newId: this.#newId,
+      now: () => this.clock.now() + machine.clockErrorMs,
+      signatures: { current: () => isSigned },
+      trust: { observe: () => () => {} },
+    };
+    return devicesFeature(context, {
+      ...machine,
+      machineTime: { bootId: machine.bootId, uptimeMs: () => this.clock.monotonic() },
+      pins: {
+        owner: async () => pins.owner,
+        changes: () => pins.changes,
+        observe: (listener) => documents.own.collection(reservationsCollection).observe(listener),
+      },
+      sensors: this.#sensors(),
+    });
+  }
+
+  #sensors(): Sensors {
+    return {
+      describe: async (source) => ({
+        source,
+        channels: [{ name: "temperature", type: "gauge", unit: "°C", decimals: 1 }],
+        claim:
+          source.serial === undefined
+            ? { type: "i2c", bus: 1, address: source.address ?? 0x76 }
+            : { type: "1-wire", serial: source.serial },
+        minIntervalSeconds: 2,
+      }),
+      open: async ({ serial = "" }) => ({
+        read: async () => this.readers.get(serial)?.() ?? { temperature: 20 },
+        close: async () => {},
+      }),
+    };
+  }
+
+  async #dispose(): Promise<void> {
+    for (const index of [...this.#features.keys()]) await this.end(index);
+    expect(this.#errors).toEqual([]);
+  }
+}
+
+/** A user who has only these rules, for calls that stay on one node. */
+export function userWith(rules: readonly Rule[]): CallContext {
+  const refusal: CallContext["requester"]["refusal"] = (access) =>
+    rulesAllow(rules, access) ? undefined : "Refused";
+  return contextOf("kim", { requester: { userName: "kim", userId: "user-kim", refusal } });
+}
+
+export function unplugged(): Promise<never> {
+  return Promise.reject(new MeshError("UNAVAILABLE", "Check its wires"));
+}

@@ -139,7 +139,7 @@ describe("rights", () => {
     const agent = await connect({ ...options, reply: agree });
     expect(await toolNames(agent)).toEqual(readTools);
     const hidden = (await toolNames(admin)).filter((name) => !readTools.includes(name));
-    expect(hidden).toHaveLength(6);
+    expect(hidden).toHaveLength(7);
     for (const name of hidden) {
       expect((await agent.call(name, { id })).data, name).toMatchObject({ error: "PERMISSION_DENIED" });
     }

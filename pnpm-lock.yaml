@@ -912,18 +912,12 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
-      '@pi-controller/roster':
-        specifier: workspace:*
-        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../../core/telemetry
       nodemailer:
         specifier: 11.2.1
         version: 11.2.1

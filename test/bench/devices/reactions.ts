@@ -131,7 +131,11 @@ async function buildCircuit(cleanup: Cleanup, client: Client, node: string, circ
 
   return async (level: "high" | "low"): Promise<number> => {
     const signal = AbortSignal.timeout(EDGE_TIMEOUT_MS);
-    const edgeAt = async (gpio: number) => (await once(edges, `${gpio} ${level}`, { signal }))[0] as bigint;
+    const edgeAt = (gpio: number) =>
+      once(edges, `${gpio} ${level}`, { signal }).then(
+        ([timestampNs]) => timestampNs as bigint,
+        () => Promise.reject(new Error(`GPIO${gpio} of the ${name} circuit did not go ${level}`)),
+      );
     const [causeNs, effectNs] = await Promise.all([
       edgeAt(contactProbe),
       edgeAt(outputProbe),

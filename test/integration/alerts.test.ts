@@ -82,7 +82,10 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
   const allHave = (title: RegExp) =>
     waitFor(
       `all receivers have ${title}`,
-      async () => (await titles()).every((each) => each.some((one) => title.test(one))),
+      async () => {
+        for (const each of await titles()) expect(each).toContainEqual(expect.stringMatching(title));
+        return true;
+      },
       PATIENT,
     );
 
@@ -114,7 +117,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
     );
     expect(await problemOf({ ...channels.mail, security: "tls" })).toMatch(/does not use TLS/);
     expect(await problemOf(emailAt(plainMail))).toMatch(/could not be encrypted/);
-    expect(await problemOf(emailAt(untrustedMail))).toMatch(/self-signed/);
+    expect(await problemOf(emailAt(untrustedMail))).toMatch(/certificate is not trusted \(self-signed/);
     expect(await problemOf({ ...emailAt(tlsMail), security: "tls" })).toBeNull();
     expect(await titles()).toEqual([[], [], []]);
     expect(await tlsMail.messages()).toHaveLength(1);
@@ -141,8 +144,8 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
   it("reports an emergency stop once, keeps names as text, and repeats nothing", async () => {
     const title = "Küche <b>\r\nBcc: eve@example.org =?UTF-8?Q?x?=";
     await at(2).call(sendAlert, { title, text: "$(reboot)\n.\nQUIT", severity: "critical" });
-    await at(2).call(stopAllPins, { reason: "smoke" });
     await allHave(/^Küche/);
+    await at(2).call(stopAllPins, { reason: "smoke" });
     const alerts = await waitFor(
       "the stop has been reported",
       async () => {

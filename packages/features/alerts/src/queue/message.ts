@@ -63,6 +63,11 @@ export function testMessage(id: string, channel: string, sender: string): Messag
   };
 }
 
+/** Mail programs and ntfy decode a title that looks like an encoded word (RFC 2047). A zero-width space keeps it as text. */
+export function withoutEncodedWords(title: string): string {
+  return title.replaceAll("=?", "=\u200b?");
+}
+
 /** It has the time, because a message can be hours late. */
 function paragraphOf({ at, text, title }: Alert): string {
   return `${title} (${at.slice(0, 10)} ${at.slice(11, 16)} UTC)${text === "" ? "" : `\n${text}`}`;

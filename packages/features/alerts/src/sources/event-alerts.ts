@@ -73,6 +73,16 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
   ["backup.creation.failed", failedBackup((node) => `${node} could not make the scheduled backup`)],
   ["backup.copy.failed", failedBackup((node) => `${node} could not copy backups to a target`)],
   [
+    "rules.rule.suspended",
+    ({ field, period }) => ({
+      topic: "rules",
+      severity: "warning",
+      title: `The rule ${field("name")} was suspended`,
+      text: field("reason"),
+      subject: [field("name"), period(HOUR_MS)],
+    }),
+  ],
+  [
     "storage.wear.high",
     ({ field, node, period }) => ({
       topic: "disks",

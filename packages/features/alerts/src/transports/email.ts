@@ -5,7 +5,7 @@ import { abortable, errorCode, errorMessage, trustedAuthorities } from "@pi-cont
 import { MeshError } from "@pi-controller/schema";
 import { createTransport } from "nodemailer";
 import type { DestinationOf } from "../channels/destination.ts";
-import type { Message } from "../queue/message.ts";
+import { type Message, withoutEncodedWords } from "../queue/message.ts";
 
 const MAX_RESPONSE_BYTES = 64 * 1024;
 const GREETING_TIMEOUT_MS = 15_000;
@@ -64,8 +64,7 @@ function mailOf({ from, to }: DestinationOf<"email">, { id, sender, text, title 
   return {
     from: { name: "Pi-Controller", address: from },
     to: to.map((address) => ({ name: "", address })),
-    // Mail programs would decode a name that looks like an encoded word (RFC 2047).
-    subject: title.replaceAll("=?", "=\u200b?"),
+    subject: withoutEncodedWords(title),
     text: `${text}\n\n-- \nSent by Pi-Controller on ${sender}\n`,
     messageId: `<${id}@pi-controller.invalid>`,
     // Keeps out-of-office replies away (RFC 3834).

@@ -1,5 +1,5 @@
 import type { DestinationOf } from "../channels/destination.ts";
-import type { Message } from "../queue/message.ts";
+import { type Message, withoutEncodedWords } from "../queue/message.ts";
 import type { JsonPost } from "./post-json.ts";
 
 /** ntfy shows these tags as icons. */
@@ -19,7 +19,13 @@ export function ntfyPost({ accessToken, url: topicUrl }: DestinationOf<"ntfy">, 
   return {
     url,
     // A notification replaces an earlier one with the same sequence id, so a duplicate is shown once.
-    body: JSON.stringify({ topic, title, message: text, sequence_id: id, ...LOOKS[severity] }),
+    body: JSON.stringify({
+      topic,
+      title: withoutEncodedWords(title),
+      message: text,
+      sequence_id: id,
+      ...LOOKS[severity],
+    }),
     headers: accessToken === undefined ? {} : { Authorization: `Bearer ${accessToken}` },
   };
 }

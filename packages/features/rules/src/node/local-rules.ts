@@ -121,6 +121,12 @@ export class LocalRules implements Service {
     const signer = await evidence.verifyIntent(signature, digestOf(nodes.self, text), { isLasting: true });
     if (spec.name !== name || signer.userName !== requester.userName)
       throw new MeshError("PERMISSION_DENIED", "The signature is for another rule or another user");
+    // The rights of a user who exists only at an OpenID provider cannot be looked up in their absence.
+    if (evidence.recallIntent(signature).signer === undefined)
+      throw new MeshError(
+        "PERMISSION_DENIED",
+        "A rule's author needs a user account in the mesh, not only an OpenID login",
+      );
     for (const access of rightsOf(spec, rights)) demand(requester, access);
     checkRule(this.#components, spec, nodes.self, this.#allSpecs());
     const earlier = this.#rules.get(name)?.record;

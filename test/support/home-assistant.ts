@@ -1,6 +1,5 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stringify } from "yaml";
 import { Daemon } from "./daemon.ts";
 import { homeAssistantPrefix } from "./home-assistant-build.ts";
 import { BROKER } from "./mosquitto.ts";
@@ -30,7 +29,8 @@ export class HomeAssistant extends Daemon {
     super([...host.wrapper, python, "-m", "homeassistant", "-c", directory, "--skip-pip", "--log-no-color"]);
     this.#host = host;
     const base = { homeassistant: { time_zone: "UTC", unit_system: "metric" } };
-    writeFileSync(join(directory, "configuration.yaml"), stringify({ ...base, ...configuration }));
+    // JSON is YAML too, and quotes `on` and `off`, which Home Assistant would read as booleans.
+    writeFileSync(join(directory, "configuration.yaml"), JSON.stringify({ ...base, ...configuration }));
     cleanup.add(() => this.kill());
   }
 

@@ -36,8 +36,10 @@ export const cli: FeatureCli = {
     command(listRules, { example: "--device heater", rows: ({ items }) => items, columns }),
     command([createRule, updateRule, enableRule, disableRule], { rows: (rule) => [rule], columns }),
     command(getRule, { example: "greenhouse", note: (rule) => describeRule(rule) }),
-    command(createRule, { example: "greenhouse --file thermostat.yaml" }),
-    command(updateRule, { example: "greenhouse --file thermostat.yaml" }),
+    command(createRule, {
+      example: "greenhouse --thermostat.sensor air --thermostat.output heater --thermostat.target 18",
+    }),
+    command(updateRule, { example: "greenhouse --file request.yaml" }),
     command(deleteRule, { example: "greenhouse" }),
   ],
 };

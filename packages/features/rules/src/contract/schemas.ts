@@ -72,13 +72,13 @@ export type Action = z.infer<typeof actionSchema>;
 export type ActionOf<Type extends Action["type"]> = Extract<Action, { type: Type }>;
 
 export const thermostatSchema = z.strictObject({
-  sensor: deviceNameSchema,
+  sensor: deviceNameSchema.describe("The sensor that it reads"),
   channel: channelNameSchema
     .optional()
     .describe("By default temperature, or else the sensor's first channel"),
   output: deviceNameSchema.describe("The switch of the heater or cooler"),
-  mode: z.enum(["heat", "cool"]).default("heat"),
-  target: z.number(),
+  mode: z.enum(["heat", "cool"]).default("heat").describe("Whether the output heats or cools"),
+  target: z.number().describe("The value to keep, such as 18"),
   hysteresis: z.number().positive().default(1).describe("The width of the band around the target"),
   minOnSeconds: durationOrZero.default(60).describe("The shortest time on"),
   minOffSeconds: durationOrZero.default(60).describe("The shortest time off"),

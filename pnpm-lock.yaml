@@ -1610,24 +1610,15 @@ importers:
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
-      '@pi-controller/mesh':
-        specifier: workspace:*
-        version: link:../../core/mesh
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
-      '@pi-controller/roster':
-        specifier: workspace:*
-        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../../core/telemetry
       croner:
         specifier: 11.2.0
         version: 11.2.0

@@ -104,7 +104,7 @@ function wires({ contact, contactProbe, driver, output, outputProbe }: Circuit):
 /** @returns a function that makes an edge at the contact, and returns the ms until the switch follows */
 async function buildCircuit(cleanup: Cleanup, client: Client, node: string, circuit: Circuit) {
   const { contact, contactProbe, name, output, outputProbe } = circuit;
-  const driver = await reserveOutput(client, node, `GPIO${circuit.driver}`, { ttlMs: null });
+  const driver = await reserveOutput(client, node, `GPIO${circuit.driver}`, { ttlMs: null, keep: false });
   for (const probe of [contactProbe, outputProbe]) await reserveInput(client, node, `GPIO${probe}`);
   await client.call(createDevice, {
     name: `${name}-contact`,

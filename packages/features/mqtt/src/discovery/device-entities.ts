@@ -89,7 +89,10 @@ function controlOf(
       };
     case "servo":
       return { ...common, platform: "number", min, max, unit_of_measurement: unit, mode: "slider" };
-    default:
+    case "button":
+    case "contact":
+    case "counter":
+    case "sensor":
       return undefined;
   }
 }

@@ -1,12 +1,11 @@
 import type { Device } from "@pi-controller/devices/contract";
-import type { NodeId } from "@pi-controller/schema";
 
 /** A switch that is off, unless `changes` say otherwise. */
 export function device(name: string, changes: Partial<Device> = {}): Device {
   return {
     name,
     displayName: name,
-    node: "12D3KooWNode" as NodeId,
+    node: "12D3KooWNode",
     nodeName: "pi-a",
     kind: "switch",
     channels: [{ name: "on", type: "binary", unit: "", decimals: 0 }],

@@ -44,7 +44,7 @@ export class Views {
         (waiting.includes(alert) ? view.waiting : view.delivered).push(channel.record.name);
       }
     }
-    return [...views.values()].sort(byTime).slice(-MAX_RECENT).reverse();
+    return [...views.values()].sort(byTime).slice(-MAX_RECENT).toReversed();
   }
 
   /** Explains why no node can send for a channel. @throws MeshError NOT_FOUND */

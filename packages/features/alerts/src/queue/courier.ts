@@ -4,7 +4,15 @@ import type { StoredChannel } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { AlertsContext } from "../ports.ts";
 import { bootEpochOf, outageId } from "../sources/outages.ts";
-import { idsOf, type QueuedAlert, settle, withDelivery, withFailure, withOutage } from "./journal.ts";
+import {
+  idsOf,
+  plainAlert,
+  type QueuedAlert,
+  settle,
+  withDelivery,
+  withFailure,
+  withOutage,
+} from "./journal.ts";
 import { JournalExchange, type JournalExchangeComponents } from "./journal-exchange.ts";
 import { composeMessage, type Message, nextBatch, testMessage } from "./message.ts";
 
@@ -142,7 +150,7 @@ export class Courier {
     const repeated = ready.filter(({ id }) => this.#unacknowledged.includes(id));
     const alerts = repeated.length > 0 ? repeated : nextBatch(ready);
     if (alerts.length === 0) return false;
-    const plain = alerts.map(({ unconfirmed: _, ...alert }) => alert);
+    const plain = alerts.map(plainAlert);
     const message = composeMessage(plain, nodes.nameOf(nodes.self), Math.max(dropped - droppedReported, 0));
     const isDelivered = (await this.#deliver(record, destination, message, dropped)) === null;
     this.#unacknowledged = isDelivered ? [] : idsOf(alerts);

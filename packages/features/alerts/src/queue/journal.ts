@@ -140,6 +140,12 @@ export function urgency({ severity }: Pick<Alert, "severity">): number {
   return severitySchema.options.indexOf(severity);
 }
 
+/** Leaves out what only the queue needs. */
+export function plainAlert(queued: QueuedAlert): Alert {
+  const { unconfirmed: _, ...alert } = queued;
+  return alert;
+}
+
 export function idsOf(alerts: readonly Alert[]): string[] {
   return alerts.map(({ id }) => id);
 }
@@ -162,8 +168,7 @@ function latestDone(entries: Journal["done"]): Journal["done"] {
 }
 
 function latestAlerts(alerts: readonly QueuedAlert[]): Alert[] {
-  const latest = uniqueById(alerts).sort(byTime).slice(-MAX_RECENT);
-  return latest.map(({ unconfirmed: _, ...alert }) => alert);
+  return uniqueById(alerts).sort(byTime).slice(-MAX_RECENT).map(plainAlert);
 }
 
 /** Keeps the first alert with each id. */

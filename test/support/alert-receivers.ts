@@ -125,6 +125,8 @@ export async function startNtfy(
     {
       NTFY_AUTH_FILE: join(directory, "users.db"),
       NTFY_AUTH_DEFAULT_ACCESS: "read-only",
+      // Polling would use up the 60 requests that it allows a visitor.
+      NTFY_VISITOR_REQUEST_LIMIT_EXEMPT_HOSTS: "127.0.0.1",
       // A well-formed bcrypt hash that matches no password.
       NTFY_AUTH_USERS: `pis:$2a$10$${"a".repeat(53)}:admin`,
       NTFY_AUTH_TOKENS: `pis:${token}`,

@@ -58,6 +58,8 @@ export class Home {
   readonly events: { readonly type: string; readonly data: unknown }[] = [];
   /** How each sensor answers, by its 1-Wire id. Others read 20 °C. */
   readonly readers = new Map<string, Reader>();
+  /** The 1-Wire ids of the sensors whose drivers were unbound. */
+  readonly unbound: string[] = [];
   readonly #features = new Map<number, DevicesFeature>();
   readonly #machines = new Map<number, Machine>();
   readonly #newId = ulidFactory({ clock: this.clock, random: seededRandom(1) });
@@ -217,7 +219,7 @@ export class Home {
       }),
       open: async ({ serial = "" }) => ({
         read: async () => this.readers.get(serial)?.() ?? { temperature: 20 },
-        close: async () => {},
+        close: async () => void this.unbound.push(serial),
       }),
     };
   }

@@ -1,4 +1,4 @@
-import { type DeviceSettings, updateDevice } from "@pi-controller/devices/contract";
+import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
 import { listReservations } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { Home, unplugged } from "./home.ts";
@@ -126,6 +126,15 @@ describe("a sensor", () => {
     expect(names).toEqual(Array.from({ length: 10 }, () => "soil"));
     await home.run(11_000);
     expect((await home.state("stuck")).problem).toContain("did not answer");
+  });
+
+  it("is unbound when it is deleted, but not when the peer stops, which would keep outputs waiting", async () => {
+    const home = await Home.start();
+    await home.add("soil", probe("a"));
+    await home.add("pond", probe("b"));
+    await home.call(deleteDevice, { name: "soil" });
+    await home.end();
+    expect(home.unbound).toEqual(["a"]);
   });
 
   it("reserves its bus address, and shares neither its id nor its data pin with other kinds", async () => {

@@ -1,3 +1,4 @@
+import type { DeviceCommand } from "@pi-controller/device-model";
 import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
 import {
   clearStop,
@@ -86,17 +87,37 @@ describe("a switch", () => {
     await answered;
   });
 
-  it("bounds the saves and events of a rule that toggles it all the time", async () => {
+  it("bounds the saves and events of a rule that toggles two switches all the time", async () => {
     const home = await homeWith({ afterRestart: "last" });
-    for (let count = 1; count <= 501; count++) {
+    await home.add("fan", { ...relay, gpio: 22, afterRestart: "last" });
+    for (let count = 1; count <= 251; count++) {
       await home.directory().operate("pump", { value: count % 2 }, { type: "rule" });
+      await home.directory().operate("fan", { value: 1 - (count % 2) }, { type: "rule" });
     }
     await home.run(6_000);
     expect(home.machine().statesFile.writes).toBeLessThan(110);
-    expect(home.eventsOf("operated")).toHaveLength(20);
+    expect(home.eventsOf("operated")).toHaveLength(40);
     await home.crash();
-    expect(level(home)).toBe("high");
+    expect([level(home), home.pins().level(22)]).toEqual(["high", "low"]);
   });
+
+  it.each([{ value: "off" }, { value: "on", forSeconds: 1 }] as const)(
+    "saves %o at once, however busy it has been",
+    async (last) => {
+      const home = await homeWith({ afterRestart: "last" });
+      const operate = (command: DeviceCommand) => home.directory().operate("pump", command, { type: "rule" });
+      for (let count = 1; count <= 201; count++) await operate({ value: count % 2 });
+      await home.run(5_100);
+      await operate({ value: "on" });
+      await operate(last);
+      const acknowledged = home.machine().statesFile.text;
+      home.kill();
+      await home.run(10_000);
+      home.machine().statesFile.text = acknowledged;
+      await home.begin();
+      expect(level(home)).toBe("low");
+    },
+  );
 
   it.each([
     [2, undefined, "value"],
@@ -123,6 +144,14 @@ describe("PWM", () => {
     await expect(home.set("pump", 101)).rejects.toThrow("from 0 to 100");
     await home.call(stopPins, { id: node });
     expect(home.pins().level(18)).toBe("high");
+  });
+
+  it("keeps a dimmer's last level when its settings change while it is off", async () => {
+    const home = await homeWith({ kind: "dimmer", gpio: 18 });
+    await home.set("pump", 40);
+    await home.set("pump", "off");
+    await home.call(updateDevice, { name: "pump", maxOnSeconds: 60 });
+    expect((await home.set("pump", "on")).values).toEqual({ level: 40 });
   });
 
   it("leaves a servo alone until it is set, and maps angles to pulse widths", async () => {

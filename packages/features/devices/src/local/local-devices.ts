@@ -208,7 +208,12 @@ export class LocalDevices implements Service {
       this.#log.add(current.name, state);
       this.#events.stateChanged(current, state, before);
     };
-    const parts = { reservations: this.#reservations, saved: this.#saved, report };
+    const parts = {
+      reservations: this.#reservations,
+      saved: this.#saved,
+      shutdown: this.#stopping.signal,
+      report,
+    };
     const device = new RunningDevice({ ...this.#components, ...parts }, record);
     this.#running.set(record.name, device);
     return device;

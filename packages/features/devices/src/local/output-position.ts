@@ -4,7 +4,7 @@ import { MeshError, problemText } from "@pi-controller/schema";
 import { type DeviceSettings, type DeviceValue, MAX_DURATION_SECONDS } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 import type { SavedOutput } from "./saved-states.ts";
-import { type OutputValue, restingValue } from "./signals.ts";
+import { isOn, type OutputValue, restingValue } from "./signals.ts";
 
 export interface OutputCommand {
   readonly value: DeviceValue;
@@ -14,6 +14,8 @@ export interface OutputCommand {
 /** Where an output stands, and why. */
 export interface Position {
   readonly value: OutputValue;
+  /** The latest value other than off, before this one. */
+  readonly lastLevel?: number | undefined;
   /** When it last went from off to on. */
   readonly onSinceMs: number;
   /** When a timed command ends. */
@@ -28,8 +30,9 @@ export interface Moment {
   readonly at: string;
 }
 
-export function isOn({ value }: Pick<Position, "value">): boolean {
-  return value !== null && value !== 0;
+/** The latest value other than off. */
+export function lastLevelOf({ lastLevel, value }: Position): number | undefined {
+  return value === null || value === 0 ? lastLevel : value;
 }
 
 export function fullValue({ channels }: DeviceRecord): number {
@@ -50,22 +53,23 @@ export function deadlineOf(
 export function moved(from: Position, value: OutputValue, actor: Actor, { at, nowMs }: Moment): Position {
   const cause = value === from.value ? from : { changedBy: actor, changedAt: at };
   const { changedAt, changedBy } = cause;
-  return { value, onSinceMs: isOn(from) ? from.onSinceMs : nowMs, changedBy, changedAt };
+  const onSinceMs = isOn(from) ? from.onSinceMs : nowMs;
+  return { value, lastLevel: lastLevelOf(from), onSinceMs, changedBy, changedAt };
 }
 
 /**
- * The value that a command asks for.
+ * The value that a command asks for. `on` returns a dimmer to its last level.
  *
- * @param current.onValue what `on` means: a dimmer returns to its last level
  * @throws MeshError INVALID_ARGUMENT that names the field
  */
 export function targetOf(
   record: DeviceRecord,
   { forSeconds, value }: OutputCommand,
-  current: { readonly value: OutputValue; readonly onValue: number },
+  current: Position,
 ): number {
   const { kind } = record.settings;
-  const words = { on: current.onValue, off: 0, toggle: isOn(current) ? 0 : current.onValue };
+  const on = (kind === "dimmer" ? lastLevelOf(current) : undefined) ?? fullValue(record);
+  const words = { on, off: 0, toggle: isOn(current) ? 0 : on };
   const target = typeof value === "number" ? value : words[value];
   if (kind === "switch" && target !== 0 && target !== 1)
     throw invalid("value", "must be on, off, toggle, 0 or 1");
@@ -102,12 +106,13 @@ export function positionAfterRestart(record: DeviceRecord, restart: Restart): Po
 
   const savedMs = nowMs - elapsedSince(saved.at, clocks);
   const onSinceMs = isOn(saved) ? savedMs - saved.onForMs : nowMs;
-  const { changedAt, changedBy, leftMs, value } = saved;
+  const { changedAt, changedBy, lastLevel, leftMs, value } = saved;
   const position: Position =
     afterRestart === "on"
       ? { ...fresh(fullValue(record), "restart"), onSinceMs }
       : {
           value,
+          lastLevel,
           onSinceMs,
           timedUntilMs: leftMs === undefined ? undefined : savedMs + leftMs,
           changedBy,

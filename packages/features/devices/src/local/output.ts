@@ -7,7 +7,6 @@ import { type Driver, type DriverComponents, failedState, problemOf, timestamp }
 import {
   deadlineOf,
   fullValue,
-  isOn,
   type Moment,
   moved,
   type OutputCommand,
@@ -39,7 +38,6 @@ export class Output implements Driver {
   readonly #timer: SingleTimer;
   #position: Position;
   #state: DeviceState = UNKNOWN;
-  #onValue: number;
   #isStopped = false;
 
   constructor(components: DriverComponents, pin: HeldPin, start: OutputStart) {
@@ -48,7 +46,6 @@ export class Output implements Driver {
     this.#start = start;
     this.#timer = new SingleTimer(components.clock, () => this.#inBackground(() => this.#onTimer()));
     this.#position = { value: restingValue(components.record.settings), onSinceMs: 0 };
-    this.#onValue = fullValue(components.record);
   }
 
   get position(): Position {
@@ -74,7 +71,7 @@ export class Output implements Driver {
     const state = await this.#queue.run(async () => {
       if (this.#isStopped) throw new MeshError("UNAVAILABLE", "The device is being changed or shut down");
       const from = this.#position;
-      const value = targetOf(this.#components.record, command, { value: from.value, onValue: this.#onValue });
+      const value = targetOf(this.#components.record, command, from);
       const moment = this.#moment();
       const timedUntilMs = command.forSeconds && moment.nowMs + command.forSeconds * 1_000;
       try {
@@ -130,7 +127,6 @@ export class Output implements Driver {
     const { clock, now, record, report } = this.#components;
     await this.#pin.write(signalOf(record.settings, position.value));
     this.#position = position;
-    if (record.settings.kind === "dimmer" && isOn(position)) this.#onValue = position.value ?? this.#onValue;
     const deadlineMs = deadlineOf(record.settings, position);
     const leftMs = deadlineMs === undefined ? undefined : Math.max(0, deadlineMs - clock.monotonic());
     if (leftMs === undefined) this.#timer.cancel();
@@ -180,8 +176,7 @@ export class Output implements Driver {
     const nowMs = clock.monotonic();
     const leftMs = timedUntilMs === undefined ? undefined : timedUntilMs - nowMs;
     const output = { ...position, onForMs: nowMs - onSinceMs, leftMs, at: this.#clocks(), lastStopMs };
-    saved.set(record.id, { output });
-    await saved.saveNow();
+    await saved.saveOutput(record.id, output);
   }
 
   #inBackground(task: () => Promise<void>): void {

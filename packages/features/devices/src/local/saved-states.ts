@@ -3,9 +3,11 @@ import { RateLimiter, Reconciler, SingleTimer } from "@pi-controller/runtime";
 import { parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DevicesContext, TextFile } from "../ports.ts";
+import { isOn } from "./signals.ts";
 
 const savedOutputSchema = z.object({
   value: z.number().nullable(),
+  lastLevel: z.number().optional(),
   /** How long it had been on. */
   onForMs: z.number(),
   /** What was left of a timed command. */
@@ -44,14 +46,17 @@ export class SavedStates {
   readonly #lazyTimer: SingleTimer;
   readonly #throttleTimer: SingleTimer;
   #states = new Map<string, SavedState>();
+  #hasChanges = false;
+  /** What is on the disk, or on its way there. */
+  #stored = new Map<string, SavedState>();
   #isDirty = false;
 
   constructor(components: SavedStatesComponents) {
     const { clock } = components;
     this.#components = components;
     this.#writer = new Reconciler(clock, () => this.#write());
-    this.#lazyTimer = new SingleTimer(clock, () => this.#writer.trigger());
-    this.#throttleTimer = new SingleTimer(clock, () => this.#writer.trigger());
+    this.#lazyTimer = new SingleTimer(clock, () => void this.saveNow());
+    this.#throttleTimer = new SingleTimer(clock, () => void this.saveNow());
   }
 
   /** Drops the states of all other devices. */
@@ -60,6 +65,7 @@ export class SavedStates {
     const stored = fileSchema.safeParse(parseJson((await statesFile.read()) ?? "{}")).data;
     if (stored === undefined) logger.warn({}, "The saved states of devices are damaged: they start afresh");
     this.#states = new Map(Object.entries(stored ?? {}).filter(([id]) => ids.includes(id)));
+    this.#stored = new Map(this.#states);
   }
 
   get(id: string): SavedState {
@@ -69,7 +75,7 @@ export class SavedStates {
   /** It is saved within minutes, and when the peer stops. */
   set(id: string, state: SavedState): void {
     this.#states.set(id, state);
-    this.#isDirty = true;
+    this.#hasChanges = true;
     this.#lazyTimer.ensure(LAZY_SAVE_MS);
   }
 
@@ -77,11 +83,25 @@ export class SavedStates {
     this.#states.delete(id);
   }
 
-  /** Resolves when everything is on the disk, unless saves are being throttled. Never rejects: a failed save is retried. */
-  async saveNow(): Promise<void> {
-    const waitMs = this.#limiter.take("", this.#components.clock.monotonic());
-    if (waitMs > 0) return this.#throttleTimer.ensure(waitMs);
+  /** Resolves when everything is on the disk. Never rejects: a failed save is retried. */
+  saveNow(): Promise<void> {
+    this.#takeChanges();
     this.#writer.trigger();
+    return this.#writer.settled();
+  }
+
+  /** Like `saveNow`, but on a busy node it puts off changes whose loss cannot leave the output on for too long. */
+  saveOutput(id: string, output: SavedOutput): Promise<void> {
+    this.set(id, { output });
+    const waitMs = this.#limiter.take("", this.#components.clock.monotonic());
+    if (waitMs === 0) return this.saveNow();
+    this.#throttleTimer.ensure(waitMs);
+    if (outlasts(this.#stored.get(id)?.output, output)) {
+      // Only this one: two outputs that alternate would otherwise keep making each other's next change urgent.
+      this.#stored.set(id, { output });
+      this.#isDirty = true;
+      this.#writer.trigger();
+    }
     return this.#writer.settled();
   }
 
@@ -90,18 +110,33 @@ export class SavedStates {
     this.#throttleTimer.cancel();
     this.#writer.stop();
     await this.#writer.settled();
+    this.#takeChanges();
     await this.#write();
+  }
+
+  #takeChanges(): void {
+    if (!this.#hasChanges) return;
+    this.#hasChanges = false;
+    this.#stored = new Map(this.#states);
+    this.#isDirty = true;
   }
 
   async #write(): Promise<void> {
     if (!this.#isDirty) return;
     this.#isDirty = false;
     try {
-      await this.#components.statesFile.write(JSON.stringify(Object.fromEntries(this.#states)));
+      await this.#components.statesFile.write(JSON.stringify(Object.fromEntries(this.#stored)));
     } catch (error) {
       this.#components.logger.warn({ error }, "Could not save the states of devices");
       this.#isDirty = true;
       this.#writer.retryLater();
     }
   }
+}
+
+/** Whether a restart from `stored` could keep the output on for longer than `current` allows. */
+function outlasts(stored: SavedOutput | undefined, current: SavedOutput): boolean {
+  if (stored === undefined || !isOn(stored)) return false;
+  const endOf = ({ at, leftMs = Infinity }: SavedOutput) => at.uptimeMs + leftMs;
+  return !isOn(current) || stored.at.bootId !== current.at.bootId || endOf(stored) > endOf(current);
 }

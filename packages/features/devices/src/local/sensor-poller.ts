@@ -31,7 +31,8 @@ export class SensorPoller implements Driver {
 
   async stop(): Promise<void> {
     this.#stopped.abort();
-    await this.#sensor?.close();
+    // Outputs go off only after the devices have stopped, so a shutdown must not wait for the root helper.
+    if (!this.#components.shutdown.aborted) await this.#sensor?.close();
   }
 
   async #poll(sensor: OpenSensor): Promise<never> {

@@ -47,6 +47,10 @@ function inputMode(kind: keyof typeof settingDefaults.debounceMs, settings: Devi
   return { kind: "input", pull, activeLow, debounceMs, edges: kind === "counter" ? "rising" : "both" };
 }
 
+export function isOn({ value }: { readonly value: OutputValue }): boolean {
+  return value !== null && value !== 0;
+}
+
 /** The value of an output in its safe state. */
 export function restingValue({ kind }: DeviceSettings): OutputValue {
   return kind === "servo" ? null : 0;

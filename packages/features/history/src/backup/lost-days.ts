@@ -8,7 +8,7 @@ import { MeshError, type NodeId, nodeIdSchema, parseInput, parseJson } from "@pi
 import * as z from "zod";
 import type { LocalHistory } from "../local-history.ts";
 import { fillDays } from "./days.ts";
-import { LOST_DAYS_METHOD, type SavedHistory, savedHistorySchema } from "./saved.ts";
+import { LOST_DAYS_METHOD, type SavedHistory, savedHistorySchema, TIMEOUT_MS } from "./saved.ts";
 
 export interface LostDaysComponents extends Pick<MeshContext, "documents" | "network" | "nodes"> {
   readonly history: LocalHistory;
@@ -21,7 +21,6 @@ const holdersCollection = defineCollection({
   schema: z.object({ holder: nodeIdSchema }),
 });
 const requestSchema = z.object({ node: nodeIdSchema });
-const TIMEOUT_MS = 8_000;
 
 export async function holdDays(
   { documents, lostPath, nodes }: LostDaysComponents,

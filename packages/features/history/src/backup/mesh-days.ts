@@ -3,13 +3,20 @@ import type { MeshContext } from "@pi-controller/feature";
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { whileAlive } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { keyOf } from "../bucket.ts";
 import type { HandlerComponents } from "../handlers.ts";
 import { decodeDays, isKept, keptDays, saveDays } from "./days.ts";
 import { type LostDaysComponents, removeUnneeded } from "./lost-days.ts";
-import { DAYS_METHOD, restoreDays, type SavedHistory, type SavedSeries, savedSeriesSchema } from "./saved.ts";
+import {
+  DAYS_METHOD,
+  restoreDays,
+  type SavedHistory,
+  type SavedSeries,
+  savedSeriesSchema,
+  TIMEOUT_MS,
+} from "./saved.ts";
 
 export interface MeshDaysComponents
   extends HandlerComponents,
@@ -18,8 +25,6 @@ export interface MeshDaysComponents
 
 /** A quarter of the largest backup. It holds the full history of 700 channels. */
 const MAX_CHARACTERS = 6 * 1024 ** 2;
-/** A node with hundreds of devices reads over 100 MB from its card. */
-const TIMEOUT_MS = 20_000;
 
 /** Keeps the series that fit into a backup, devices first. */
 export function withinBudget<Series extends SavedSeries>(
@@ -122,7 +127,12 @@ async function daysOfNodes(
       try {
         return [[node, await daysOf(components, node)] as const];
       } catch (error) {
-        logger.info({ node: nodes.nameOf(node), error }, "Cannot read the history of a node");
+        // Users know of a node that is down or runs an older version, but not of one that is too slow.
+        const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
+        logger[isLate ? "warn" : "info"](
+          { node: nodes.nameOf(node), error },
+          "Cannot read the history of a node",
+        );
         return [];
       }
     }),

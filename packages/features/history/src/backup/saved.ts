@@ -8,6 +8,8 @@ import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 export const DAYS_METHOD = "history.days";
 /** A request for the daily values of a lost node, to the node that holds them. */
 export const LOST_DAYS_METHOD = "history.lost-days";
+/** For both. A user's request to make or restore a backup has 8 s, and must not fail because one node hangs. */
+export const TIMEOUT_MS = 5_000;
 
 /** 400 days of 16 bytes, in Base64. */
 const MAX_DAYS_CHARACTERS = 8_536;

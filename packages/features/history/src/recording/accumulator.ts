@@ -33,6 +33,11 @@ export class Accumulator {
     this.#held = { value: isTotal ? 0 : value, sinceMs: nowMs, untilMs: nowMs + validForMs };
   }
 
+  /** Makes a total's next value a new starting point, instead of an increase. */
+  forgetTotal(): void {
+    this.#total = undefined;
+  }
+
   /** The bucket so far. */
   peek(nowMs: number): Bucket | undefined {
     if (this.#held === undefined) return this.#bucket;

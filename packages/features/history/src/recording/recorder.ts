@@ -60,6 +60,11 @@ export class Recorder {
     for (const each of this.#series.get(series) ?? []) each.add(values[each.column.name], nowMs, validForMs);
   }
 
+  /** For a series whose next values cannot be compared with its last. */
+  forgetTotals(series: string): void {
+    for (const each of this.#series.get(series) ?? []) each.forgetTotal();
+  }
+
   /** Ends the current buckets. @param nowMs Unix time; undefined if it is unknown */
   closeMinute(nowMs: number | undefined): void {
     this.#close([...this.#series.values()].flat());

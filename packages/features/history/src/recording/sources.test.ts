@@ -1,6 +1,6 @@
 import type { DeviceInfo, DeviceState, StateListener } from "@pi-controller/device-model";
 import { expect, it } from "vitest";
-import { LEVEL, ON, TestNode } from "../testing/test-node.ts";
+import { COUNT, LEVEL, ON, TestNode } from "../testing/test-node.ts";
 import { recordDevices } from "./sources.ts";
 
 const pump: DeviceInfo = { name: "pump", displayName: "Pump", node: "here", kind: "switch", channels: [ON] };
@@ -37,4 +37,28 @@ it("records this node's devices from their creation to their deletion, and a sen
   expect(await node.values("tank")).toEqual([5, 5, null, null, null]);
   expect(await node.values("pump")).toEqual([null, 1, 1, 1, null]);
   expect(await node.query("remote", {})).toBeUndefined();
+});
+
+it("counts the pulses during a failure, but not the jump to a new start count", async () => {
+  const node = await new TestNode().start();
+  const meter: DeviceInfo = { ...pump, name: "meter", kind: "counter", channels: [COUNT] };
+  const at = (count: number): DeviceState => ({ status: "ok", values: { count } });
+  let report: StateListener = () => {};
+  const watchLocal = (listener: StateListener) => {
+    report = listener;
+    return () => {};
+  };
+  recordDevices(
+    node.history.recorder,
+    { list: () => [meter], get: () => meter, stateOf: () => at(10), observe: () => () => {}, watchLocal },
+    "here",
+  );
+  report("meter", { status: "failed", values: {} });
+  report("meter", at(13));
+  await node.pass(1);
+  report("meter", { status: "unknown", values: {} });
+  report("meter", at(52_000));
+  report("meter", at(52_002));
+  await node.pass(1);
+  expect(await node.values("meter")).toEqual([3, 2]);
 });

@@ -6,7 +6,7 @@ import { NODE_SERIES } from "../bucket.ts";
 import type { ChannelInfo } from "../contract/index.ts";
 import type { Recorder } from "./recorder.ts";
 
-type Sink = Pick<Recorder, "add" | "define">;
+type Sink = Pick<Recorder, "add" | "define" | "forgetTotals">;
 export type Devices = Pick<DeviceDirectory, "get" | "list" | "observe" | "stateOf" | "watchLocal">;
 
 /** A reading counts for this many of its intervals, so that one late read leaves no gap. */
@@ -17,7 +17,9 @@ const MIN_VALID_MS = 30_000;
 export function recordDevices(recorder: Sink, devices: Devices, self: NodeId): Unsubscribe {
   let own = new Map<string, DeviceInfo>();
 
-  function add(name: string, { values }: DeviceState): void {
+  function add(name: string, { status, values }: DeviceState): void {
+    // A device is unknown after it was reconfigured. A counter that was set to its meter's reading has counted nothing.
+    if (status === "unknown") recorder.forgetTotals(name);
     const seconds = own.get(name)?.intervalSeconds;
     // Other devices report only changes.
     const validForMs = (seconds ?? Number.POSITIVE_INFINITY) * 1_000 * VALID_INTERVALS;

@@ -34,7 +34,11 @@ const PAST = {
   since: new Date(TODAY_MS - 300 * DAY_MS).toISOString(),
   until: new Date(TODAY_MS).toISOString(),
 };
+/** The seeded gap. Today is a second one if it ends before the peers have measured anything. */
+const GAPS = "(1 gap|2 gaps)";
 const CELSIUS = { name: "temperature", type: "gauge", unit: "°C", decimals: 1 } as const;
+/** A channel that the sensor no longer has. */
+const RAIN = { name: "rain", type: "total", unit: "l", decimals: 0 } as const;
 
 let a: PeerProcess;
 let b: PeerProcess;
@@ -55,7 +59,7 @@ beforeAll(async () => {
   await clientOf(a).call(setDevice, { name: "pump", value: "off" });
   await b.kill("SIGTERM");
   const columnsBySeries = [
-    [{ ...CELSIUS, series: "greenhouse" }],
+    [CELSIUS, RAIN].map((channel) => ({ ...channel, series: "greenhouse" })),
     NODE_CHANNELS.map((channel) => ({ ...channel, series: "@node" })),
   ];
   for (const columns of columnsBySeries) {
@@ -134,7 +138,10 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     );
     const panel = page.getByRole("region", { name: "History", exact: true });
     await panel.getByRole("combobox", { name: "Show" }).selectOption("1 year");
-    await panel.getByRole("img", { name: /^Temperature, mean .* to 36\.0 °C, \d gaps?$/ }).waitFor();
+    await panel
+      .getByRole("img", { name: new RegExp(`^Temperature, mean .* to 36\\.0 °C, ${GAPS}$`) })
+      .waitFor();
+    await panel.getByRole("img", { name: /^Rain per day, \d+ l in total, 1 gap$/ }).waitFor();
     await expectFits(page, "a device's history");
     await expectAccessible(page, "a device's history");
     const [download] = await Promise.all([
@@ -147,9 +154,14 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     await page.goto(`${a.url}/nodes/${node}`);
     const metrics = page.getByRole("region", { name: "Metrics" });
     await metrics.getByRole("combobox", { name: "Show" }).selectOption("1 year");
-    await metrics.getByRole("img", { name: /^Disk, mean .* \d gaps?$/ }).waitFor();
+    await metrics.getByRole("img", { name: new RegExp(`^Disk, mean .* ${GAPS}$`) }).waitFor();
     const remove = page.getByRole("button", { name: "Delete the history of pump" });
     await remove.waitFor();
+    const [former] = await Promise.all([
+      page.waitForEvent("download"),
+      page.getByRole("link", { name: "Download CSV of pump" }).click(),
+    ]);
+    expect(readFileSync(await former.path(), "utf8")).toMatch(/Z,"pump",0,[\d.]+,1\r\n/);
     await expectAccessible(page, "a node's history");
     await remove.click();
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();

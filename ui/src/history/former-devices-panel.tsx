@@ -9,6 +9,9 @@ import { FormDialog } from "../forms/form.tsx";
 import { useLoaded } from "../session/session-context.ts";
 import { CsvLink } from "./csv-link.tsx";
 
+/** The node cuts this to what it keeps, which is more than the longest range. */
+const ALL_TIME = new Date(0).toISOString();
+
 /** The history that a node keeps of devices that it no longer has. Renders nothing if there is none. */
 export function FormerDevicesPanel({ node: { id: node } }: NodeProperties) {
   const client = useClient();
@@ -32,7 +35,7 @@ export function FormerDevicesPanel({ node: { id: node } }: NodeProperties) {
         ]}
         actions={({ name }) => (
           <>
-            <CsvLink download={exportDeviceHistory} input={{ name, node, range: "year" }} of={name} />
+            <CsvLink download={exportDeviceHistory} input={{ name, node, since: ALL_TIME }} of={name} />
             {may("delete", "devices", name) && (
               <Button
                 text="Delete"

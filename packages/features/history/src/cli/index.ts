@@ -69,4 +69,5 @@ export const cli: FeatureCli = {
     }),
     command(deleteHistory, { example: "kitchen old-pump" }),
   ],
+  references: { "history name": "device" },
 };

@@ -4,6 +4,7 @@ import { didYouMean, isTimeZone } from "@pi-controller/runtime";
 import { type FieldProblem, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import {
   type ActionOf,
+  inputOf,
   outputsOf,
   type RuleSpec,
   type ThermostatSpec,
@@ -95,6 +96,7 @@ export function* deviceProblems(
     yield* withDevice(devices, when.device, "when.device");
     yield* channelProblems(devices.get(when.device), when.channel, "when.channel");
   }
+  yield* stalenessProblems(devices, spec);
   for (const [index, action] of actions.entries()) {
     if (action.type === "set") yield* setProblems(devices, action, `actions[${index}]`);
   }
@@ -104,6 +106,14 @@ export function* deviceProblems(
     const message = `${output} is on ${nodes.nameOf(home)}, but the rule runs on ${nodes.nameOf(node)} and can only set devices there`;
     yield { field: spec.node === node ? "node" : thermostat ? "thermostat.output" : "actions", message };
   }
+}
+
+/** A reading that goes stale before the next one is due would switch the outputs back and forth. */
+function* stalenessProblems(devices: Devices, spec: RuleSpec): Problems {
+  const { intervalSeconds = 0, kind, name } = devices.get(inputOf(spec) ?? "") ?? {};
+  if (kind !== "sensor" || (spec.staleAfterSeconds ?? Number.POSITIVE_INFINITY) > intervalSeconds) return;
+  const message = `readings must stay fresh for longer than the ${intervalSeconds} s between two readings of ${name}`;
+  yield { field: "staleAfterSeconds", message };
 }
 
 function changeProblem({ kind, name }: DeviceInfo): string | undefined {

@@ -37,8 +37,6 @@ function canCause(action: Action, when: Trigger): boolean {
 
 function canEmit(action: Action, event: string, job: string | undefined): boolean {
   if (action.type === "set") return event === "devices.device.operated";
-  // A job that fails raises an alert.
-  if (event.startsWith("alerts.")) return true;
   const isAboutRun = /^jobs\.(run\.|job\.(submitted|expired)$)/.test(event);
   return action.type === "job" && isAboutRun && (job ?? action.job) === action.job;
 }

@@ -37,6 +37,7 @@ describe("saving a rule", () => {
     ["actions[0].value", { when, actions: [set("lamp", 40)] }],
     ["actions", { when, actions: [set("lamp"), set("pump")] }],
     ["node", { when, actions: [set("lamp")], node: SHED }],
+    ["staleAfterSeconds", { thermostat, staleAfterSeconds: 10 }],
     ["thermostat.sensor", { thermostat: { ...thermostat, sensor: "door" } }],
   ])("names the wrong field %s, and stores nothing", async (field, rule) => {
     const home = await TestHome.start();
@@ -130,7 +131,7 @@ describe("a rule's rights", () => {
     ["device-controls", { thermostat }],
     ["job-execution", { when, actions: [job] }],
     ["alert-messages", { when, actions: [alert] }],
-    ["events", { when: { type: "event", event: "cluster.node.dead" }, actions: [alert] }],
+    ["events", { when: { type: "event", event: "cluster.node.failed" }, actions: [alert] }],
   ])("need %s from its author", async (resource, rule) => {
     const home = await TestHome.start();
     home.deny("kim", (access) => access.resource === resource);
@@ -185,7 +186,7 @@ it("neither runs nor signs a rule that is only in the document", async () => {
 it("restores rules from a backup, on the node that now has the old name", async () => {
   const before = await TestHome.start();
   const rule = await before.create({
-    when: { type: "event", event: "cluster.node.dead", node: SHED },
+    when: { type: "event", event: "cluster.node.failed", node: SHED },
     actions: [alert],
     node: HOUSE,
   });

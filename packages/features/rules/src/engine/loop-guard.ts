@@ -1,16 +1,13 @@
 // The bound on rules at run time. Saving refuses the cycles that it can see, but not those that pass through a wire, a job's
 // program or the receiver of an alert, or that were closed on both sides of a split mesh.
 import { RateLimiter } from "@pi-controller/runtime";
-import type { RuleSpec } from "../contract/index.ts";
+import { outputsOf, type RuleSpec } from "../contract/index.ts";
 
 /** More than any person or machine that is worth switching a relay for. */
 const SWITCHING = { burst: 1_000, perSecond: 5, maxSenders: 1 };
-/** For whatever leaves the node: loops through events, jobs and alerts are much slower. */
+/** Loops through jobs and alerts are much slower. Skipping one round ends them, so a busy input never has to suspend a rule. */
 const MESSAGING = { burst: 100, perSecond: 1 / 60, maxSenders: 1 };
 const LOOK_FOR_CYCLE_EVERY = 10;
-
-/** `outside`: the physical world or the clock. `user`: a command, which may come from a program. `rule`: possibly another rule. */
-export type Cause = "outside" | "user" | "rule";
 
 export type Verdict =
   | { readonly kind: "fire" }
@@ -24,23 +21,37 @@ export class LoopGuard {
   readonly #switching = new RateLimiter(SWITCHING);
   readonly #messaging: RateLimiter | undefined;
   readonly #findCycle: () => readonly string[] | undefined;
+  /** A command can cause an event even if it changes nothing. */
+  readonly #countsEveryFiring: boolean;
   #chainedFirings = 0;
+  #hasSwitched = false;
 
-  constructor({ actions = [], when }: RuleSpec, findCycle: () => readonly string[] | undefined) {
-    const isMessaging = when?.type === "event" || actions.some(({ type }) => type !== "set");
+  constructor(spec: RuleSpec, findCycle: () => readonly string[] | undefined) {
+    const isMessaging = spec.actions?.some(({ type }) => type !== "set") === true;
     this.#messaging = isMessaging ? new RateLimiter(MESSAGING) : undefined;
+    this.#countsEveryFiring = spec.when?.type === "event" && outputsOf(spec).length > 0;
     this.#findCycle = findCycle;
   }
 
-  /** Counts one firing. @param nowMs monotonic */
-  judge(cause: Cause, nowMs: number): Verdict {
-    if (cause === "rule" && ++this.#chainedFirings % LOOK_FOR_CYCLE_EVERY === 0) {
+  /** One of the rule's outputs has changed. Without that, the next firing cannot have come back through a wire. */
+  noteSwitching(): void {
+    this.#hasSwitched = true;
+  }
+
+  /**
+   * Counts one firing.
+   *
+   * @param isChained another rule may have caused it
+   * @param nowMs monotonic
+   */
+  judge(isChained: boolean, nowMs: number): Verdict {
+    if (isChained && ++this.#chainedFirings % LOOK_FOR_CYCLE_EVERY === 0) {
       const cycle = this.#findCycle();
       if (cycle !== undefined) return { kind: "suspend", reason: `it triggers itself: ${cycle.join(" → ")}` };
     }
-    if (this.#switching.take("", nowMs) > 0) return TOO_OFTEN;
-    if ((this.#messaging?.take("", nowMs) ?? 0) === 0) return { kind: "fire" };
-    // A busy doorbell or motion sensor is no reason to stop a rule for good.
-    return cause === "outside" ? { kind: "throttle" } : TOO_OFTEN;
+    const mayBeLoop = this.#hasSwitched || this.#countsEveryFiring;
+    this.#hasSwitched = false;
+    if (mayBeLoop && this.#switching.take("", nowMs) > 0) return TOO_OFTEN;
+    return { kind: (this.#messaging?.take("", nowMs) ?? 0) === 0 ? "fire" : "throttle" };
   }
 }

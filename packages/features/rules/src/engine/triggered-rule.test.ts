@@ -105,13 +105,40 @@ describe("a reading", () => {
     await home.feed("air", 35);
     expect([home.isOn("pump"), home.alerts.length, home.jobRuns]).toEqual([true, 1, [`photo on ${SHED}`]]);
   });
+
+  it("does not undo another rule's command when the sensor is back", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: hot, actions: [set("pump", "on")] });
+    await home.create({
+      name: "dry",
+      when: { type: "change", device: "door" },
+      actions: [set("pump", "off")],
+    });
+    await home.feed("air", 35);
+    await home.feed("door", 1);
+    await home.fail("air");
+    await home.feed("air", 35);
+    expect(home.isOn("pump")).toBe(false);
+  });
+
+  it("sets its output again after another rule with the same sensor has gone safe", async () => {
+    const home = await TestHome.start();
+    const cool: When = { type: "reading", device: "air", below: 25 };
+    await home.create({ name: "cool", when: cool, actions: [set("pump", "off")], staleAfterSeconds: 20 });
+    await home.create({ when: hot, actions: [set("pump", "on")] });
+    await home.feed("air", 35);
+    await home.clock.advance(MINUTE);
+    expect(home.isOn("pump")).toBe(false);
+    await home.feed("air", 35);
+    expect(home.isOn("pump")).toBe(true);
+  });
 });
 
 it("fires for the events that match", async () => {
   const home = await alerting({ type: "event", event: "jobs.run.failed", node: SHED, job: "backup" });
   await emit(home, "jobs.run.failed", HOUSE, { name: "backup" });
   await emit(home, "jobs.run.failed", SHED, { name: "other" });
-  await emit(home, "cluster.node.dead", SHED, { name: "backup" });
+  await emit(home, "cluster.node.failed", SHED, { name: "backup" });
   expect(home.alerts).toEqual([]);
   await emit(home, "jobs.run.failed", SHED, { name: "backup" });
   expect(home.alerts).toHaveLength(1);
@@ -212,7 +239,27 @@ describe("a loop", () => {
       await home.clock.advance(5_000);
     }
     expect(home.jobRuns.length).toBeLessThan(120);
-    expect((await home.rule()).status).toBe("suspended");
+    expect((await home.rule()).problem).toContain("jobs and alerts are skipped");
+  });
+
+  it("is not suspected of a burst of events", async () => {
+    const home = await TestHome.start();
+    const when: When = { type: "event", event: "jobs.run.failed" };
+    await home.create({ when, actions: [set("lamp", "toggle"), alert] });
+    for (let run = 0; run < 201; run++) await emit(home, "jobs.run.failed", SHED);
+    await home.clock.advance(MINUTE);
+    await emit(home, "jobs.run.failed", SHED);
+    expect([home.isOn("lamp"), home.emitted, (await home.rule()).status]).toEqual([false, [], "active"]);
+  });
+
+  it("is not suspected of a chattering input that keeps a lamp on", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: { type: "change", device: "door" }, actions: [set("lamp", "on")] });
+    for (let edge = 1; edge <= 2_000; edge++) {
+      home.report("door", edge % 2);
+      await home.clock.advance(10);
+    }
+    expect([home.isOn("lamp"), (await home.rule()).status]).toEqual([true, "active"]);
   });
 
   it("is not suspected of a busy input, whose alerts are only thinned out", async () => {

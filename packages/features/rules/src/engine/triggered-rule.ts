@@ -6,7 +6,7 @@ import { describeRule } from "../describe.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import { Condition } from "./condition.ts";
 import { Input } from "./input.ts";
-import { type Cause, LoopGuard } from "./loop-guard.ts";
+import { LoopGuard } from "./loop-guard.ts";
 import { setOutput } from "./outputs.ts";
 import type { EngineComponents, RunningRule } from "./running-rule.ts";
 import { TimeOfDay } from "./time-of-day.ts";
@@ -40,6 +40,7 @@ export class TriggeredRule implements RunningRule {
 
   start(): void {
     const { when } = this.#record.spec;
+    this.#watchOutputs();
     if (when?.type === "time") this.#watchTime(when);
     else if (when?.type === "event") this.#watchEvents(when);
     else if (when !== undefined) this.#watchDevice(when);
@@ -66,11 +67,22 @@ export class TriggeredRule implements RunningRule {
       : undefined;
   }
 
+  #watchOutputs(): void {
+    const values = new Map<string, number | undefined>();
+    this.#subscriptions.add(
+      this.#components.devices.watch(outputsOf(this.#record.spec), (name, state) => {
+        const [value] = Object.values(state.values);
+        if (value !== values.get(name)) this.#guard.noteSwitching();
+        values.set(name, value);
+      }),
+    );
+  }
+
   #watchDevice(when: TriggerOf<"change" | "reading">): void {
     const condition = new Condition(
       {
         clock: this.#components.clock,
-        fire: (changedBy) => this.#fire(causeOf(changedBy), () => this.#inputText(when)),
+        fire: (changedBy) => this.#fire({ isChained: isByRule(changedBy) }, () => this.#inputText(when)),
         resume: () => this.#resume(),
       },
       when,
@@ -95,7 +107,7 @@ export class TriggeredRule implements RunningRule {
     this.#subscriptions.add(
       eventLog.observe((event) => {
         if (matches(when, event))
-          this.#fire("rule", () => `The event was about ${nodes.nameOf(event.node)}.`);
+          this.#fire({ isChained: true }, () => `The event was about ${nodes.nameOf(event.node)}.`);
       }),
     );
   }
@@ -103,14 +115,15 @@ export class TriggeredRule implements RunningRule {
   #watchTime(when: TriggerOf<"time">): void {
     const record = this.#record;
     const doneUntilMs = (): number[] => [Date.parse(record.updatedAt), record.lastFiredAtMs ?? 0];
-    this.#time = new TimeOfDay({ ...this.#components, doneUntilMs, fire: () => this.#fire("outside") }, when);
+    const fire = (): void => this.#fire({ isChained: false });
+    this.#time = new TimeOfDay({ ...this.#components, doneUntilMs, fire }, when);
     this.#time.start();
   }
 
-  #fire(cause: Cause, detail?: () => string | undefined): void {
+  #fire({ isChained }: { readonly isChained: boolean }, detail?: () => string | undefined): void {
     if (this.#stopped.signal.aborted) return;
-    const { clock, onFired, onRunaway } = this.#components;
-    const verdict = this.#guard.judge(cause, clock.monotonic());
+    const { clock, lastRuleOf, onFired, onRunaway } = this.#components;
+    const verdict = this.#guard.judge(isChained, clock.monotonic());
     if (verdict.kind === "suspend") {
       // A loop could otherwise end with a pump left on.
       this.#goSafe();
@@ -118,8 +131,12 @@ export class TriggeredRule implements RunningRule {
       return;
     }
     this.#failure = verdict.kind === "throttle" ? THROTTLED : undefined;
-    const { actions = [] } = this.#record.spec;
-    for (const action of actions) if (action.type === "set") this.#set(action);
+    const { actions = [], name } = this.#record.spec;
+    for (const action of actions) {
+      if (action.type !== "set") continue;
+      lastRuleOf.set(action.device, name);
+      this.#set(action);
+    }
     onFired();
     if (verdict.kind === "throttle") return;
     for (const action of actions) if (action.type !== "set") this.#sendSoon(action, detail?.());
@@ -159,13 +176,15 @@ export class TriggeredRule implements RunningRule {
     for (const device of outputsOf(spec)) this.#set({ device, value: spec.onStale });
   }
 
-  /** Undoes `goSafe`. Toggles, timed commands, jobs and alerts are not repeated, and a person's choice stands. */
+  /** Undoes `goSafe`. Toggles, timed commands, jobs and alerts are not repeated, and what a person or another rule has set stands. */
   #resume(): void {
-    const { actions = [], onStale } = this.#record.spec;
+    const { devices, lastRuleOf } = this.#components;
+    const { actions = [], name, onStale } = this.#record.spec;
     if (onStale === "keep") return;
     for (const action of actions) {
       if (action.type !== "set" || action.value === "toggle" || action.forSeconds !== undefined) continue;
-      if (this.#components.devices.stateOf(action.device).changedBy?.type === "rule") this.#set(action);
+      if (lastRuleOf.get(action.device) !== name) continue;
+      if (devices.stateOf(action.device).changedBy?.type === "rule") this.#set(action);
     }
   }
 
@@ -183,9 +202,8 @@ export class TriggeredRule implements RunningRule {
   }
 }
 
-function causeOf(changedBy: Actor | undefined): Cause {
-  if (changedBy === undefined) return "outside";
-  return changedBy.type === "rule" || changedBy.type === "timer" ? "rule" : "user";
+function isByRule(changedBy: Actor | undefined): boolean {
+  return changedBy?.type === "rule" || changedBy?.type === "timer";
 }
 
 function matches({ event, job, node }: TriggerOf<"event">, { data, node: about, type }: MeshEvent): boolean {

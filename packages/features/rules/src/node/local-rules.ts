@@ -24,6 +24,7 @@ export class LocalRules implements Service {
   readonly #storage: RuleStorage;
   readonly #records: Collection<PublishedRule>;
   readonly #rules = new Map<string, LocalRule>();
+  readonly #lastRuleOf = new Map<string, string>();
   readonly #changes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
@@ -163,6 +164,7 @@ export class LocalRules implements Service {
       {
         ...this.#components,
         restartedMs: this.#restartedMs,
+        lastRuleOf: this.#lastRuleOf,
         findCycle: () => findCycle(record.spec, this.#allSpecs()),
         save: (isUrgent) =>
           isUrgent ? this.#saveTimer.set(0) : this.#saveTimer.ensure(SAVE_FIRINGS_AFTER_MS),

@@ -27,7 +27,7 @@ import { Registry } from "../registry.ts";
 export const HOUSE = "node-house";
 export const SHED = "node-shed";
 export const MINUTE = 60_000;
-export const EVENT_TYPES = ["cluster.node.dead", "jobs.run.failed", "devices.device.operated"];
+export const EVENT_TYPES = ["cluster.node.failed", "jobs.run.failed", "devices.device.operated"];
 
 const CHANNELS: Partial<Record<DeviceKind, string>> = {
   switch: "on",

@@ -70,6 +70,18 @@ describe("a counter", () => {
     expect((await home.state("water")).values["count"]).toBe(5);
   });
 
+  it.each([{ startCount: 500 }, { unitsPerPulse: 0.2 }])(
+    "is unknown for a moment after %o, so that nobody takes the jump for pulses",
+    async (change) => {
+      const home = await Home.start();
+      await home.add("water", meter);
+      const seen: string[] = [];
+      home.directory().watchLocal((_name, { status }) => seen.push(status));
+      await home.call(updateDevice, { name: "water", ...change });
+      expect(seen).toEqual(["unknown", "ok"]);
+    },
+  );
+
   it("keeps its total across restarts with rare writes, until it gets a new start count", async () => {
     const home = await Home.start();
     await home.add("water", meter);

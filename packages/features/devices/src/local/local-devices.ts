@@ -188,8 +188,7 @@ export class LocalDevices implements Service {
     }
     const position = await device.stop();
     await this.#releaseUnused();
-    const isSameReading = isDeepStrictEqual(before.channels, record.channels) && isSamePin;
-    if (!isSameReading) device.forgetState();
+    if (!isDeepStrictEqual(meaningOf(before), meaningOf(record))) device.forgetState();
     await device.start(isSameWiring ? (position ?? "off") : "off", record);
     // A counter's new start count must not be undone by a power cut.
     await this.#saved.saveNow();
@@ -265,6 +264,11 @@ export class LocalDevices implements Service {
   #owned(record: DeviceRecord): OwnedDevice {
     return { record, state: this.stateOf(record.name) ?? UNKNOWN };
   }
+}
+
+/** Values are only comparable while all of this stays the same. */
+function meaningOf({ channels, resource, settings }: DeviceRecord): unknown[] {
+  return [channels, resource, settings.startCount, settings.unitsPerPulse];
 }
 
 function withoutLabels({ displayName: _displayName, room: _room, ...settings }: DeviceSettings): object {

@@ -29,7 +29,9 @@ export class Bindings {
           root.bindI2cSensor({ chip: row.id, bus: claim.bus, address: claim.address }),
         );
       case "spi":
+        return this.#load(overlayOf(claim));
       case "gpio":
+        await this.#expectFree(claim.gpio, row.title);
         return this.#load(overlayOf(claim));
       case "1-wire":
         await this.startOneWire(source.gpio);
@@ -57,16 +59,20 @@ export class Bindings {
   async startOneWire(given: number | undefined): Promise<boolean> {
     if (await hasOneWireBus(given)) return false;
     const gpio = given ?? DEFAULT_ONE_WIRE_GPIO;
+    await this.#expectFree(gpio, "1-Wire");
+    await this.#load({ name: "w1-gpio", gpio });
+    return true;
+  }
+
+  /** An overlay would turn somebody's output into an input. */
+  async #expectFree(gpio: number, user: string): Promise<void> {
     const { header } = await (await this.#components.pins()).describe();
-    // The overlay would turn somebody's output into an input.
     if (header.some((pin) => pin.gpio === gpio && pin.reservation !== null)) {
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `1-Wire needs GPIO${gpio}, which is reserved. Choose another GPIO`,
+        `${user} needs GPIO${gpio}, which is reserved. Choose another GPIO`,
       );
     }
-    await this.#load({ name: "w1-gpio", gpio });
-    return true;
   }
 
   async #load(overlay: Overlay): Promise<void> {

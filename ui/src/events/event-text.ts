@@ -34,9 +34,10 @@ export function subjectOf(event: MeshEvent, names: ReadonlyMap<string, string>):
 /** The choices of the type filter: a wildcard for each area, followed by its types. Node events come first. */
 export function eventTypeChoices(): readonly string[] {
   const types = [...eventTypes.keys()];
-  const wildcards = types.map((type) => type.replace(/[^.]+$/, "*")).toSorted();
+  const areaOf = (type: string) => type.replace(/[^.]+$/, "*");
+  const wildcards = types.map(areaOf).toSorted();
   const areas = [...new Set(["cluster.node.*", ...wildcards])];
-  return areas.flatMap((area) => [area, ...types.filter((type) => type.startsWith(area.slice(0, -1)))]);
+  return areas.flatMap((area) => [area, ...types.filter((type) => areaOf(type) === area)]);
 }
 
 function describeKnown(event: MeshEvent, nodeName: (id: string) => string): EventText | undefined {

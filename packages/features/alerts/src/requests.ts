@@ -67,12 +67,13 @@ export function asker(
 }
 
 /** @throws MeshError INVALID_ARGUMENT; the handler's errors */
-export async function answer<M extends Method>(
+export async function answer(
   handlers: Handlers,
-  method: M,
+  method: Method,
   { from, payload }: { readonly from: NodeId; readonly payload: Uint8Array },
 ): Promise<Uint8Array> {
   const input = readPayload<unknown>(requests[method].input, payload, MAX_PAYLOAD_BYTES);
   if (input === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid ${method} request`);
-  return encodeJson(await handlers[method](input as Input<M>, from));
+  const handler = handlers[method] as (input: unknown, from: NodeId) => unknown;
+  return encodeJson(await handler(input, from));
 }

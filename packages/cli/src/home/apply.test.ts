@@ -167,6 +167,7 @@ describe("apply", () => {
       "needs --yes",
     );
     await expect(apply("# empty\n", { prune: true, yes: true })).rejects.toThrow("must have at least one of");
+    await expect(apply("devices:\n", { prune: true, yes: true })).rejects.toThrow("devices has no value");
     await expect(
       apply(HOME.replace(/ {2}- name: air[^]*0x76\n/, ""), { prune: true, yes: true }),
     ).rejects.toThrow("no device named air");

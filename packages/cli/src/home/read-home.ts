@@ -55,7 +55,8 @@ export async function readHome(
       );
     } else if (file.has(section)) problems.add(line, `${section.key} is there twice; join the two lists`);
     else if (value.kind === "list") file.set(section, await readItems(section, value.items, names, problems));
-    else if (isEmpty(value)) file.set(section, []);
+    // A truncated file must not prune everything.
+    else if (isEmpty(value)) problems.add(line, `${section.key} has no value; write [] for an empty list`);
     else
       problems.add(
         line,

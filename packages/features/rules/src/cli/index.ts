@@ -20,7 +20,11 @@ const columns: Column<Rule>[] = [
     of: ({ lastFiredAt, status }) => (status === "unknown" ? "unknown" : ageText(lastFiredAt)),
   },
   { title: "Rule", of: (rule) => describeRule(rule) },
-  { title: "Note", of: ({ activity, problem }) => problem ?? activity, isOptional: true },
+  {
+    title: "Note",
+    of: ({ activity, problem }) => [problem, activity].filter(Boolean).join(". "),
+    isOptional: true,
+  },
   { title: "Author", of: ({ author }) => author, isWide: true },
 ];
 

@@ -43,12 +43,18 @@ async function startPeer(
   const before = disk.syncedBytes();
   const log = openSync(join(disk.path, "log"), "a");
   const env = { CACHE_DIRECTORY: disk.path };
-  const measured = await peers.start(place, { log, logLevel: "info", env });
-  closeSync(log);
   const rest = await Promise.all(others.map((other) => peers.start(other)));
-  await allAlive([measured, ...rest], access);
-  await wait(MINUTE_MS);
-  return { child: measured.child, startBytes: disk.syncedBytes() - before };
+  const settle = async (): Promise<ChildProcess> => {
+    const measured = await peers.start(place, { log, logLevel: "info", env });
+    await allAlive([measured, ...rest], access);
+    await wait(MINUTE_MS);
+    return measured.child;
+  };
+  // A clean stop flushes the history, which allocates its file. That happens once, so it belongs to the first start.
+  await stop(await settle());
+  const child = await settle();
+  closeSync(log);
+  return { child, startBytes: disk.syncedBytes() - before };
 }
 
 /** With the settings of Debian's packages. */

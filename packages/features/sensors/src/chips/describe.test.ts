@@ -19,7 +19,7 @@ it.each<[SensorSource, string]>([
   [{ chip: "bme280", gpio: 4 }, "does not apply to bme280, whose settings are bus, address"],
   [{ chip: "dht22" }, "is required for dht22"],
   [{ chip: "dht22", gpio: 40 }, "from 0 to 27"],
-  [{ chip: "ds18b20" }, "must be the sensor's id"],
+  [{ chip: "ds18b20" }, "serial: must be the sensor's id"],
   [{ chip: "ds18b20", serial: "../../../etc" }, "must be the sensor's id"],
   [{ chip: "mcp3008", chipSelect: 2 }, "does not exist on SPI bus 0"],
 ])("refuses %j", (source, message) => {

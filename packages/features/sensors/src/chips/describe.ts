@@ -131,5 +131,5 @@ function claimOf({ addresses = [], connection, id }: ChipRow, source: SensorSour
 }
 
 function invalid(field: string, message: string): MeshError {
-  return fieldError("Invalid sensor", field, message);
+  return fieldError(`Invalid sensor: ${field}`, field, message);
 }

@@ -86,6 +86,8 @@ export class TestMesh {
     ["a", "member"],
     ["b", "member"],
   ]);
+  /** The nodes that the mesh cannot reach. */
+  readonly dead = new Set<string>();
   /** Such as `pump=1`. */
   readonly operated: string[] = [];
   devices: readonly DeviceInfo[];
@@ -163,6 +165,7 @@ export class TestMesh {
         self,
         ownNode: () => ({ id: self, name: self, board: null, version: null, metrics: { value: null } }),
         standingOf: (node) => this.standings.get(node),
+        isAlive: (node) => !this.dead.has(node),
         knowsDevicesOf: () => this.knowsOthers,
         observe: () => () => undefined,
       },

@@ -125,6 +125,25 @@ describe("removing", () => {
     expect([...mesh.topicsWith("lamp"), ...mesh.topicsWith("node-b"), ...mesh.topicsWith("/b/")]).toEqual([]);
   });
 
+  it("reports a dead node as offline if the broker has lost its last will in a power cut", async () => {
+    const mesh = await withStoppedNodeB();
+    mesh.broker.retained.set("pis/nodes/b/status", "online");
+    mesh.dead.add("b");
+    await mesh.start();
+    await mesh.clock.advance(60_000);
+    expect(mesh.broker.retained.get("pis/nodes/b/status")).toBe("offline");
+  });
+
+  it("does not keep contradicting a node that is cut off from the mesh, but not from the broker", async () => {
+    const mesh = new TestMesh();
+    mesh.dead.add("b");
+    await mesh.start("b");
+    await mesh.start();
+    await mesh.clock.advance(600_000);
+    const statuses = mesh.broker.log.filter(([topic]) => topic === "pis/nodes/b/status");
+    expect(statuses.map(([, status]) => status)).toEqual(["online", "offline", "online"]);
+  });
+
   it("clears a dead node's deleted device, but not before it knows that node's devices", async () => {
     const mesh = await withStoppedNodeB();
     mesh.devices = [];

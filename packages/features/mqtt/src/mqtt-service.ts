@@ -7,7 +7,7 @@ import { brokerAddress, type ConnectBroker } from "./broker/broker.ts";
 import { openSession } from "./broker/open-session.ts";
 import { applyChange } from "./connection/apply-change.ts";
 import { type BrokerAccess, ConnectionStore } from "./connection/connection-store.ts";
-import { hasRole, roleRequester } from "./connection/role-requester.ts";
+import { hasRole, rightsOnAllDevices, roleRequester } from "./connection/role-requester.ts";
 import type {
   BridgeStatus,
   MqttChange,
@@ -25,7 +25,7 @@ const STATUS_TIMEOUT_MS = 3_000;
 
 const NO_PASSWORD = "Waiting for the password from another node. If none has it any more, enter it again";
 const UNVERIFIED =
-  "The latest settings are not signed by a user who may still change them, so they are ignored. Save them again";
+  "The latest settings are not signed by a user who may still change them, so they are ignored. Save them again on a node that has them";
 
 interface MqttServiceComponents extends MqttComponents {
   readonly records: Collection<ConnectionRecord>;
@@ -95,9 +95,8 @@ export class MqttService implements Service {
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED; FAILED_PRECONDITION if the test fails */
   async set(change: MqttChange, call: CallContext): Promise<MqttConnection> {
-    const { operating, seeing, trust } = this.#components;
-    // Otherwise the caller could give the connection rights that they lack, and use them through the broker.
-    for (const { resource, verb } of [seeing(""), operating("")]) demand(call.requester, { verb, resource });
+    const { trust } = this.#components;
+    for (const right of rightsOnAllDevices(this.#components)) demand(call.requester, right);
     const access = applyChange(this.#store.current(), change, {
       meshName: trust.view.meshName,
       hasRole: (role) => hasRole(trust.view, role),
@@ -189,6 +188,7 @@ function meshFacts({ boardOf, nodes, roster, trust }: MqttComponents): MeshFacts
       if (trust.view.members.has(node)) return "member";
       return trust.view.revocations.has(node) ? "removed" : undefined;
     },
+    isAlive: (node) => nodes.isAlive(node),
     knowsDevicesOf: (node) => boardOf(node) !== undefined,
     observe: (listener) => trust.observe(listener),
   };

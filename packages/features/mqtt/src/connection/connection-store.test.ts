@@ -19,6 +19,8 @@ function createMesh() {
   const clock = new VirtualClock();
   const records = memoryCollection<ConnectionRecord>();
   const answers = new Map<string, (payload: Uint8Array) => Uint8Array>();
+  /** The resources on which the signer has no rights. */
+  const denied = new Set<string>();
   async function start(self: string): Promise<ConnectionStore> {
     const store = new ConnectionStore(
       {
@@ -34,7 +36,12 @@ function createMesh() {
         network: {
           request: async (node, _method, payload) => answers.get(node)?.(payload) ?? new Uint8Array(),
         },
-        signatures: { current: () => async (signature, digest) => signature === `signed ${digest}` },
+        signatures: {
+          current: (right) => async (signature, digest) =>
+            signature === `signed ${digest}` && !denied.has(right.resource),
+        },
+        seeing: (name) => ({ verb: "get", resource: "devices", name }),
+        operating: (name) => ({ verb: "update", resource: "device-controls", name }),
         vault: { seal: String, open: String },
       },
       { path: join(directory, self) },
@@ -45,7 +52,7 @@ function createMesh() {
     return store;
   }
   const record = () => records.get(CONNECTION) as ConnectionRecord;
-  return { answers, clock, record, records, start };
+  return { answers, clock, denied, record, records, start };
 }
 
 describe("the connection", () => {
@@ -87,6 +94,18 @@ describe("the connection", () => {
     await expect.poll(() => a.hasRejected()).toBe(true);
     expect(a.current()).toMatchObject(access);
   });
+
+  it.each(["mqtt", "devices", "device-controls"])(
+    "ignores a record whose signer has no rights on %s",
+    async (resource) => {
+      const { denied, start } = createMesh();
+      denied.add(resource);
+      await (await start("hostile")).set(access, admin);
+      const b = await start("b");
+      await expect.poll(() => b.hasRejected()).toBe(true);
+      expect(b.current()).toBeUndefined();
+    },
+  );
 
   it("stays removed when a member puts the old record back, and the password is forgotten", async () => {
     const { record, records, start } = createMesh();

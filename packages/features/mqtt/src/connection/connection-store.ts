@@ -4,11 +4,12 @@ import { SealedMap } from "@pi-controller/feature/sealed-map";
 import { encodeJson, readPayload } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, Subscriptions, shuffle, VerificationBackoff } from "@pi-controller/runtime";
-import { MeshError, sha256Schema } from "@pi-controller/schema";
+import { type Access, MeshError, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { MqttSettings } from "../contract/index.ts";
 import { CONNECTION, type ConnectionRecord, connectionRecordSchema, SECRET_METHOD } from "../messages.ts";
 import type { MqttComponents } from "../ports.ts";
+import { rightsOnAllDevices } from "./role-requester.ts";
 
 /** A signature is verified as of the time when it was made, so it need not last. */
 const SIGNED_FOR_MS = 1_000;
@@ -33,7 +34,10 @@ export interface AcceptedConnection extends BrokerAccess {
 }
 
 export interface ConnectionStoreComponents
-  extends Pick<MqttComponents, "clock" | "logger" | "nodes" | "now" | "random" | "vault"> {
+  extends Pick<
+    MqttComponents,
+    "clock" | "logger" | "nodes" | "now" | "operating" | "random" | "seeing" | "vault"
+  > {
   readonly network: Pick<MqttComponents["network"], "request">;
   readonly signatures: Pick<MqttComponents["signatures"], "current">;
   readonly records: Collection<ConnectionRecord>;
@@ -133,19 +137,26 @@ export class ConnectionStore {
   }
 
   async #syncRecord(): Promise<void> {
-    const { records, signatures } = this.#components;
+    const { records } = this.#components;
     const shared = records.get(CONNECTION);
     const accepted = this.#stored()?.record;
     // The document may have kept the older of two simultaneous changes, or a member may have put an old record back.
     if (accepted !== undefined && isNewer(accepted, shared)) return records.put(CONNECTION, accepted);
     if (shared === undefined || !isNewer(shared, accepted) || !this.#checks.isDue(shared)) return;
-    const isSigned = signatures.current({
-      verb: shared.settings === null ? "delete" : "update",
-      resource: "mqtt",
-    });
-    if (await isSigned(shared.signature, digestOf(shared))) return this.#accept({ record: shared });
+    if (await this.#isSigned(shared)) return this.#accept({ record: shared });
     this.#rejected = shared;
     this.#checks.failed(shared);
+  }
+
+  /** Checks the same rights as the procedures, because the signer's node may have skipped that. */
+  async #isSigned(record: ConnectionRecord): Promise<boolean> {
+    const { signatures } = this.#components;
+    const rights: readonly Access[] =
+      record.settings === null
+        ? [{ verb: "delete", resource: "mqtt" }]
+        : [{ verb: "update", resource: "mqtt" }, ...rightsOnAllDevices(this.#components)];
+    const checks = rights.map((right) => signatures.current(right)(record.signature, digestOf(record)));
+    return (await Promise.all(checks)).every(Boolean);
   }
 
   async #fetchSecret(): Promise<void> {

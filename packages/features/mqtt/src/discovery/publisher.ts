@@ -13,6 +13,8 @@ import { type RetainedConfig, RetainedMessages } from "./retained-messages.ts";
 const REFRESH_MS = 15_000;
 /** Changes within this time share one pass. */
 const GATHER_MS = 100;
+/** After this much of a session, a node that has just started knows which others are alive. */
+const LOST_WILLS_AFTER_MS = 60_000;
 
 /** What the publisher needs to know about the mesh. */
 export interface MeshFacts {
@@ -20,6 +22,7 @@ export interface MeshFacts {
   ownNode(): NodeFacts | undefined;
   /** `removed` has left or was revoked. Undefined for a node that was never in this mesh. */
   standingOf(node: string): "member" | "removed" | undefined;
+  isAlive(node: string): boolean;
   /** Whether this node has received another's document, and so knows its devices. */
   knowsDevicesOf(node: string): boolean;
   /** Calls back when members or roles may have changed. */
@@ -70,9 +73,12 @@ export class Publisher {
   start(): void {
     const { clock, devices, mesh, topics } = this.#components;
     const schedule = () => this.#pass.ensure(GATHER_MS);
+    const lostWills = new SingleTimer(clock, () => this.#publishLostWills());
+    lostWills.set(LOST_WILLS_AFTER_MS);
     this.#isStarted = true;
     this.#subscriptions.add(
       this.#pass,
+      lostWills,
       devices.observe(schedule),
       mesh.observe(schedule),
       repeat(clock, REFRESH_MS, schedule, () => undefined),
@@ -123,6 +129,18 @@ export class Publisher {
     this.#clearStatuses((each) => mesh.standingOf(each) === "removed");
     // Last, so that values from before an outage never count as current.
     if (!this.#isOnline(mesh.self)) publish(topics.status(mesh.self), ONLINE);
+  }
+
+  /**
+   * A broker that loses power keeps its retained messages but not the last wills, so a node that died with it would stay online.
+   * This runs once per session, because a node that is only cut off from the mesh answers by reporting itself online.
+   */
+  #publishLostWills(): void {
+    const { mesh, publish, topics } = this.#components;
+    for (const [node, status] of this.#statuses) {
+      if (status === ONLINE && node !== mesh.self && !mesh.isAlive(node))
+        publish(topics.status(node), OFFLINE);
+    }
   }
 
   #isObsolete({ owner, subject }: RetainedConfig): boolean {

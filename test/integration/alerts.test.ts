@@ -125,13 +125,23 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
 
   it("delivers a test through each kind of channel", async () => {
     for (const [name, channel] of Object.entries(scene.channels)) {
-      await at(0).call(createChannel, { name, ...channel, delaySeconds: 3 });
+      // Not all topics, since this machine's disk may really be nearly full.
+      await at(0).call(createChannel, {
+        name,
+        ...channel,
+        delaySeconds: 3,
+        topics: ["nodes", "rules", "stops"],
+      });
       expect(await at(2).call(testChannel, { name })).toMatchObject({ problem: null });
     }
     expect(await titles()).toEqual([[TEST_TITLE], [TEST_TITLE], [TEST_TITLE]]);
   });
 
   it("sends each receiver exactly one message when the node that set them up and sends is killed", async () => {
+    const knowsAllSenders = async (rank: number) =>
+      (await at(rank).call(listChannels, {})).items.every((channel) => channel.senders.length === 3);
+    for (const rank of [1, 2])
+      await waitFor("the senders know each other", () => knowsAllSenders(rank), PATIENT);
     await senders[0]?.kill("SIGKILL");
     await allHave(/is down/);
     const isSettled = async (rank: number) =>

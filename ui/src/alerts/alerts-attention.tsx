@@ -29,8 +29,8 @@ export function AlertsAttention() {
       {isSilent && may("create", "alerts") && (
         <AttentionItem
           severity="info"
-          title={channels.length === 0 ? "No alerts" : "All alerts are paused"}
-          link={{ href: "alerts", text: channels.length === 0 ? "Set up alerts" : "Details" }}
+          title={channels.length === 0 ? "Alerts are not set up" : "All alerts are paused"}
+          link={{ href: "alerts", text: channels.length === 0 ? "Set up" : "Details" }}
         >
           Nobody is told when a node goes down or a sensor fails.
         </AttentionItem>

@@ -2,6 +2,7 @@ import { Reconciler, repeat, type Service, Subscriptions } from "@pi-controller/
 import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import { ChannelEditor } from "./channels/channel-editor.ts";
 import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
+import { holderProof } from "./channels/destination.ts";
 import { Holders } from "./channels/holders.ts";
 import type { Alert, CustomAlert, TestResult } from "./contract/index.ts";
 import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
@@ -15,6 +16,7 @@ import { ownConditions } from "./sources/conditions.ts";
 import { Departures } from "./sources/departures.ts";
 import { alertOfEvent } from "./sources/event-alerts.ts";
 import { alertId, newAlert } from "./sources/new-alert.ts";
+import { Occurrences } from "./sources/occurrences.ts";
 import { Outages } from "./sources/outages.ts";
 import { Views } from "./views.ts";
 
@@ -45,6 +47,7 @@ export class Alerting implements Service {
   readonly store: ChannelStore;
   readonly views: Views;
   readonly #parts;
+  readonly #occurrences: Occurrences;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
   readonly #upkeep: Reconciler;
@@ -58,6 +61,7 @@ export class Alerting implements Service {
     const state = new AlertState({ ...base, file: components.stateFile });
     const holders = new Holders({ ...base, store });
     this.#parts = { ...base, store, state, holders, departures: new Departures({ ...base, state }) };
+    this.#occurrences = new Occurrences(components.newId);
     this.#upkeep = new Reconciler(components.clock, () => this.#keepUp());
     this.store = store;
     this.editor = new ChannelEditor(this.#parts);
@@ -146,7 +150,7 @@ export class Alerting implements Service {
       const channel = this.store.latest(name);
       return {
         digest: channel === undefined ? null : recordDigest(channel.record),
-        isHolder: !!channel?.secret,
+        proof: channel?.secret === undefined ? null : holderProof(channel.secret, this.#parts.nodes.self),
       };
     },
     "alerts.hand-over": async ({ record, secret }, from) => {
@@ -209,7 +213,7 @@ export class Alerting implements Service {
     const channels = store.all();
     if (channels.length === 0) return;
     departures.tick();
-    const conditions = ownConditions(this.#parts);
+    const conditions = this.#occurrences.identify(ownConditions(this.#parts));
     for (const channel of channels) {
       const worker = this.#workerOf(channel);
       if (worker.secretDigest !== channel.record.secretDigest) worker.courier.retryNow();

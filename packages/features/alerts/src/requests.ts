@@ -8,10 +8,10 @@ import { journalSchema, reportSchema } from "./queue/journal.ts";
 import { channelRecordSchema, type Method } from "./records.ts";
 
 const requests = {
-  /** Asks which version of a channel a node trusts. */
+  /** Asks which version of a channel a node trusts, and for its `holderProof` if it has the secret. */
   "alerts.vouch": {
     input: z.object({ name: channelNameSchema }),
-    output: z.object({ digest: sha256Schema.nullable(), isHolder: z.boolean() }),
+    output: z.object({ digest: sha256Schema.nullable(), proof: sha256Schema.nullable() }),
   },
   "alerts.hand-over": {
     input: z.object({ record: channelRecordSchema, secret: secretSchema }),

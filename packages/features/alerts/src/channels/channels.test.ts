@@ -1,7 +1,10 @@
+import { encodeJson } from "@pi-controller/mesh";
+import { rendezvousOrder } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
 import { alertsBackupPart } from "../backup-part.ts";
-import { channelsCollection } from "../records.ts";
+import { channelsCollection, holdingsCollection } from "../records.ts";
 import { asAda, SECRET_URL, TestMesh } from "../testing/mesh.fixture.ts";
+import { recordDigest } from "./channel-store.ts";
 import { toDestination } from "./destination.ts";
 
 const holdersOf = (mesh: TestMesh) =>
@@ -53,6 +56,31 @@ describe("a channel's secret", () => {
     expect(holdersOf(mesh)).toEqual([]);
     const { delaySeconds, senders } = await mesh.node("a").alerting.views.channel("phone");
     expect([delaySeconds, senders.length]).toEqual([5, 3]);
+  });
+
+  it("is not given up for a member that only claims to have it", async () => {
+    const mesh = await TestMesh.withChannel("abcd");
+    const { record } = mesh.node("a").alerting.store.get("phone");
+    const order = rendezvousOrder(
+      "alerts\0",
+      mesh.members.map(({ id }) => id),
+    ).map((id) => mesh.node(id));
+    const [liar = mesh.node("none"), ...others] = order;
+    const secret = mesh.node("a").alerting.store.get("phone").secret;
+    await liar.kill();
+    await mesh
+      .collection(liar.id, holdingsCollection)
+      .put(record.secretDigest, { secretDigest: record.secretDigest });
+    const claim = { digest: recordDigest(record), proof: record.secretDigest };
+    liar.running = { answer: async () => encodeJson(claim) } as never;
+    for (const { alerting } of others) await alerting.store.store(record, secret);
+    await mesh.minutes(1);
+    expect(others.map(({ hasSecret }) => hasSecret)).toEqual([true, true, true]);
+
+    await liar.channelsFile.set("phone", { record, secret });
+    await mesh.start(liar);
+    await mesh.minutes(1);
+    expect(others.map(({ hasSecret }) => hasSecret)).toEqual([true, true, false]);
   });
 
   it("is missed when all its holders are down", async () => {

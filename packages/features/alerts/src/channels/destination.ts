@@ -1,6 +1,6 @@
-import { hash, randomBytes } from "node:crypto";
+import { createHmac, hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   type ChannelKind,
@@ -43,6 +43,11 @@ export function newSecret(destination: Destination): Secret {
 export function secretDigest(secret: Secret): string {
   // The round trip drops undefined fields, as storing and sending do.
   return hash("sha256", canonicalJson(JSON.parse(JSON.stringify(secret))));
+}
+
+/** Only a node that has the secret can compute this, and it cannot pass off another's as its own. */
+export function holderProof({ salt }: Secret, holder: NodeId): string {
+  return createHmac("sha256", salt).update(holder).digest("hex");
 }
 
 const FIELDS_OF: Readonly<Record<ChannelKind, readonly string[]>> = {

@@ -4,6 +4,7 @@ import type { AlertsContext } from "../ports.ts";
 import { type ChannelRecord, holdingsCollection } from "../records.ts";
 import type { Ask } from "../requests.ts";
 import { type ChannelStore, recordDigest, type StoredChannel } from "./channel-store.ts";
+import { holderProof } from "./destination.ts";
 
 export const MAX_HOLDERS = 3;
 /** How long a hand-over counts before the node's document has to confirm it. */
@@ -59,15 +60,15 @@ export class Holders {
   /** Both sides of a partition may have chosen holders. Those after the first three give up the secret again. */
   async withdrawIfSurplus(channel: StoredChannel): Promise<void> {
     const { ask, nodes, store } = this.#components;
-    const { record } = channel;
+    const { record, secret } = channel;
     const holders = this.of(channel);
-    if (holders.indexOf(nodes.self) < MAX_HOLDERS) return;
-    // Documents can be forged, so only the nodes' own word justifies deleting a secret.
-    const answers = await Promise.all(
-      holders.slice(0, MAX_HOLDERS).map((node) => ask(node, "alerts.vouch", { name: record.name })),
-    );
-    if (!answers.every((answer) => answer?.isHolder === true && answer.digest === recordDigest(record)))
-      return;
+    if (secret === undefined || holders.indexOf(nodes.self) < MAX_HOLDERS) return;
+    // Without a proof, a member could push a holder out, and then be handed the secret in its place.
+    const isProven = async (node: NodeId) => {
+      const answer = await ask(node, "alerts.vouch", { name: record.name });
+      return answer?.digest === recordDigest(record) && answer.proof === holderProof(secret, node);
+    };
+    if ((await Promise.all(holders.slice(0, MAX_HOLDERS).map(isProven))).includes(false)) return;
     await store.dropSecret(record);
     await store.publish();
   }

@@ -12,6 +12,7 @@ import {
   withDelivery,
   withFailure,
   withOutage,
+  withoutIdleFailure,
 } from "./journal.ts";
 import { JournalExchange, type JournalExchangeComponents } from "./journal-exchange.ts";
 import { composeMessage, type Message, nextBatch, testMessage } from "./message.ts";
@@ -169,7 +170,7 @@ export class Courier {
    * @returns the nodes that answer although they are believed to be down, whose alerts have to wait
    */
   async #reviewOutages({ id, name }: StoredChannel["record"]): Promise<readonly NodeId[]> {
-    const { ask, nodes, roster, state } = this.#components;
+    const { ask, nodes, now, roster, state } = this.#components;
     const review = async ({ node, unconfirmed }: QueuedAlert): Promise<NodeId[]> => {
       if (unconfirmed === undefined) return [];
       const { bootEpoch, outage } = unconfirmed;
@@ -177,7 +178,9 @@ export class Courier {
         return (await ask(node, "alerts.vouch", { name })) === undefined ? [] : [node];
       if (bootEpoch === 0 || bootEpoch === bootEpochOf(roster, node)) {
         const ids = [outageId(node, outage), outageId(node, outage + 1)];
-        state.updateJournal(id, (journal) => withOutage(settle(journal, ids), node, outage + 1));
+        state.updateJournal(id, (journal) =>
+          withoutIdleFailure(withOutage(settle(journal, ids), node, outage + 1), now()),
+        );
       }
       return [];
     };

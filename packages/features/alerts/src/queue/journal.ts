@@ -88,6 +88,12 @@ export function withFailure(journal: Journal, problem: string, nowMs: number): J
   return { ...journal, failure: { atMs: nextResultMs(journal, nowMs), problem } };
 }
 
+/** Ends a failure that no longer holds anything up. Null would lose to the other holders' copies in a merge. */
+export function withoutIdleFailure(journal: Journal, nowMs: number): Journal {
+  const isIdle = journal.waiting.length === 0 && problemOf(journal) !== null;
+  return isIdle ? withFailure(journal, "", nowMs) : journal;
+}
+
 export function withOutage(journal: Journal, node: NodeId, outage: number): Journal {
   return {
     ...journal,
@@ -155,7 +161,8 @@ export function byTime(a: Alert, b: Alert): number {
 }
 
 function problemOf({ deliveredMs, failure }: Journal): string | null {
-  return failure !== null && failure.atMs > (deliveredMs ?? -1) ? failure.problem : null;
+  if (failure === null || failure.problem === "") return null;
+  return failure.atMs > (deliveredMs ?? -1) ? failure.problem : null;
 }
 
 function nextResultMs({ deliveredMs, failure }: Journal, nowMs: number): number {

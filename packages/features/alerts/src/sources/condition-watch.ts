@@ -2,14 +2,14 @@ import type { AlertsContext } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue } from "../queue/journal.ts";
 import type { ChannelRecord } from "../records.ts";
-import type { Condition } from "./conditions.ts";
 import { Debouncer } from "./debouncer.ts";
-import { alertId, newAlert } from "./new-alert.ts";
+import { newAlert } from "./new-alert.ts";
+import type { Occurrence } from "./occurrences.ts";
 
 /** A recovery has to last this many times the channel's delay, so that a problem that comes and goes is reported once. */
 const RECOVERY_DELAYS = 5;
 
-export interface ConditionWatchComponents extends Pick<AlertsContext, "clock" | "newId" | "nodes" | "now"> {
+export interface ConditionWatchComponents extends Pick<AlertsContext, "clock" | "nodes" | "now"> {
   readonly state: Pick<AlertState, "reported" | "setReported" | "updateJournal">;
 }
 
@@ -23,13 +23,13 @@ export class ConditionWatch {
     this.#debouncer = new Debouncer(components.clock);
   }
 
-  tick({ delaySeconds, id, paused, topics }: ChannelRecord, conditions: readonly Condition[]): void {
-    const { newId, nodes, now, state } = this.#components;
+  tick({ delaySeconds, id, paused, topics }: ChannelRecord, conditions: readonly Occurrence[]): void {
+    const { nodes, now, state } = this.#components;
     const reported = new Set(state.reported(id));
     const changed = conditions.filter(
       ({ isBad, key, topic }) => !paused && topics.includes(topic) && isBad === !reported.has(key),
     );
-    const keyOf = ({ isBad, key }: Condition) => `${key} ${isBad}`;
+    const keyOf = ({ isBad, key }: Occurrence) => `${key} ${isBad}`;
     const ages = this.#debouncer.observe(changed.map(keyOf));
     const due = changed.filter(
       (each) => (ages.get(keyOf(each)) ?? 0) >= delaySeconds * 1_000 * (each.isBad ? 1 : RECOVERY_DELAYS),
@@ -38,7 +38,7 @@ export class ConditionWatch {
     const alerts = due.map((condition) => {
       const recovery = { severity: "info", title: condition.recoveryTitle, text: "" } as const;
       const fields = { ...condition, ...(condition.isBad ? {} : recovery) };
-      return newAlert({ ...fields, id: alertId(newId()), node: nodes.self }, now());
+      return newAlert({ ...fields, node: nodes.self }, now());
     });
     state.updateJournal(id, (journal) => enqueue(journal, alerts));
     // Devices that were deleted drop out here.

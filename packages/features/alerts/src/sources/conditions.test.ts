@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { TestMesh } from "../testing/mesh.fixture.ts";
+import { asAda, SECRET_URL, TestMesh } from "../testing/mesh.fixture.ts";
 
 it("reports heat that lasts, and not again while it comes and goes or the node restarts", async () => {
   const mesh = await TestMesh.withChannel("abcd");
@@ -72,4 +72,45 @@ it("reports a stop of all nodes once, and leaves out topics that were not chosen
     await mesh.minutes(1);
   }
   expect(mesh.titles).toEqual([["Emergency stop on all nodes"]]);
+});
+
+it("reports an automatic stop once an hour while its alarm comes and goes, but every stop by a user", async () => {
+  const mesh = await TestMesh.withChannel("a");
+  for (let minute = 0; minute < 3; minute++) {
+    for (const cause of ["under-voltage", "user"]) {
+      mesh.emit(mesh.node("a"), "gpio.stop.set", { scope: "node", cause, by: "ada", reason: "" });
+    }
+    await mesh.minutes(1);
+  }
+  expect(mesh.titles.map(({ length }) => length)).toEqual([2, 1, 1]);
+});
+
+it("lists a problem once, although channels report it after different delays", async () => {
+  const mesh = await TestMesh.withChannel("a");
+  const { alarms, alerting } = mesh.node("a");
+  await alerting.editor.create({ name: "tablet", kind: "ntfy", url: SECRET_URL, delaySeconds: 10 }, asAda);
+  for (const isHot of [true, false, true]) {
+    alarms.isHot = isHot;
+    await mesh.minutes(6);
+  }
+  expect(await alerting.views.alerts()).toMatchObject(
+    ["a is too hot", "a has cooled down", "a is too hot"].map((title) => ({
+      title,
+      delivered: ["phone", "tablet"],
+    })),
+  );
+});
+
+it.each([
+  ["backup.failed", "A backup failed on b"],
+  ["backup.creation.failed", "b could not make the scheduled backup"],
+  ["backup.copy.failed", "b could not copy backups to a target"],
+  ["storage.wear.high", "The disk of b is wearing out"],
+  ["rules.rule.suspended", "The rule frost was suspended"],
+])("reports %s once, with its cause", async (type, title) => {
+  const mesh = await TestMesh.withChannel("ab");
+  const data = type.startsWith("rules.") ? { name: "frost", reason: "The cause" } : { problem: "The cause" };
+  mesh.emit(mesh.node("b"), type, data);
+  await mesh.minutes(1);
+  expect(mesh.received).toMatchObject([{ alerts: [{ title, text: "The cause" }] }]);
 });

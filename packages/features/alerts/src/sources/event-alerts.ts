@@ -50,16 +50,19 @@ function failedBackup(title: (node: string) => string): (facts: Facts) => Descri
   });
 }
 
-function emergencyStop({ field, node }: Facts): Description {
+function emergencyStop({ field, node, period }: Facts): Description {
   const isMesh = field("scope") === "mesh";
-  const cause = field("cause") === "user" ? field("by") : field("cause");
+  const isByUser = field("cause") === "user";
+  const cause = isByUser ? field("by") : field("cause");
+  // Every node reports a stop of the whole mesh. Those of earlier releases leave out its id.
+  const ofUser = isMesh && field("stop") !== "" ? [field("stop")] : undefined;
   return {
     topic: "stops",
     severity: "critical",
     title: `Emergency stop on ${isMesh ? "all nodes" : node}`,
     text: `Outputs were stopped by ${cause}${field("reason") === "" ? "." : `: ${field("reason")}`}`,
-    // Every node reports a stop of the whole mesh. Those of earlier releases leave out its id.
-    subject: isMesh && field("stop") !== "" ? [field("stop")] : undefined,
+    // A weak supply can set and clear a stop every few seconds.
+    subject: isByUser ? ofUser : [node, cause, period(HOUR_MS)],
   };
 }
 

@@ -70,6 +70,16 @@ describe("a holder that was cut off", () => {
     expect(mesh.titles).toEqual([[`${node.name} is down`], [`${node.name} is back`]]);
   });
 
+  it("leaves neither a message nor a failing channel when the whole network was down", async () => {
+    const mesh = await TestMesh.withChannel("abc");
+    for (const isCutOff of [true, false]) {
+      for (const node of mesh.members) node.isCutOff = isCutOff;
+      await mesh.minutes(15);
+    }
+    expect(mesh.titles).toEqual([]);
+    expect(await mesh.node("a").alerting.views.channel("phone")).toMatchObject({ problem: null, waiting: 0 });
+  });
+
   it("still reports a node that really died meanwhile", async () => {
     const mesh = await TestMesh.withChannel("ab");
     mesh.node("a").isCutOff = true;

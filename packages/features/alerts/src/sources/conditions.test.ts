@@ -107,6 +107,7 @@ it.each([
   ["backup.copy.failed", "b could not copy backups to a target"],
   ["storage.wear.high", "The disk of b is wearing out"],
   ["rules.rule.suspended", "The rule frost was suspended"],
+  ["rules.rule.failed", "The rule frost has stopped working"],
 ])("reports %s once, with its cause", async (type, title) => {
   const mesh = await TestMesh.withChannel("ab");
   const data = type.startsWith("rules.") ? { name: "frost", reason: "The cause" } : { problem: "The cause" };

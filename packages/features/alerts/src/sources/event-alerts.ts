@@ -30,11 +30,11 @@ function failedJob({ field, node, period }: Facts): Description {
   return { topic: "jobs", severity: "warning", title, text: field("reason"), subject };
 }
 
-function stoppedJob(what: string): (facts: Facts) => Description {
+function stopped(kind: "job" | "rule", what: string): (facts: Facts) => Description {
   return ({ field, period }) => ({
-    topic: "jobs",
+    topic: `${kind}s`,
     severity: "warning",
-    title: `The job ${field("name")} ${what}`,
+    title: `The ${kind} ${field("name")} ${what}`,
     text: field("reason"),
     subject: [field("name"), period(HOUR_MS)],
   });
@@ -69,22 +69,14 @@ function emergencyStop({ field, node, period }: Facts): Description {
 const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map([
   ["gpio.stop.set", emergencyStop],
   ["jobs.run.failed", failedJob],
-  ["jobs.run.lost", stoppedJob("has lost a run")],
-  ["jobs.job.expired", stoppedJob("never ran")],
-  ["jobs.job.suspended", stoppedJob("was suspended")],
+  ["jobs.run.lost", stopped("job", "has lost a run")],
+  ["jobs.job.expired", stopped("job", "never ran")],
+  ["jobs.job.suspended", stopped("job", "was suspended")],
   ["backup.failed", failedBackup((node) => `A backup failed on ${node}`)],
   ["backup.creation.failed", failedBackup((node) => `${node} could not make the scheduled backup`)],
   ["backup.copy.failed", failedBackup((node) => `${node} could not copy backups to a target`)],
-  [
-    "rules.rule.suspended",
-    ({ field, period }) => ({
-      topic: "rules",
-      severity: "warning",
-      title: `The rule ${field("name")} was suspended`,
-      text: field("reason"),
-      subject: [field("name"), period(HOUR_MS)],
-    }),
-  ],
+  ["rules.rule.suspended", stopped("rule", "was suspended")],
+  ["rules.rule.failed", stopped("rule", "has stopped working")],
   [
     "storage.wear.high",
     ({ field, node, period }) => ({

@@ -34,6 +34,7 @@ describe("the methods of a mesh", () => {
 
   it("leave out only the streams, which are for client.follow", () => {
     expect(definitions.filter((each) => !called.includes(each)).map(({ name }) => name)).toEqual([
+      "devices.watch",
       "flags.watch",
       "journal.follow",
       "pins.changes",

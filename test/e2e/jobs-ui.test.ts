@@ -106,6 +106,8 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
     await page.goto(`${peer.url}/nodes/${await nodeOf(peer)}`);
     await button("Open terminal").click();
     await field("Your password").fill(peer.access.password);
+    // Panels that load late can push the terminal out of view in the same way.
+    await page.evaluate("window.scrollTo(0, 0)");
     await button("Open").click();
     const terminal = region("Terminal");
     await terminal.locator(".xterm-rows", { hasText: /[$#]/ }).waitFor();

@@ -61,6 +61,8 @@ function createTerminal(element: HTMLElement, onLeave: () => void) {
   withoutStyleElements(() => terminal.open(element));
   fit.fit();
   terminal.focus();
+  // xterm.js takes the focus without scrolling, and draws nothing while it is out of view.
+  element.scrollIntoView({ block: "center" });
   const resizes = new ResizeObserver(() => fit.fit());
   resizes.observe(element);
   const dispose = (): void => {

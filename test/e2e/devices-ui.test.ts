@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, launchBrowser, onPhone, openLoggedIn } from "../support/browser.ts";
+import { expectFits, launchBrowser, onPhone, openLoggedIn, stopButton } from "../support/browser.ts";
 import { allConnected, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import { setSensors } from "../support/sensors.ts";
 
@@ -74,7 +74,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     });
     await button("On for 10 min").click();
     await region("State")
-      .getByText(/off in (9:\d\d|10:0\d) min/)
+      .getByText(/off in (9|10) min/)
       .waitFor();
     await button("Off").click();
     await region("State").locator("p", { hasText: /^Off$/ }).waitFor();
@@ -154,7 +154,6 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     await page.getByRole("dialog").waitFor({ state: "detached" });
     await annsPage.goto(house.url);
     await tile("<b>Air</b>", annsPage).getByText("19.5 °C").waitFor();
-    await annsPage.close();
   });
 
   it("sets a dimmer with its slider, and deletes it", async () => {
@@ -177,11 +176,16 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     expect(await tile("<b>Air</b>").textContent()).not.toContain("°C");
     await expectUsable(page, "overview-with-failure");
 
-    await house.send("POST", "/api/v1/gpio-stops", {});
+    // A family member may set the stop, but not clear it.
+    await stopButton(annsPage).click();
+    await annsPage.getByRole("dialog").getByRole("button", { name: "Stop all outputs" }).click();
+    await annsPage.getByText("Outputs are in their safe state").waitFor();
+    expect(await annsPage.getByRole("button", { name: /^Clear/ }).count()).toBe(0);
     await tile("Garden pump").getByText("Stopped", { exact: true }).waitFor();
 
     await garden.kill("SIGKILL");
     await tile("Garden pump").getByText("Unknown", { exact: true }).waitFor();
     expect(await page.getByRole("switch").count()).toBe(0);
+    await region("Needs attention", annsPage).getByText("pi-b is unreachable").waitFor();
   });
 });

@@ -1,3 +1,4 @@
+import { useMay } from "../context.ts";
 import { AttentionItem } from "../overview/attention-item.tsx";
 import { useDeviceStore } from "./live/use-devices.ts";
 import { WithDevices } from "./live/with-devices.tsx";
@@ -25,17 +26,35 @@ export function DevicesSection() {
   );
 }
 
+/** Tells a user who may not list nodes that the node of one of their devices is down. */
+function UnreachableNodes() {
+  const store = useDeviceStore();
+  const states = (store.devices.value ?? []).map(({ name }) => store.stateOf(name));
+  const problems = states.flatMap(({ status, problem }) => (status === "unknown" ? (problem ?? []) : []));
+  return (
+    <>
+      {[...new Set(problems)].map((problem) => (
+        <AttentionItem key={problem} severity="critical" title={problem}>
+          Its devices cannot be read or operated.
+        </AttentionItem>
+      ))}
+    </>
+  );
+}
+
 /** More failures than this share one item, so that they do not push the devices off the screen. */
 const MAX_SINGLE_ITEMS = 3;
 
 /** Devices that have failed or have the same name. Those of a node that is down are covered by the node's item. */
 export function DeviceAttention() {
   const store = useDeviceStore();
+  const seesNodes = useMay()("list", "nodes");
   const devices = store.devices.value ?? [];
   const failed = devices.filter(({ name }) => store.stateOf(name).status === "failed");
   const link = (name: string) => ({ href: devicePath(name), text: "Open" });
   return (
     <>
+      {!seesNodes && <UnreachableNodes />}
       {failed.length > MAX_SINGLE_ITEMS ? (
         <AttentionItem
           severity="warning"

@@ -2,7 +2,7 @@ import type { DeviceState } from "@pi-controller/device-model";
 import { describe, expect, it } from "vitest";
 import { device } from "./devices.fixture.ts";
 import { byRoom, matching } from "./rooms.ts";
-import { summaryOf } from "./texts.ts";
+import { offInText, summaryOf } from "./texts.ts";
 
 const thermometer = device("air", {
   kind: "sensor",
@@ -34,6 +34,16 @@ it("tells a servo that is not driven from one that is out of reach", () => {
   const servo = device("vent", { kind: "servo" });
   expect(summaryOf(servo, { status: "ok", values: {} }).look).toBe("idle");
   expect(summaryOf(servo, { status: "unknown", values: {} }).look).toBe("unknown");
+});
+
+it.each([
+  [1_797_000, "off in 30 min"],
+  [3_599_000, "off in 1 h"],
+  [61_000, "off in 1 min"],
+  [44_200, "off in 45 s"],
+  [-2_000, "off in 0 s"],
+])("shows %d ms of a timer as %s", (remainingMs, text) => {
+  expect(offInText(remainingMs)).toBe(text);
 });
 
 describe("rooms", () => {

@@ -1,5 +1,6 @@
 import type { Actor, Channel, DeviceInfo, DeviceKind, DeviceState } from "@pi-controller/device-model";
 import { formatValue } from "@pi-controller/devices/contract";
+import { formatDuration } from "../format/time.ts";
 
 export const kindNames: Readonly<Record<DeviceKind, string>> = {
   switch: "Switch",
@@ -53,6 +54,12 @@ function isActive(kind: DeviceKind, value: number): boolean {
   // An open door is the state worth noticing.
   if (kind === "contact") return value === 0;
   return (kind === "switch" || kind === "dimmer" || kind === "button") && value > 0;
+}
+
+/** The time until an output switches itself off, such as `off in 30 min` or `off in 45 s`. */
+export function offInText(remainingMs: number): string {
+  const ms = Math.ceil(remainingMs / 1_000) * 1_000;
+  return `off in ${formatDuration(ms < 60_000 ? ms : Math.round(ms / 60_000) * 60_000)}`;
 }
 
 /** Completes "Switched …", such as `by ann` or `after a restart`. */

@@ -7,6 +7,9 @@ export interface DeviceAccess {
   readonly names: readonly string[];
 }
 
+/** Allows setting and seeing the emergency stop, but not clearing it. */
+export const STOPPING: Rule = { verbs: ["list", "create"], resources: ["gpio-stops"] };
+
 export function rulesFor({ scope, names }: DeviceAccess): readonly Rule[] {
   if (scope === "none") return [];
   return familyRules(scope === "all" ? undefined : names);

@@ -3,18 +3,20 @@ import { parseInput, userCreationSchema, userNameSchema } from "@pi-controller/s
 import { useState } from "preact/hooks";
 import { DoneDialog } from "../../components/dialog.tsx";
 import { useClient } from "../../context.ts";
+import { Checkbox } from "../../forms/fields.tsx";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { NameField } from "../../forms/name-field.tsx";
 import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { ownUrl } from "../../route/location.ts";
-import { type DeviceAccess, isIncomplete, roleNameFor, rulesFor } from "./device-access.ts";
+import { type DeviceAccess, isIncomplete, roleNameFor, rulesFor, STOPPING } from "./device-access.ts";
 import { DeviceAccessField } from "./device-access-field.tsx";
 
-/** Creates a user with a role of their own, which allows operating devices and nothing else. */
+/** Creates a user with a role of their own, which allows operating devices and, if wanted, the emergency stop. */
 export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [userName, setUserName] = useState("");
   const [access, setAccess] = useState<DeviceAccess>({ scope: "chosen", names: [] });
+  const [mayStop, setMayStop] = useState(true);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const [createdRole, setCreatedRole] = useState<string | null>(null);
   const name = userName.trim();
@@ -27,11 +29,8 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
     const creation = { name, roles: [role], newPassword: entry.password, password };
     const user = parseInput(userCreationSchema, creation, "user");
     const description = `The devices of ${name}`;
-    await client.call(
-      putRole,
-      { name: role, description, rules: [...rulesFor(access)], password },
-      CONFIRMED,
-    );
+    const rules = [...rulesFor(access), ...(mayStop ? [STOPPING] : [])];
+    await client.call(putRole, { name: role, description, rules, password }, CONFIRMED);
     try {
       await client.call(createUser, user, CONFIRMED);
     } catch (error) {
@@ -69,6 +68,9 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
         placeholder="ann"
       />
       <DeviceAccessField value={access} onChange={setAccess} required />
+      <Checkbox value={mayStop} onChange={setMayStop}>
+        Allow the emergency stop. It stops all outputs until an admin or operator clears it.
+      </Checkbox>
       <NewPassword label="Initial password" entry={entry} onChange={setEntry} context={[name]} />
     </PasswordDialog>
   );

@@ -62,9 +62,6 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
           />
           {mayEdit && <Button text="Edit" icon="pencil" onClick={() => setOpen("edit")} />}
           {mayEdit && kind === "sensor" && <Button text="Calibrate" onClick={() => setOpen("calibrate")} />}
-          {may("delete", "devices", name) && (
-            <Button text="Delete" icon="remove" look="danger" onClick={() => setOpen("delete")} />
-          )}
         </div>
       </div>
       <DuplicatesWarning device={device} />
@@ -75,6 +72,11 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
         <div class="columns">
           <SettingsPanel device={device} />
           <WiringPanel device={device} />
+        </div>
+      )}
+      {may("delete", "devices", name) && (
+        <div>
+          <Button text="Delete" icon="remove" look="danger" onClick={() => setOpen("delete")} />
         </div>
       )}
       {open === "edit" && <DeviceDialog device={device} onClose={close} />}

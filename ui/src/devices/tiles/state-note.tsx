@@ -1,8 +1,7 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import { Ago } from "../../components/time.tsx";
 import { usePeerNow } from "../../context.ts";
-import { formatCountdown } from "../../format/time.ts";
-import { actorText } from "../texts.ts";
+import { actorText, offInText } from "../texts.ts";
 
 /** One line about a state: what is wrong, or who set it and when, or how old the reading is. */
 export function StateNote({ state }: { readonly state: DeviceState }) {
@@ -20,7 +19,5 @@ export function StateNote({ state }: { readonly state: DeviceState }) {
 
 function Countdown({ until }: { readonly until: string }) {
   const now = usePeerNow();
-  return now === null ? null : (
-    <time dateTime={until}>off in {formatCountdown(Date.parse(until) - now)}</time>
-  );
+  return now === null ? null : <time dateTime={until}>{offInText(Date.parse(until) - now)}</time>;
 }

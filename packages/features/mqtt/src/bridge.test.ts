@@ -249,6 +249,27 @@ describe("commands", () => {
     expect(mesh.operated).toEqual([]);
   });
 
+  it.each(["OFF", "0"])("that end a flood with %s leave the output off, with bounded work", async (off) => {
+    const mesh = new TestMesh(device("pump"));
+    await mesh.start();
+    for (let count = 0; count < 5_000; count++)
+      mesh.broker.publish("pis/devices/pump/set", count < 300 || count % 2 === 0 ? "ON" : off);
+    await mesh.clock.advance(1_000);
+    expect(mesh.operated.slice(199)).toEqual(["pump=1", "pump=0"]);
+  });
+
+  it("that follow a flood are not undone by its last OFF", async () => {
+    const mesh = new TestMesh(device("pump"));
+    await mesh.start();
+    for (let count = 0; count < 200; count++) mesh.broker.publish("pis/devices/pump/set", "ON");
+    await mesh.clock.advance(40);
+    await mesh.command("pump", "OFF");
+    await mesh.clock.advance(20);
+    await mesh.command("pump", "ON");
+    await mesh.clock.advance(1_000);
+    expect(mesh.operated.slice(200)).toEqual(["pump=0", "pump=1"]);
+  });
+
   it("that flood one device do not block another", async () => {
     const mesh = new TestMesh(device("pump"), device("lamp"));
     await mesh.start();

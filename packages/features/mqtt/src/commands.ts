@@ -1,5 +1,5 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
-import { errorMessage, type Logger, limitedLogger, RateLimiter } from "@pi-controller/runtime";
+import { errorMessage, type Logger, limitedLogger, RateLimiter, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, requireNoWait } from "@pi-controller/schema";
 import type { BrokerMessage } from "./broker/broker.ts";
 import { MAX_COMMAND_AGE_MS } from "./broker/heartbeat.ts";
@@ -8,6 +8,7 @@ import type { CommandCaller, MqttComponents } from "./ports.ts";
 
 /** For each device, so that one runaway automation cannot block the commands to others. Each command is an audit record. */
 const COMMAND_RATE = { perSecond: 20, burst: 200, maxSenders: 1_024 };
+const HOLD_OFF_MS = 1_000 / COMMAND_RATE.perSecond;
 const LOG_EVERY_MS = 60_000;
 
 export interface CommandsComponents extends Pick<MqttComponents, "clock" | "logger" | "now" | "runCommand"> {
@@ -21,6 +22,8 @@ export class Commands {
   readonly #components: CommandsComponents;
   readonly #rate = new RateLimiter(COMMAND_RATE);
   readonly #logger: Logger;
+  /** By device: an OFF that came over the limit, and waits for its turn. */
+  readonly #heldOffs = new Map<string, SingleTimer>();
   #lastRefusal: BridgeStatus["lastRefusal"] = null;
 
   constructor(components: CommandsComponents) {
@@ -34,7 +37,7 @@ export class Commands {
 
   /** Never rejects. @param isFresh whether the message is known to be recent */
   async handle(name: string, { isRetained, payload }: BrokerMessage, isFresh: boolean): Promise<void> {
-    const { caller, clock, devices, now, runCommand, self } = this.#components;
+    const { clock, devices, self } = this.#components;
     const device = devices.get(name);
     // An empty message is how somebody deletes a retained command.
     if (device?.node !== self || payload === "") return;
@@ -47,16 +50,49 @@ export class Commands {
           `The connection had stalled, so it may be over ${limit} old`,
         );
       }
-      requireNoWait(this.#rate.take(name, clock.monotonic()), "Too many commands for this device");
-      await runCommand(caller, name, async () =>
-        devices.operate(name, { value: commandValue(device, payload) }, { type: "mqtt" }),
-      );
+      const waitMs = this.#rate.take(name, clock.monotonic());
+      if (waitMs > 0 && isOff(device, payload)) return this.#holdOff(device);
+      requireNoWait(waitMs, "Too many commands for this device");
+      this.#releaseOff(device);
+      await this.#run(device, payload);
     } catch (error) {
-      const reason = errorMessage(error).slice(0, 500);
-      this.#lastRefusal = { at: new Date(now()).toISOString(), device: name, reason };
-      this.#logger.warn({ device: name, reason }, "An MQTT command was refused");
+      this.#refuse(name, error);
     }
   }
+
+  /** Refusing it would leave the output on after a flood. All that arrive during the wait become one command. */
+  #holdOff(device: DeviceInfo): void {
+    if (this.#heldOffs.has(device.name)) return;
+    const timer = new SingleTimer(this.#components.clock, () => this.#releaseOff(device));
+    this.#heldOffs.set(device.name, timer);
+    timer.set(HOLD_OFF_MS);
+  }
+
+  /** Also called before a later command runs, which a held OFF must not undo. */
+  #releaseOff(device: DeviceInfo): void {
+    const { name } = device;
+    this.#heldOffs.get(name)?.cancel();
+    if (this.#heldOffs.delete(name))
+      this.#run(device, "OFF").catch((error: unknown) => this.#refuse(name, error));
+  }
+
+  async #run(device: DeviceInfo, payload: string): Promise<void> {
+    const { caller, devices, runCommand } = this.#components;
+    await runCommand(caller, device.name, async () =>
+      devices.operate(device.name, { value: commandValue(device, payload) }, { type: "mqtt" }),
+    );
+  }
+
+  #refuse(name: string, error: unknown): void {
+    const reason = errorMessage(error).slice(0, 500);
+    this.#lastRefusal = { at: new Date(this.#components.now()).toISOString(), device: name, reason };
+    this.#logger.warn({ device: name, reason }, "An MQTT command was refused");
+  }
+}
+
+/** For a servo, 0 is an angle like any other. */
+function isOff({ kind }: DeviceInfo, payload: string): boolean {
+  return kind !== "servo" && /^(off|0{1,9}(\.0{1,20})?)$/i.test(payload.trim());
 }
 
 /** The device checks the range. @throws MeshError INVALID_ARGUMENT, without quoting the payload */

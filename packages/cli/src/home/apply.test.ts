@@ -175,6 +175,27 @@ describe("apply", () => {
     expect(writes).toEqual(["rules.delete frost-guard", "rules.delete report-heat"]);
   });
 
+  it("names the kept rules that a deletion breaks, before it asks", async () => {
+    const { apply } = createMesh();
+    await apply(HOME);
+    const notesOf = async (text: string): Promise<string> => {
+      let notes = "";
+      await apply(text, { prune: true }, { note: (note) => void (notes += note), ask: async () => "n" });
+      return notes;
+    };
+    expect(await notesOf("devices: []")).toContain("the device air, and will stop working: frost-guard");
+    expect(await notesOf("jobs: []")).toContain("the job report, and will stop working: report-heat.");
+    expect(await notesOf("devices: []\nrules: []")).not.toContain("stop working");
+  });
+
+  it("checks a thermostat's target against the calibrated range of its chip", async () => {
+    const { apply } = createMesh();
+    const typo = HOME.replace("target: 8", "target: 1800");
+    await expect(apply(typo)).rejects.toThrow("1800 is out of range: air measures from -40 °C to 85 °C");
+    const calibration = "0x76\n    calibration: { temperature: { scale: -2, offset: 1 } }\n";
+    await expect(apply(typo.replace("0x76\n", calibration))).rejects.toThrow("from -169 °C to 81 °C");
+  });
+
   it("moves a device to a pin that another one frees, and says what is left if that cannot work", async () => {
     const { apply, writes } = createMesh();
     await apply(switches({ fan: 17, pump: 18 }));

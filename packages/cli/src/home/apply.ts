@@ -1,6 +1,7 @@
 import { type Caller, type Environment, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import { askYesOrNo } from "../terminal.ts";
+import { brokenRulesText } from "./broken-rules.ts";
 import { checkPlan } from "./check.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { makePlan, type Plan, planText } from "./plan.ts";
@@ -46,6 +47,8 @@ export async function applyHome(
   const others = [...file.keys()].flatMap((section) => plan.of(section).others).length;
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} that the file does not have; --prune deletes such items.\n`);
+  const warning = await brokenRulesText(caller, plan);
+  if (warning !== "") terminal.note(warning);
   if (steps.length === 0) return exitCodes.done;
   if (dryRun) {
     terminal.note("This was a dry run. Nothing was changed.\n");

@@ -31,7 +31,7 @@ export const channelSchema = z.object({
   unit: z.string().max(16),
   /** The number of decimal places that are worth showing. */
   decimals: z.int().min(0).max(6),
-  /** The range that an output accepts. */
+  /** The range that an output accepts, or that a sensor can measure. */
   min: z.number().optional(),
   max: z.number().optional(),
 });

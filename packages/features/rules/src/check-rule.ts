@@ -11,6 +11,7 @@ import {
   type Trigger,
 } from "./contract/index.ts";
 import { findCycle } from "./cycles.ts";
+import { channelOf, describeQuantity } from "./describe.ts";
 import type { RulesComponents } from "./ports.ts";
 
 type Devices = Pick<DeviceDirectory, "get">;
@@ -120,14 +121,32 @@ function changeProblem({ kind, name }: DeviceInfo): string | undefined {
   return kind === "sensor" ? `${name} is a sensor, which needs a trigger of the type reading` : undefined;
 }
 
-function* thermostatProblems(devices: Devices, { channel, output, sensor }: ThermostatSpec): Problems {
+function* thermostatProblems(devices: Devices, thermostat: ThermostatSpec): Problems {
+  const { channel, output, sensor } = thermostat;
   yield* withDevice(devices, sensor, "thermostat.sensor", ({ kind }) =>
     kind === "sensor" ? undefined : `must be a sensor, but ${sensor} is a ${kind}`,
   );
   yield* channelProblems(devices.get(sensor), channel, "thermostat.channel");
+  yield* rangeProblems(devices.get(sensor), thermostat);
   yield* withDevice(devices, output, "thermostat.output", ({ kind, momentary }) =>
     kind === "switch" && momentary !== true ? undefined : "must be a switch that is not momentary",
   );
+}
+
+/** The sensor has to reach both ends of the band, or the output would never go off, or never on. */
+function* rangeProblems(sensor: DeviceInfo | undefined, spec: ThermostatSpec): Problems {
+  const channel = channelOf(sensor, spec.channel, "thermostat");
+  if (sensor?.kind !== "sensor" || channel?.min === undefined || channel.max === undefined) return;
+  const { hysteresis, target } = spec;
+  const { max, min } = channel;
+  const range = `${sensor.name} measures from ${describeQuantity(min, channel)} to ${describeQuantity(max, channel)}`;
+  if (target <= min || target >= max)
+    yield { field: "thermostat.target", message: `${target} is out of range: ${range}` };
+  else if (target - hysteresis / 2 < min || target + hysteresis / 2 > max)
+    yield {
+      field: "thermostat.hysteresis",
+      message: `a band of ${hysteresis} around ${target} is out of range: ${range}`,
+    };
 }
 
 function* setProblems(

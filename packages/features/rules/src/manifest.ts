@@ -5,6 +5,9 @@ export const manifest = defineManifest({
   name: "rules",
   resources: { rules: writableByOperators },
   events: {
+    "rules.rule.failed": meshEvent({ name: z.string(), reason: z.string() }, ({ name, reason }) =>
+      eventText.bad(`cannot run rule ${name}: ${reason}`),
+    ),
     "rules.rule.suspended": meshEvent({ name: z.string(), reason: z.string() }, ({ name, reason }) =>
       eventText.bad(`suspended rule ${name}: ${reason}`),
     ),

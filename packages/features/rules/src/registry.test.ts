@@ -1,3 +1,4 @@
+import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
 import {
@@ -9,7 +10,7 @@ import {
   specOf,
   updateRule,
 } from "./contract/index.ts";
-import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 type Body = Omit<RuleInput, "name">;
 const name = "rule";
@@ -38,6 +39,9 @@ describe("saving a rule", () => {
     ["actions", { when, actions: [set("lamp"), set("pump")] }],
     ["node", { when, actions: [set("lamp")], node: SHED }],
     ["staleAfterSeconds", { thermostat, staleAfterSeconds: 10 }],
+    ["thermostat.target", { thermostat: { ...thermostat, target: 1_800 } }],
+    ["thermostat.target", { thermostat: { ...thermostat, mode: "cool", target: -180 } }],
+    ["thermostat.hysteresis", { thermostat: { ...thermostat, target: 80, hysteresis: 20 } }],
     ["thermostat.sensor", { thermostat: { ...thermostat, sensor: "door" } }],
   ])("names the wrong field %s, and stores nothing", async (field, rule) => {
     const home = await TestHome.start();
@@ -166,6 +170,58 @@ describe("a rule's rights", () => {
     );
     await home.feed("door", 1);
     expect([home.isOn("pump"), (await home.rule()).thermostat]).toMatchObject([false, thermostat]);
+  });
+});
+
+describe("a rule that has stopped working", () => {
+  const failed = "rules.rule.failed";
+
+  it("is reported once for each loss of its device, even across a restart", async () => {
+    const home = await TestHome.start();
+    await home.create({ thermostat });
+    const addAgain = home.deleteDevice("air");
+    await home.clock.advance(MINUTE);
+    await home.boot(HOUSE);
+    await home.clock.advance(MINUTE);
+    expect(home.emitted).toEqual([failed]);
+    addAgain();
+    await home.clock.advance(MINUTE);
+    home.deleteDevice("air");
+    await home.clock.advance(MINUTE);
+    expect(home.emitted).toEqual([failed, failed]);
+  });
+
+  it("is reported when its author loses a right", async () => {
+    const home = await TestHome.start();
+    await home.create({ thermostat }, "kim");
+    home.deny("kim", () => true);
+    await home.clock.advance(MINUTE);
+    expect(home.emitted).toEqual([failed]);
+  });
+
+  it("is reported once when its job can no longer be run", async () => {
+    const home = await TestHome.start();
+    await home.create({ when, actions: [job] });
+    home.jobError = new MeshError("UNAVAILABLE", "Its node is down");
+    await home.feed("door", 1, 0);
+    expect(home.emitted).toEqual([]);
+    home.jobError = new MeshError("NOT_FOUND", "There is no such job");
+    await home.feed("door", 1, 0);
+    expect(home.emitted).toEqual([failed]);
+  });
+
+  it("is not reported if it is disabled, its device is soon back, or the cause has its own alert", async () => {
+    const home = await TestHome.start();
+    await home.create({ thermostat });
+    await home.create({ name: "off", enabled: false, when, actions: [alert] });
+    home.deleteDevice("door");
+    const addAgain = home.deleteDevice("air");
+    await home.clock.advance(5_000);
+    addAgain();
+    await home.fail("air");
+    home.setState("heater", { status: "stopped", values: { on: 0 } });
+    await home.clock.advance(MINUTE);
+    expect(home.emitted).toEqual([]);
   });
 });
 

@@ -140,9 +140,12 @@ async function planSensor(settings: DeviceSettings, sensors: Pick<Sensors, "desc
     );
   }
   const calibrated = channels.map((channel): Channel => {
-    const { scale = 1, unit = channel.unit } = calibration[channel.name] ?? {};
+    const { offset = 0, scale = 1, unit = channel.unit } = calibration[channel.name] ?? {};
     const shift = Math.round(Math.log10(Math.abs(scale)));
-    return { ...channel, unit, decimals: clampDecimals(channel.decimals - shift) };
+    const decimals = clampDecimals(channel.decimals - shift);
+    if (channel.min === undefined || channel.max === undefined) return { ...channel, unit, decimals };
+    const ends = [channel.min, channel.max].map((end) => Number((end * scale + offset).toPrecision(12)));
+    return { ...channel, unit, decimals, min: Math.min(...ends), max: Math.max(...ends) };
   });
   return { settings, channels: calibrated, intervalSeconds, resource: resourceOf(claim) };
 }

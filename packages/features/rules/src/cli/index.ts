@@ -1,4 +1,13 @@
-import { ageText, type Column, command, type FeatureCli } from "@pi-controller/cli-kit";
+import {
+  ageText,
+  type Caller,
+  type Column,
+  command,
+  type FeatureCli,
+  plainText,
+} from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
 import {
   createRule,
   deleteRule,
@@ -28,6 +37,9 @@ const columns: Column<Rule>[] = [
   { title: "Author", of: ({ author }) => author, isWide: true },
 ];
 
+/** Features do not import each other's contracts. */
+const deleteDevice = { name: "devices.delete", input: z.object({ name: z.string() }) };
+
 export const cli: FeatureCli = {
   catalogs: {
     rule: {
@@ -45,5 +57,20 @@ export const cli: FeatureCli = {
     }),
     command(updateRule, { example: "greenhouse --file request.yaml" }),
     command(deleteRule, { example: "greenhouse" }),
+    command(deleteDevice, {
+      plan: async (client, { name }) =>
+        `Deleting the device ${plainText(name)} releases its pins.\n${await rulesWarning(client, name)}`,
+    }),
   ],
 };
+
+async function rulesWarning(client: Caller, device: string): Promise<string> {
+  try {
+    const names = (await client.call(listRules, { device })).items.map(({ name }) => name);
+    return names.length === 0 ? "" : `These rules use it, and will stop working: ${names.join(", ")}.\n`;
+  } catch (error) {
+    // Deleting a device does not need the right to list rules.
+    if (!(error instanceof MeshError)) throw error;
+    return `Could not check whether rules use it: ${plainText(error.message)}\n`;
+  }
+}

@@ -15,8 +15,16 @@ interface Components extends EngineComponents {
   readonly onFired: () => void;
   /** The rule has to be stopped. */
   readonly onRunaway: (reason: string) => void;
+  /** A job was submitted, or was refused for a reason that will not go away by itself. */
+  readonly onJob: (job: string, refusal: string | undefined) => void;
 }
 
+const PASSING_ERRORS: readonly string[] = [
+  "CANCELLED",
+  "DEADLINE_EXCEEDED",
+  "RESOURCE_EXHAUSTED",
+  "UNAVAILABLE",
+];
 const THROTTLED = "It fires too often, so some of its jobs and alerts are skipped";
 
 /** A rule with a trigger and actions. From an input's value to its outputs, nothing waits and nothing does I/O. */
@@ -157,10 +165,10 @@ export class TriggeredRule implements RunningRule {
   }
 
   #send(action: Exclude<Action, ActionOf<"set">>, detail: string | undefined): void {
-    const { alerts, devices, jobs, nodes } = this.#components;
-    const { jobGrants, spec } = this.#record;
+    const { alerts, devices, nodes } = this.#components;
+    const { spec } = this.#record;
     if (action.type === "job") {
-      this.#attempt(`run the job ${action.job}`, jobs.run(action.job, jobGrants[action.job] ?? ""));
+      void this.#runJob(action.job);
       return;
     }
     const names = { device: (name: string) => devices.get(name), node: (id: string) => nodes.nameOf(id) };
@@ -168,6 +176,17 @@ export class TriggeredRule implements RunningRule {
       .filter(Boolean)
       .join("\n");
     this.#attempt("send the alert", alerts.send({ severity: action.severity, title: action.title, text }));
+  }
+
+  async #runJob(job: string): Promise<void> {
+    const { jobs, onJob } = this.#components;
+    try {
+      await jobs.run(job, this.#record.jobGrants[job] ?? "");
+      onJob(job, undefined);
+    } catch (error) {
+      this.#failure = failureText(`run the job ${job}`, error);
+      if (!(error instanceof MeshError && PASSING_ERRORS.includes(error.code))) onJob(job, this.#failure);
+    }
   }
 
   #goSafe(): void {
@@ -195,11 +214,15 @@ export class TriggeredRule implements RunningRule {
 
   #attempt(what: string, work: Promise<unknown>): void {
     work.catch((error: unknown) => {
-      const hasLapsed = error instanceof MeshError && error.code === "UNAUTHENTICATED";
-      const advice = hasLapsed ? ". Save the rule again to renew its signature" : "";
-      this.#failure = `Could not ${what}: ${errorMessage(error)}${advice}`;
+      this.#failure = failureText(what, error);
     });
   }
+}
+
+function failureText(what: string, error: unknown): string {
+  const hasLapsed = error instanceof MeshError && error.code === "UNAUTHENTICATED";
+  const advice = hasLapsed ? ". Save the rule again to renew its signature" : "";
+  return `Could not ${what}: ${errorMessage(error)}${advice}`;
 }
 
 function isByRule(changedBy: Actor | undefined): boolean {

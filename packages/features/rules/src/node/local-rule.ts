@@ -58,6 +58,13 @@ export class LocalRule {
     );
   }
 
+  /** Reports a missing device or right. Failed devices, dead nodes and emergency stops have their own alerts. */
+  reportFaults(): void {
+    const { spec, suspension } = this.record;
+    if (spec.enabled && suspension === undefined)
+      this.#noteFault("definition", this.#refusal ?? this.#mismatch());
+  }
+
   view(): Rule {
     const { lastFiredAtMs } = this.record;
     const lastFiredAt = lastFiredAtMs === undefined ? null : new Date(lastFiredAtMs).toISOString();
@@ -73,13 +80,32 @@ export class LocalRule {
     if (!spec.enabled) return { status: "disabled", problem: null, activity: null };
     if (this.#running === undefined)
       return { status: "suspended", problem: suspension ?? this.#refusal ?? null, activity: null };
-    const [mismatch] = deviceProblems(this.#components, spec, this.#components.nodes.self);
-    const problem = mismatch === undefined ? this.#running.problem() : `Edit the rule: ${mismatch.message}`;
+    const problem = this.#mismatch() ?? this.#running.problem();
     return {
       status: problem === undefined ? "active" : "failing",
       problem: problem ?? null,
       activity: this.#running.activity() ?? null,
     };
+  }
+
+  #mismatch(): string | undefined {
+    const [first] = deviceProblems(this.#components, this.record.spec, this.#components.nodes.self);
+    return first === undefined ? undefined : `Edit the rule: ${first.message}`;
+  }
+
+  /** Emits one event when a fault begins. @param reason undefined if that part of the rule works */
+  #noteFault(part: string, reason: string | undefined): void {
+    const { events, nodes, save } = this.#components;
+    const { reportedFaults = [], spec } = this.record;
+    if (reportedFaults.includes(part) === (reason !== undefined)) return;
+    this.record.reportedFaults =
+      reason === undefined ? reportedFaults.filter((each) => each !== part) : [...reportedFaults, part];
+    save(true);
+    if (reason === undefined) return;
+    events.emit("rules.rule.failed", {
+      node: nodes.self,
+      data: { name: spec.name, reason: reason.slice(0, 300) },
+    });
   }
 
   #findRefusal(): string | undefined {
@@ -106,7 +132,12 @@ export class LocalRule {
     if (thermostat !== undefined)
       return new Thermostat({ ...this.#components, onFired }, record.spec, thermostat);
     return new TriggeredRule(
-      { ...this.#components, onFired, onRunaway: (reason) => this.#suspend(reason) },
+      {
+        ...this.#components,
+        onFired,
+        onRunaway: (reason) => this.#suspend(reason),
+        onJob: (job, refusal) => this.#noteFault(`job ${job}`, refusal),
+      },
       record,
     );
   }

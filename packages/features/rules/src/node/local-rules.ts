@@ -16,6 +16,8 @@ import type { RuleStorage, StoredRule } from "./rule-file.ts";
 export const MAX_RULES_PER_NODE = 500;
 /** The times at which rules fired are saved rarely, to spare the SD card. */
 const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
+/** Time to replace a device or to apply a whole file, before the rules that it breaks are reported. */
+const REPORT_FAULTS_AFTER_MS = 30_000;
 
 /** The rules that this node runs. Every change is on the disk before it takes effect. */
 export class LocalRules implements Service {
@@ -28,6 +30,7 @@ export class LocalRules implements Service {
   readonly #changes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
+  readonly #faultTimer: SingleTimer;
   #restartedMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: RulesComponents, storage: RuleStorage) {
@@ -35,16 +38,23 @@ export class LocalRules implements Service {
     this.#storage = storage;
     this.#records = components.documents.own.collection(rulesCollection);
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
+    this.#faultTimer = new SingleTimer(components.clock, () => {
+      for (const rule of this.#rules.values()) rule.reportFaults();
+    });
   }
 
   async start(): Promise<void> {
-    const { clock, trust } = this.#components;
+    const { clock, devices, trust } = this.#components;
     const stored = await this.#storage.read();
     if (stored.length > 0) this.#restartedMs = clock.monotonic();
     for (const record of stored) this.#activate(record);
+    this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
+      this.#faultTimer,
+      devices.observe(() => this.#faultTimer.set(REPORT_FAULTS_AFTER_MS)),
       trust.observe(() => {
         for (const rule of this.#rules.values()) rule.reconcile();
+        this.#faultTimer.ensure(REPORT_FAULTS_AFTER_MS);
       }),
     );
     for (const record of stored) await this.#publish(record);

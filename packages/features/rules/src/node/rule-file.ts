@@ -9,6 +9,8 @@ const storedRuleSchema = publishedRuleSchema.extend({
   jobGrants: z.record(z.string(), z.string()),
   /** Why the loop guard has stopped it. */
   suspension: z.string().optional(),
+  /** The faults that have been reported and still last, so that a restart does not report them again. */
+  reportedFaults: z.array(z.string()).optional(),
   lastFiredAtMs: z.int().min(0).max(Date.UTC(9999, 0)).optional(),
 });
 export type StoredRule = z.infer<typeof storedRuleSchema>;

@@ -47,7 +47,7 @@ function infoOf(name: string, kind: DeviceKind, node: string): DeviceInfo {
     displayName: name,
     node,
     kind,
-    channels: [{ ...channel, type: isSensor ? "gauge" : "binary" }],
+    channels: [{ ...channel, type: isSensor ? "gauge" : "binary", ...(isSensor && { min: -40, max: 85 }) }],
     intervalSeconds: 10,
   };
 }
@@ -71,10 +71,12 @@ export class TestHome {
   readonly down = new Set<string>();
   isSplit = false;
   isDiskFull = false;
+  jobError: MeshError | undefined;
   timeBasis: TimeBasis = "mesh";
   /** By user. Everybody else may do anything. */
   readonly #denials = new Map<string, (access: Access) => boolean>();
   readonly #trust = new Emitter<void>(rethrow);
+  readonly #definitions = new Emitter<void>(rethrow);
   readonly #states = new Map<string, DeviceState>();
   readonly #changes = new Emitter<[string, DeviceState]>(rethrow);
   readonly #peers = new Map<string, { rules: LocalRules; procedures: Implementation[] }>();
@@ -83,7 +85,7 @@ export class TestHome {
   readonly devices: DeviceDirectory = {
     list: () => this.infos,
     get: (name) => this.infos.find((info) => info.name === name),
-    observe: () => () => undefined,
+    observe: (listener) => this.#definitions.on(listener),
     stateOf: (name) => this.#states.get(name) ?? { status: "unknown", values: {} },
     watchLocal: (listener) => this.#changes.on((change) => listener(...change)),
     watch: (names, listener) => {
@@ -174,6 +176,19 @@ export class TestHome {
     this.#trust.emit();
   }
 
+  /** @returns a function that adds the device again */
+  deleteDevice(name: string): () => void {
+    const deleted = this.infos.splice(
+      this.infos.findIndex((info) => info.name === name),
+      1,
+    );
+    this.#definitions.emit();
+    return () => {
+      this.infos.push(...deleted);
+      this.#definitions.emit();
+    };
+  }
+
   isOn(name: string): boolean {
     return this.devices.stateOf(name).values["on"] === 1;
   }
@@ -247,7 +262,8 @@ export class TestHome {
       },
       jobs: {
         grant: async (job, node) => `${job} on ${node}`,
-        run: async (_job, grant) => this.jobRuns.push(grant),
+        run: async (_job, grant) =>
+          this.jobError === undefined ? this.jobRuns.push(grant) : rethrow(this.jobError),
       },
       eventLog: { types: () => EVENT_TYPES, observe: (listener) => this.events.on(listener) },
       rights: {

@@ -57,7 +57,14 @@ export function chipOf(row: ChipRow): Chip {
     required: [...required],
     defaults,
     channels: row.channels.map(
-      ({ decimals, name, unit }): Channel => ({ name, type: "gauge", unit, decimals }),
+      ({ decimals, name, range: [min, max], unit }): Channel => ({
+        name,
+        type: "gauge",
+        unit,
+        decimals,
+        min,
+        max,
+      }),
     ),
     minIntervalSeconds,
     wiring: [...(row.wiring ?? wiring)],

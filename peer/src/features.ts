@@ -148,15 +148,19 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       wear: member.wear,
       activityOf: power.activityOf,
     }),
-    {
-      procedures: securityProcedures({
-        security: security.useCases,
-        inventory: () => member.api().inventory(),
-      }),
-      backupParts: [usersBackupPart(member.trust)],
-    },
+    createSecurity(member),
   ];
   return features;
+}
+
+function createSecurity(member: Member): MemberFeature {
+  return {
+    procedures: securityProcedures({
+      security: member.security.useCases,
+      inventory: () => member.api().inventory(),
+    }),
+    backupParts: [usersBackupPart(member.trust)],
+  };
 }
 
 function createIdentity(member: Member, context: Context, pins: PinsFeature): MemberFeature {

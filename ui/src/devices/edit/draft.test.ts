@@ -16,6 +16,9 @@ describe("a device's draft", () => {
     ["0,001", 0.001],
     ["1,000", "1,000"],
     ["soon", "soon"],
+    ["10m", 600],
+    ["1,1 h", 3_960],
+    ["10 ms", "10 ms"],
   ])("reads the number %j as %j", (text, maxOnSeconds) => {
     expect(settingsOf("switch", { maxOnSeconds: text })).toEqual({ kind: "switch", maxOnSeconds });
   });

@@ -1,7 +1,7 @@
 import { type DeviceKind, type SensorSource, sensorSourceSchema } from "@pi-controller/device-model";
 import { type DeviceSettings, type SettingName, settingsOfKind } from "@pi-controller/devices/contract";
 import { slugOf } from "../../forms/name-problem.ts";
-import { typedNumber } from "./typed-number.ts";
+import { typedNumber, typedSeconds } from "./typed-number.ts";
 
 /** Settings as they are typed. A missing or empty one is left to its default. */
 export type Values = { readonly [Name in SettingName]?: string | undefined };
@@ -40,6 +40,7 @@ export function settingsOf(kind: DeviceKind, values: Values): Readonly<Record<st
 
 function parsed(name: SettingName, text: string): unknown {
   if (name === "activeLow") return text === "true";
+  if (name === "maxOnSeconds" || name === "intervalSeconds") return typedSeconds(text);
   return TEXT_SETTINGS.includes(name) ? text : typedNumber(text);
 }
 

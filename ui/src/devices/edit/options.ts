@@ -61,7 +61,7 @@ function outputOptions(kind: DeviceKind): readonly Option[] {
       label: "Longest time on",
       unit: "s",
       fallback: "",
-      hint: "It turns itself off after this time.",
+      hint: "It turns itself off after this time, such as 90 or 10m.",
     },
     {
       setting: "pulseMs",

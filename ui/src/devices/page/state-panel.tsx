@@ -22,6 +22,7 @@ export function StatePanel({ device }: { readonly device: ListedDevice }) {
           </p>
         </div>
       </div>
+      {state.status === "stopped" && <p class="muted">{state.problem}</p>}
       <Readings device={device} state={state} />
       <OutputControls device={device} status={state.status} value={mainValue(device, state)} />
     </section>

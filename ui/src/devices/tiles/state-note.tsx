@@ -6,7 +6,7 @@ import { actorText, offInText } from "../texts.ts";
 /** One line about a state: what is wrong, or who set it and when, or how old the reading is. */
 export function StateNote({ state }: { readonly state: DeviceState }) {
   const { status, problem, changedBy, changedAt, at, until } = state;
-  if (status === "stopped") return <>{problem ?? "by the emergency stop"}</>;
+  if (status === "stopped") return <>{actorText({ type: "stop" })}</>;
   if (status !== "ok") return <>{problem ?? "No current state"}</>;
   const time = changedBy === undefined ? at : (changedAt ?? at);
   return (

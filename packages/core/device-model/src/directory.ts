@@ -1,5 +1,7 @@
-import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Actor, DeviceCommand, DeviceInfo, DeviceState } from "./device.ts";
+
+// Not the runtime package's type, which would bring Node's types into the SDK.
+type Unsubscribe = () => void;
 
 export type StateListener = (name: string, state: DeviceState) => void;
 

@@ -151,6 +151,7 @@ describe("the WebSockets of a member", () => {
   it("refuse strangers, and users without a role", async () => {
     const sockets = names("websocket");
     expect(sockets.toSorted()).toEqual([
+      "/api/v1/device-changes",
       "/api/v1/events",
       "/api/v1/flag-values/changes",
       "/api/v1/gpio/changes",

@@ -78,7 +78,7 @@ export const storedHistorySchema = z.object({
 export type StoredHistory = z.infer<typeof storedHistorySchema>;
 
 export const listHistory = procedure({
-  name: "history.list",
+  name: "history.stored",
   summary: "List the devices whose history a node keeps, including deleted ones",
   input: z.strictObject({ node }),
   output: z.object({ items: z.array(storedHistorySchema) }),

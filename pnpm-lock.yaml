@@ -344,9 +344,6 @@ importers:
 
   packages/core/device-model:
     dependencies:
-      '@pi-controller/runtime':
-        specifier: workspace:*
-        version: link:../runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema

@@ -26,7 +26,7 @@ import {
 
 type Context = ReturnType<typeof openShared>["context"];
 
-/** What they need from the other features. */
+/** The ports through which these features reach the others. */
 export interface HomePorts {
   readonly jobs: RulesPorts["jobs"];
   readonly pins: PinsFeature["local"];

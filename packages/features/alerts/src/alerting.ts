@@ -32,7 +32,7 @@ export interface AlertingComponents extends AlertsContext, AlertsPorts {
   readonly delivery: (stopped: AbortSignal) => Deliver;
 }
 
-/** What runs for one channel. */
+/** The running parts of one channel. */
 interface Worker {
   readonly courier: Courier;
   readonly outages: Outages;

@@ -13,7 +13,7 @@ export const deviceRecordSchema = z.object({
   settings: deviceSchema.shape.settings,
   channels: z.array(channelSchema).max(16),
   intervalSeconds: z.number().optional(),
-  /** What it occupies, such as `GPIO17`, `i2c-1:0x76` or `1-wire:28-0316a279b1ff`. */
+  /** The hardware that the device occupies, such as `GPIO17`, `i2c-1:0x76` or `1-wire:28-0316a279b1ff`. */
   resource: z.string().max(64),
 });
 export type DeviceRecord = z.infer<typeof deviceRecordSchema>;

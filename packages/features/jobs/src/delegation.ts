@@ -20,7 +20,7 @@ export interface DelegationComponents
   readonly store: JobStore;
 }
 
-/** What the user signs. */
+/** The digest that the user signs. */
 export function grantDigestOf(schedule: string, node: NodeId): string {
   return hash("sha256", `job grant\n${schedule}\n${node}`);
 }

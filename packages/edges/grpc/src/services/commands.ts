@@ -13,7 +13,7 @@ import { nodeIdOf } from "./node-names.ts";
 
 type Response = MessageInitShape<typeof CommandResponseSchema>;
 
-/** Of each stream. Clients accept messages of 4 MiB by default. */
+/** The limit for each output stream. Clients accept messages of 4 MiB by default. */
 export const MAX_OUTPUT_BYTES = 1024 * 1024;
 const POLL_WAIT_MS = 2_000;
 /** The caller waits, so a node that is down or full is reported instead of waited for. */

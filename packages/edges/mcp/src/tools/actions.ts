@@ -34,7 +34,7 @@ type Fields = z.output<typeof changeFields>;
 /** A question mark makes a field optional. */
 type FieldName = keyof Fields | `${keyof Fields}?`;
 
-/** Of an operation, in its plan. */
+/** The limit for an operation's plan. */
 const MAX_STEPS = 10;
 
 /** A plan that the agent cannot apply. */

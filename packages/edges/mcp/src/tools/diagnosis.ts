@@ -27,7 +27,7 @@ import { pinSummary } from "./pin-names.ts";
 
 const eventTypes = eventTypesOf(Object.values(manifests));
 
-/** Of each list in an explanation. */
+/** The limit for each list in an explanation. */
 const ENTRIES = 10;
 const EVENTS_SEARCHED = 200;
 

@@ -27,7 +27,7 @@ export interface ChannelStoreComponents
   readonly ask: Ask;
 }
 
-/** What the user signs. */
+/** The digest that the user signs. */
 export function recordDigest(record: Omit<ChannelRecord, "signature">): string {
   return hash("sha256", canonicalJson({ ...record, signature: "", purpose: "alert channel" }));
 }

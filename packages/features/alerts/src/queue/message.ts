@@ -2,7 +2,7 @@ import { type Alert, MAX_TITLE_CHARACTERS, type Severity } from "../contract/ind
 import { alertId, oneLine } from "../sources/new-alert.ts";
 import { idsOf, urgency } from "./journal.ts";
 
-/** What a receiver gets. */
+/** The message that a receiver gets. */
 export interface Message {
   /** The same for every attempt to deliver these alerts, from any node. */
   readonly id: string;

@@ -12,7 +12,7 @@ import { type CallTarget, PodRequester } from "./call.ts";
 /** A deployment in one cluster. During a rollout, sites differ in their revisions. */
 export interface Site {
   readonly cluster: MeshCluster;
-  /** Of the revision that the cluster runs. */
+  /** Taken from the revision that the cluster runs. */
   readonly request: DeploymentRequest;
   readonly unit: Unit;
   /** Undefined until the cluster has published a status. */

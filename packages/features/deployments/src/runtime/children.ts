@@ -50,7 +50,7 @@ export interface LiveChild extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
   readonly spec?: {
     readonly clusterIP?: string;
-    /** Of a Service. */
+    /** Only a Service has this. */
     readonly selector?: Readonly<Record<string, string>>;
     readonly replicas?: number;
     readonly template?: { readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> } };

@@ -86,7 +86,7 @@ export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>
   ],
 };
 
-/** What applies where a setting is left out. `activeLow` is false for outputs, and for inputs true unless they are pulled down. */
+/** The defaults of omitted settings. `activeLow` is false for outputs, and for inputs true unless they are pulled down. */
 export const settingDefaults = {
   afterRestart: "off",
   /** The most that software PWM can do, so that a dimmer works on any pin. */

@@ -21,7 +21,7 @@ const secretRequestSchema = z.object({ digest: sha256Schema });
 const storedSchema = z.object({ record: connectionRecordSchema, secret: secretSchema.optional() });
 type Stored = z.infer<typeof storedSchema>;
 
-/** What it takes to connect to the broker. */
+/** The settings and password for connecting to the broker. */
 export interface BrokerAccess {
   readonly settings: MqttSettings;
   readonly password: string | undefined;

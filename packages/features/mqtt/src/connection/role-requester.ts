@@ -9,7 +9,7 @@ export function hasRole({ roles }: Roles, role: string): boolean {
   return isBuiltInRole(role) || roles.has(role);
 }
 
-/** Whoever sets the connection needs these too. Otherwise they could give it rights that they lack, and use them through the broker. */
+/** The user who sets up the connection needs these too. Otherwise they could give it rights that they lack, and use them through the broker. */
 export function rightsOnAllDevices({
   operating,
   seeing,

@@ -118,7 +118,7 @@ export const ruleSchema = z.object({
   /** `failing`: it runs, but has a problem. `suspended`: it does not run. `unknown`: its node does not answer. */
   status: z.enum(["active", "disabled", "failing", "suspended", "unknown"]),
   problem: z.string().max(1_000).nullable(),
-  /** What it is doing or waiting for, such as "Heating". */
+  /** The rule's current activity, such as "Heating". */
   activity: z.string().max(300).nullable(),
   lastFiredAt: timestampSchema.nullable(),
 });

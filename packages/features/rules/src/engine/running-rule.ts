@@ -6,7 +6,7 @@ export interface RunningRule {
   stop(): void;
   /** Why it does not do its job right now. */
   problem(): string | undefined;
-  /** What it is doing or waiting for. */
+  /** The rule's current activity, for users. */
   activity(): string | undefined;
 }
 

@@ -36,7 +36,7 @@ export class TriggeredRule implements RunningRule {
   #input: Input | undefined;
   #condition: Condition | undefined;
   #time: TimeOfDay | undefined;
-  /** What went wrong the last time that it acted. */
+  /** The error from its last firing. */
   #failure: string | undefined;
   readonly #stopped = new AbortController();
 

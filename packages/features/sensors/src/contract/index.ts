@@ -23,7 +23,7 @@ export const chipSchema = z.object({
   /** The value of a sensor's `chip` setting, such as `bme280`. */
   id: z.string(),
   title: z.string(),
-  /** What it measures. */
+  /** The quantities that the chip measures. */
   summary: z.string(),
   connection: connectionSchema,
   /** The I2C addresses that it can have, the usual one first. */

@@ -8,7 +8,7 @@ const roundTripMs = z.number().min(0).max(3_600_000);
 export const linkViewSchema = z.object({
   /** `inbound-only`: the other node has opened a connection, but this one could not. `connecting`: no dial has failed yet. */
   state: z.enum(["connected", "inbound-only", "unreachable", "connecting"]),
-  /** Of the last keep-alive ping. */
+  /** Measured by the last keep-alive ping. */
   roundTripMs: roundTripMs.nullable(),
   reason: z.string().max(200).nullable(),
 });

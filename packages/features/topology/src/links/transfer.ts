@@ -11,7 +11,7 @@ const TARGET_DELAY_MS = 25;
 interface TransferLimits {
   readonly durationMs: number;
   readonly maxBytes: number;
-  /** Of the idle connection. */
+  /** Measured while the connection is idle. */
   readonly roundTripMs: number;
 }
 

@@ -9,6 +9,8 @@ import { runInKernel } from "../support/kernel.ts";
 
 const VITEST = fileURLToPath(new URL("../../node_modules/vitest/vitest.mjs", import.meta.url));
 const WITHIN_MS = 150_000;
+/** Its drivers wait for real conversion times, so it gets a guest and a time limit of its own. */
+const SENSOR_TESTS = "test/kernel/sensors.kernel.test.ts";
 
 interface Report {
   readonly numPassedTests: number;
@@ -19,13 +21,16 @@ interface Report {
 describe.skipIf(skipWithout(capabilities.kernel))(
   "under a kernel with GPIO, I2C, SPI and PWM interfaces",
   () => {
-    it("the tests of test/kernel pass, all of them", async () => {
+    it.each([
+      ["pins and buses", `--exclude=${SENSOR_TESTS}`],
+      ["sensors", SENSOR_TESTS],
+    ])("all tests of %s pass", async (_, filter) => {
       const exchangeDirectory = mkdtempSync(join(tmpdir(), "pi-controller-kernel-tests-"));
       try {
         const { exitCode } = await runInKernel({
           script: VITEST,
           args: [
-            ...["run", "--config", "test/kernel/vitest.config.ts", "--configLoader", "native"],
+            ...["run", "--config", "test/kernel/vitest.config.ts", "--configLoader", "native", filter],
             ...["--reporter=verbose", "--reporter=json", `--outputFile.json=${EXCHANGE}/report.json`],
           ],
           env: { CI: "true", NO_COLOR: "1" },

@@ -51,7 +51,10 @@ describe("a backup", () => {
       expect(opened.about).toMatchObject(about);
       expect([...opened.signature]).toEqual([opened.signed.length % 256]);
     }
-    expect(file).not.toContain("ada");
+    // A short name such as "ada" would turn up in random base64 now and then.
+    const decoded = Buffer.from(file.replaceAll(/^-----.*$/gm, ""), "base64").toString("latin1");
+    expect(decoded).toContain("age-encryption.org");
+    expect(file + decoded).not.toContain("node-one-00001");
   });
 
   it("is a compressed tar that other programs read", async () => {

@@ -8,7 +8,7 @@ import { waitFor } from "./wait.ts";
 export interface RunningBridge {
   readonly port: number;
   readonly child: ChildProcess;
-  /** What it has printed so far, on both streams. */
+  /** The bridge's output so far, on both streams. */
   output(): string;
 }
 

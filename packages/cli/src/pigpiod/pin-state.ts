@@ -9,7 +9,7 @@ export type Signal =
   /** `duty` is out of `HARDWARE_PWM_RANGE`. */
   | { readonly kind: "hardware-pwm"; readonly frequencyHz: number; readonly duty: number };
 
-/** What programs have asked of a pin. pigpio keeps each setting while the pin does something else. */
+/** The settings that programs have requested for a pin. pigpio keeps each setting while the pin does something else. */
 export interface PinState {
   readonly signal: Signal;
   /** The level that it has as an output. */

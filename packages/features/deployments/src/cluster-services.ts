@@ -3,7 +3,7 @@ import { electedLeader } from "./operator/elected-leader.ts";
 import type { DeploymentsComponents } from "./ports.ts";
 import { endStaleTerm } from "./rollout/status-publisher.ts";
 
-/** What runs on every node of a cluster, from the cluster's first deployment until the peer stops. */
+/** The services that run on every node of a cluster, from the cluster's first deployment until the peer stops. */
 export function clusterServices(components: DeploymentsComponents): Service {
   const services: Service[] = [
     backgroundService("stale leader term", () => endStaleTerm(components)),

@@ -10,7 +10,7 @@ import {
 export interface Option {
   readonly setting: SettingName;
   readonly label: string;
-  /** What applies if the setting is left out; empty if nothing does. */
+  /** The default value; empty if there is none. */
   readonly fallback: string;
   readonly unit?: string;
   readonly hint?: string;

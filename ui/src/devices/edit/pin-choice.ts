@@ -13,7 +13,7 @@ export interface PinChoice {
 interface Situation {
   readonly kind: DeviceKind;
   readonly chip: Chip | undefined;
-  /** What the user chose; undefined takes the suggestion. */
+  /** The user's choice; undefined takes the suggestion. */
   readonly chosen: string | undefined;
   /** The pin that the device has now on this node. */
   readonly own: number | undefined;

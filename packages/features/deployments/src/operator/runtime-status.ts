@@ -11,7 +11,7 @@ const MAX_MESSAGE_LENGTH = 600;
 export interface Findings {
   readonly workloads: readonly FunctionWorkload[];
   readonly store: WorkloadStatus | undefined;
-  /** What kept children from being rendered or applied. */
+  /** The problem that kept children from being rendered or applied. */
   readonly problems: readonly Health[];
 }
 

@@ -4,7 +4,7 @@ import { DEFAULT_ONE_WIRE_GPIO, DS18B20_SERIAL, locationOf } from "../chips/desc
 import { type Detection, notAnswering, type SensorDriver, sensorFailure } from "../driver.ts";
 import { readOverrides } from "./sensor-file.ts";
 
-/** What a scan finds on every simulated board. Sensors anywhere else can be read too. */
+/** The chips that a scan finds on every simulated board. Sensors anywhere else can be read too. */
 const BUILT_IN = [
   "i2c-1:0x23",
   "i2c-1:0x44",

@@ -7,7 +7,7 @@ export type Amounts = Readonly<Record<string, string>>;
 
 export interface QuotaPlan {
   readonly hard: Amounts;
-  /** What a container gets if it names no amount. Without it, Kubernetes would refuse the container's pod. */
+  /** The defaults for a container that names no amount. Without it, Kubernetes would refuse the container's pod. */
   readonly defaults: Amounts;
 }
 

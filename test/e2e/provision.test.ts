@@ -84,7 +84,8 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
       { kind: "peer", name: "pi-a" },
       { kind: "peer", name: "shed", displayName: "Garden shed" },
     ]);
-    expect(await statusOf(two)).toContain("a node of the mesh garden");
+    // A member joins the mesh before it opens its API, which `status` asks.
+    await expect.poll(() => statusOf(two), { timeout: 30_000 }).toContain("a node of the mesh garden");
     const isKnown = async () =>
       (await command<FoundMachines>("POST", "machines/find", {})).items.length === 0;
     await waitFor("it is found no more", isKnown, { withinMs: 30_000, everyMs: 500 });

@@ -132,8 +132,14 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
         delaySeconds: 3,
         topics: ["nodes", "rules", "stops"],
       });
+      const isKnown = async () =>
+        (await at(2).call(listChannels, {})).items.some(
+          (each) => each.name === name && each.senders.length > 0,
+        );
+      await waitFor("the other node knows the channel", isKnown, PATIENT);
       expect(await at(2).call(testChannel, { name })).toMatchObject({ problem: null });
     }
+    await allHave(new RegExp(TEST_TITLE));
     expect(await titles()).toEqual([[TEST_TITLE], [TEST_TITLE], [TEST_TITLE]]);
   });
 

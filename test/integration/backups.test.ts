@@ -6,7 +6,7 @@ import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import type { OperationView } from "@pi-controller/operations";
 import type { GpioPage, GpioView } from "@pi-controller/pins/contract";
 import type { UserView } from "@pi-controller/schema";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import {
   type ApiRequest,
   bearer,
@@ -118,6 +118,7 @@ beforeAll(async () => {
   expect(await first.send("POST", "/api/v1/backups", {})).toMatchObject({ status: 412 });
   expect((await listOf(second)).problem).toContain("create an emergency kit");
   kit = await textOf(first, "/api/v1/backup-kit", json("POST", { password: access.password }));
+  await waitFor("the other node knows the kit", async () => (await listOf(second)).kit, SOON);
   const made = await second.send("POST", "/api/v1/backups", {});
   expect(made).toMatchObject({ status: 201, body: { by: "admin", trial: { state: "running" } } });
   const { id } = made.body as BackupView;
@@ -138,9 +139,11 @@ beforeAll(async () => {
   const clusterFile = join(usb, `pi-controller-${id}-lab.age`);
   await waitFor("so is what is in the cluster", async () => existsSync(clusterFile), SOON);
   clusterCopy = readFileSync(clusterFile);
-  expect((await listOf(second)).clusters).toMatchObject([
-    { backup: id, cluster: "lab", trial: { state: "passed" }, isOfPresentKit: true },
-  ]);
+  await vi.waitFor(async () =>
+    expect((await listOf(second)).clusters).toMatchObject([
+      { backup: id, cluster: "lab", trial: { state: "passed" }, isOfPresentKit: true },
+    ]),
+  );
   const [saved] = (await listOf(first)).clusters;
   for (const { url } of peers) {
     const download = await fetch(`${url}/api/v1/cluster-backups/${saved?.id}/file`, {
@@ -232,15 +235,21 @@ describe("a mesh of which a backup and the kit are left", () => {
       status: 200,
       body: { reservations: 1, problems: [] } satisfies ReplacementResult,
     });
-    expect((await next.nodes()).find(({ id }) => id === node)).toMatchObject({
-      name: "pi-b",
-      displayName: "Küche oben",
-    });
+    await waitFor(
+      "it has heard of the replacement",
+      async () => (await listOf(next)).lostNodes.length === 0,
+      SOON,
+    );
+    await vi.waitFor(async () =>
+      expect((await next.nodes()).find(({ id }) => id === node)).toMatchObject({
+        name: "pi-b",
+        displayName: "Küche oben",
+      }),
+    );
     const pins = (await next.request(`/api/v1/gpio?node=${node}`)).body as { items: GpioView[] };
     expect(pins.items).toMatchObject([{ resource: "GPIO27", name: "pump-pi-b" }]);
     expect((await next.request("/api/v1/gpio-quotas")).body).toMatchObject({ items: [{ pins: 5 }] });
     expect((await next.request("/api/v1/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
-    expect((await listOf(next)).lostNodes).toEqual([]);
   }, 120_000);
 
   it("can be had by an admin who has forgotten their password, beside the one that was restored before", async () => {

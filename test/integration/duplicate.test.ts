@@ -60,8 +60,9 @@ describe("two machines with one identity", () => {
         );
       }
       for (const peer of [first, second]) {
-        const { body } = await peer.request("/api/v1/events?type=security.identity.duplicated");
-        expect(body).toMatchObject({ items: [{ node }] });
+        const events = async () =>
+          (await peer.request("/api/v1/events?type=security.identity.duplicated")).body;
+        await expect.poll(events, { timeout: FOUND_WITHIN_MS }).toMatchObject({ items: [{ node }] });
       }
       for (const peer of [first, original, copy]) {
         expect(await codeOf(drive(clientOf(peer), pump, "low"))).toBe("FAILED_PRECONDITION");
@@ -85,7 +86,9 @@ describe("two machines with one identity", () => {
         async () => (await codeOf(drive(clientOf(first), pump, "high"))) === undefined,
         { withinMs: 20_000 },
       );
-      for (const peer of [first, second, original]) expect(await machinesOf(peer, node)).toEqual([]);
+      for (const peer of [first, second, original]) {
+        await expect.poll(() => machinesOf(peer, node), { timeout: FOUND_WITHIN_MS }).toEqual([]);
+      }
     },
     TIMEOUT_MS,
   );

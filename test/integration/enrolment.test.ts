@@ -261,7 +261,7 @@ describe("a join token", () => {
     });
     expect(problem).toMatch(/maximum number of nodes/);
     expect((await next.session()).state).toBe("unclaimed");
-    expect(await memberCount()).toBe(before + 1);
+    await expect.poll(memberCount, { timeout: 15_000 }).toBe(before + 1);
     expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).toContain(id);
     expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).not.toContain(
       token.split("_").slice(3).join("_"),

@@ -13,12 +13,19 @@ import { encodingsOf } from "../support/secrets.ts";
 import { waitFor } from "../support/wait.ts";
 
 const VERSION = "v1.37.2+k3s1";
+const PATIENTLY = { timeout: 60_000, interval: 200 };
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 function ended(peer: PeerProcess, id: string): Promise<OperationView> {
   const read = async () => (await peer.request(`/api/v1/operations/${id}`)).body as OperationView;
   return endOf(read, 120_000);
+}
+
+async function seesNoCluster(peer: PeerProcess): Promise<void> {
+  await expect
+    .poll(async () => (await peer.request("/api/v1/clusters")).body, PATIENTLY)
+    .toEqual({ items: [] });
 }
 
 /** Tokens and keys as they are on a machine, where they belong. */
@@ -76,7 +83,7 @@ it("nodes make a cluster of themselves, though the one that was asked dies, and 
   );
   expect(await third.request(`${path}/cancel`, { method: "POST" })).toMatchObject({ status: 202 });
   expect(await ended(first, begun.operation.id)).toMatchObject({ state: "cancelled", problem: null });
-  expect((await first.request("/api/v1/clusters")).body).toEqual({ items: [] });
+  await seesNoCluster(first);
   expect(machineFiles(peers)).toEqual(files);
 
   const created = await third.send("POST", "/api/v1/clusters", { id: "home", nodes });
@@ -86,8 +93,10 @@ it("nodes make a cluster of themselves, though the one that was asked dies, and 
   const { operation } = created.body as ClusterChange;
   expect(await ended(first, operation.id)).toMatchObject({ state: "done", problem: null });
 
-  const cluster = (await again.request("/api/v1/clusters/home")).body as ClusterView;
-  expect(cluster).toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
+  // This node has just come back, and may not have heard from the server yet.
+  await expect
+    .poll(async () => (await again.request("/api/v1/clusters/home")).body as ClusterView, PATIENTLY)
+    .toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
   const kubeconfig = await fetch(`${again.url}/api/v1/clusters/home/kubeconfig`, {
     headers: bearer(again.access),
   });
@@ -104,6 +113,6 @@ it("nodes make a cluster of themselves, though the one that was asked dies, and 
 
   const deleted = await first.request("/api/v1/clusters/home", { method: "DELETE" });
   expect(await ended(first, (deleted.body as ClusterChange).operation.id)).toMatchObject({ state: "done" });
-  expect((await second.request("/api/v1/clusters")).body).toEqual({ items: [] });
+  await seesNoCluster(second);
   expect(machineFiles(peers)).toEqual(files);
 }, 240_000);

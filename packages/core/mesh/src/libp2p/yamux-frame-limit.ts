@@ -1,5 +1,6 @@
 import type { StreamMuxerFactory } from "@libp2p/interface";
 import { yamux } from "@libp2p/yamux";
+import { batchWindowUpdates } from "./yamux-window-updates.ts";
 
 /** Version, type, flags, stream id, length: hashicorp/yamux spec.md, "Framing". */
 const HEADER_BYTES = 12;
@@ -48,6 +49,7 @@ export class YamuxFrameWatch {
 /**
  * Yamux that closes a connection whose peer announces a frame larger than a stream's window. @libp2p/yamux
  * collects a frame whole before it looks at the window, so that one header could make it collect gigabytes.
+ * It also batches its window updates.
  *
  * @param maxFrameBytes the largest window that a stream gets
  */
@@ -67,7 +69,9 @@ export function frameLimitedYamux(
           if (watch.follow(data.subarray())) return;
           connection.abort(new Error("the peer sent a frame that is too large"));
         });
-        return factory.createStreamMuxer(connection);
+        const muxer = factory.createStreamMuxer(connection);
+        batchWindowUpdates(muxer);
+        return muxer;
       },
     };
   };

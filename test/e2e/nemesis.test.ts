@@ -27,6 +27,7 @@ const SECONDS = Number(process.env.NEMESIS_SECONDS ?? 40);
 const SEED = Number(process.env.NEMESIS_SEED ?? 1);
 /** Start and end, on a busy machine. */
 const REST_MS = 300_000;
+const PROGRESS_EVERY_MS = 120_000;
 const HEALED_WITHIN_MS = 30_000;
 /** One for each machine at each machine; nobody fights for them. */
 const PINS = ["GPIO5", "GPIO6", "GPIO12", "GPIO13", "GPIO16"];
@@ -87,7 +88,12 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     // The first use of locks chooses the voters, so that the faults hit a working set.
     await becomes("locks are granted", () => locks.useAllLocks(machines[0] as Machine));
     const grantsBefore = locks.grants.length;
-    for (const each of [watch, documents, pins, locks]) each.begin();
+    for (const each of [watch, pins, locks]) each.begin();
+    documents.begin(SECONDS * 1_000);
+    const progress = setInterval(() => {
+      console.log([`${told.at(-1)}; ${watch.summary}`, ...watch.violations].join("\n"));
+    }, PROGRESS_EVERY_MS);
+    cleanup.add(() => clearInterval(progress));
     await nemesis.carryOut(plan);
     log("all is well again");
     const healedMs = performance.now();

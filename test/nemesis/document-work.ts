@@ -7,7 +7,9 @@ const PAUSE_MS = 500;
 /** After a request whose outcome nobody knows: it must have been done, or not, before the next one. */
 const SETTLE_MS = 1_000;
 const POLL_MS = 100;
-const COUNT_EVERY = 3;
+const LEAST_TURNS_PER_RECORD = 3;
+/** A long run creates records less often, so that the list of nodes stays at a size that a mesh can have. */
+const MOST_RECORDS_PER_MACHINE = 100;
 
 /** A record that was acknowledged, and must not be lost. */
 interface Acknowledged {
@@ -43,7 +45,12 @@ export class DocumentWork {
     return `${this.#acknowledged} writes acknowledged, ${this.#forgiven} of them lost with a torn log before they were elsewhere`;
   }
 
-  begin(): void {
+  /** @param durationMs how long the work is planned to last */
+  begin(durationMs: number): void {
+    const turnsPerRecord = Math.max(
+      LEAST_TURNS_PER_RECORD,
+      Math.ceil(durationMs / PAUSE_MS / MOST_RECORDS_PER_MACHINE),
+    );
     for (const [index, machine] of this.#machines.entries()) {
       let [turns, records] = [0, 0];
       let counter: string | undefined;
@@ -51,7 +58,7 @@ export class DocumentWork {
         await this.#loops.pause(randomInteger(this.#random, 2 * PAUSE_MS));
         turns++;
         if (counter === undefined) counter = await this.#create(machine, `${machine.name}-counter`, index, 0);
-        else if (turns % COUNT_EVERY > 0) await this.#count(machine, counter, turns);
+        else if (turns % turnsPerRecord > 0) await this.#count(machine, counter, turns);
         else await this.#create(machine, `${machine.name}-${++records}`, index, records);
       });
     }

@@ -31,24 +31,25 @@ export function contradictions(history: PinHistory): string[] {
 }
 
 function twoHolders({ grants }: PinHistory): string[] {
-  return pairs(grants)
-    .filter(([one, other]) => one.owner === other.owner && one.resource === other.resource)
+  return pairsAtOneOwner(grants)
+    .filter(([one, other]) => one.resource === other.resource)
     .filter(
       ([one, other]) => one.acknowledgedMs < other.standsUntilMs && other.acknowledgedMs < one.standsUntilMs,
     )
-    .map(([one, other]) => `two hold a pin: ${describe(one)} and ${describe(other)}`);
+    .map(([one, other]) => `two hold a pin: ${describe(one)} and ${describe(other)}`)
+    .toArray();
 }
 
 function tokensOutOfOrder({ grants }: PinHistory): string[] {
-  return pairs(grants)
-    .filter(([one, other]) => one.owner === other.owner)
+  return pairsAtOneOwner(grants)
     .flatMap(([one, other]) => {
       const order = compareTokens(one.token, other.token);
       if (order === 0) return [`a token was given out twice: ${describe(one)} and ${describe(other)}`];
       const [lower, higher] = order < 0 ? [one, other] : [other, one];
       if (higher.acknowledgedMs >= lower.sentMs) return [];
       return [`a later grant has a lower token: ${describe(higher)}, then ${describe(lower)}`];
-    });
+    })
+    .toArray();
 }
 
 function staleWrites({ grants, writes }: PinHistory): string[] {
@@ -57,8 +58,8 @@ function staleWrites({ grants, writes }: PinHistory): string[] {
       (other) =>
         other.owner === grant.owner &&
         other.resource === grant.resource &&
-        compareTokens(other.token, grant.token) > 0 &&
-        other.acknowledgedMs < sentMs,
+        other.acknowledgedMs < sentMs &&
+        compareTokens(other.token, grant.token) > 0,
     );
     const at = `a write sent at ${sentMs.toFixed(0)} was accepted under ${describe(grant)}`;
     if (newer !== undefined) return [`${at}, after ${describe(newer)}`];
@@ -80,6 +81,11 @@ function describe(grant: Grant): string {
   return `${resource} of ${owner}, ${id} with token ${token} (asked, granted, stands until, over from: ${times})`;
 }
 
-function pairs<T>(items: readonly T[]): [T, T][] {
-  return items.flatMap((one, index) => items.slice(index + 1).map((other): [T, T] => [one, other]));
+/** Lazy, because an hour's grants make millions of pairs. */
+function* pairsAtOneOwner(grants: readonly Grant[]): Generator<[Grant, Grant]> {
+  for (const atOwner of Map.groupBy(grants, ({ owner }) => owner).values()) {
+    for (const [index, one] of atOwner.entries()) {
+      for (const other of atOwner.slice(index + 1)) yield [one, other];
+    }
+  }
 }

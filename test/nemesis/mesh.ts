@@ -10,7 +10,8 @@ import { allConnected, allSee, type Cleanup, type PeerProcess } from "../support
 import { LoopDisk } from "./loop-disk.ts";
 import { Machine, type MachineParts } from "./machine.ts";
 
-const DISK_MEGABYTES = 64;
+/** Room for the audit log and the event log of a long run. The image is a sparse file. */
+const DISK_MEGABYTES = 256;
 const ALIVE_WITHIN_MS = 90_000;
 
 /** Machines that are one mesh, found by multicast, each with a network, a disk and a clock of its own. */

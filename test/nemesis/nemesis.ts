@@ -2,6 +2,9 @@ import { inspect } from "node:util";
 import type { Machine } from "./machine.ts";
 import { describeFault, type Fault } from "./plan.ts";
 
+/** On a busy machine, slow restarts would otherwise build a backlog of faults that outlasts a long run. */
+const MOST_LATE_MS = 60_000;
+
 export interface NemesisComponents {
   readonly machines: readonly Machine[];
   readonly log: (text: string) => void;
@@ -31,7 +34,11 @@ export class Nemesis {
       const before = last.get(fault.machine) ?? Promise.resolve();
       last.set(
         fault.machine,
-        before.then(() => this.#suffer(fault)),
+        before.then(() =>
+          performance.now() - startMs - fault.atMs > MOST_LATE_MS
+            ? this.#components.log(`skipped a late ${fault.kind}`)
+            : this.#suffer(fault),
+        ),
       );
     }
     await Promise.all(last.values());

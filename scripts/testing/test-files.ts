@@ -11,6 +11,7 @@ export const projectPatterns = {
     "peer/src/**/*.test.ts",
     "ui/src/**/*.test.ts",
     "scripts/**/*.test.ts",
+    "test/bench/**/*.test.ts",
     "test/nemesis/**/*.test.ts",
   ],
   simulation: ["test/simulation/**/*.test.ts"],

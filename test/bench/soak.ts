@@ -1,0 +1,81 @@
+// Whether memory, file descriptors and disk use level off in a mesh of five under steady use: `npm run bench -- soak`.
+//
+// `--minutes` sets the length, and `--speed` multiplies the rate of use. `--output DIRECTORY` keeps the peers' logs and the samples.
+import { appendFileSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { seededRandom } from "@pi-controller/runtime";
+import { withCleanup } from "../support/peer-process.ts";
+import { activities, furnish } from "./soak/activities.ts";
+import { type Member, startSoakMesh } from "./soak/mesh.ts";
+import { figuresOf, progressOf, tableOf } from "./soak/report.ts";
+import { type Sample, sampleOf } from "./soak/samples.ts";
+import { Workload } from "./soak/workload.ts";
+
+const MINUTE_MS = 60_000;
+/** Of each peer, evenly spread over the run. */
+const SAMPLES = 240;
+const SAMPLES_A_LINE = 10;
+
+const { values: flags } = parseArgs({
+  options: {
+    minutes: { type: "string", default: "120" },
+    speed: { type: "string", default: "1" },
+    output: { type: "string" },
+  },
+});
+const [minutes, speed] = [Number(flags.minutes), Number(flags.speed)];
+if (!(minutes > 0)) throw new Error("--minutes must be a number above 0");
+if (!(speed > 0)) throw new Error("--speed must be a number above 0");
+
+await withCleanup(async (cleanup) => {
+  const output = flags.output ?? cleanup.temporaryDirectory();
+  mkdirSync(output, { recursive: true });
+  const mesh = await startSoakMesh(cleanup, output);
+  await furnish(mesh);
+
+  const startMs = performance.now();
+  const minute = () => (performance.now() - startMs) / MINUTE_MS;
+  const print = (text: string) => console.log(`${minute().toFixed(1)} min: ${text}`);
+  let falseDeaths = 0;
+  for (const member of mesh.members) {
+    const stream = watchDeaths(member, mesh.members, (dead) => {
+      falseDeaths++;
+      print(`${member.name} reports ${dead.name} dead`);
+    });
+    cleanup.add(() => stream.close());
+  }
+  const onFailure = (activity: string, error: unknown) => print(`${activity} failed: ${String(error)}`);
+  const workload = new Workload({ mesh, random: seededRandom(1), speed, onFailure });
+  cleanup.add(() => workload.end());
+  for (const activity of activities) workload.begin(activity);
+
+  const samples: Sample[] = [];
+  for (let count = 1; count <= SAMPLES; count++) {
+    await sleep(Math.max(0, (count / SAMPLES) * minutes - minute()) * MINUTE_MS);
+    const latest = mesh.members.map((member) => sampleOf(member, minute()));
+    samples.push(...latest);
+    for (const sample of latest) appendFileSync(join(output, "samples.jsonl"), `${JSON.stringify(sample)}\n`);
+    if (count % SAMPLES_A_LINE > 0) continue;
+    print(`${progressOf(latest)}; ${workload.failures} of ${workload.turns} turns failed`);
+  }
+  await workload.end();
+
+  console.log(tableOf(samples));
+  const { failures: failed, turns } = workload;
+  const figures = { minutes, ...figuresOf(samples), turns, failed, false_deaths: falseDeaths };
+  const pairs = Object.entries(figures).map((figure) => figure.join("="));
+  console.log(`soak ${pairs.join(" ")}`);
+});
+
+/** All members run throughout, so every death of one is false. */
+function watchDeaths(observer: Member, members: readonly Member[], onDeath: (dead: Member) => void) {
+  return observer.client.events.stream({
+    filter: { type: "cluster.node.failed" },
+    onEvent({ node }) {
+      const dead = members.find(({ id }) => id === node);
+      if (dead !== undefined) onDeath(dead);
+    },
+  });
+}

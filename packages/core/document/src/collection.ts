@@ -2,7 +2,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import { fieldProblems, issueMessage, MeshError, parseInput, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
 import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./content/limits.ts";
-import type { SharedDocument } from "./content/shared-document.ts";
+import { type SharedDocument, textOf } from "./content/shared-document.ts";
 
 /** A collection's name and record schema. Define it once, as a shared constant. */
 export interface CollectionDefinition<T extends object> {
@@ -99,8 +99,7 @@ export class RecordReader {
     document: SharedDocument | undefined,
   ): T | undefined {
     const cell = document?.cell(definition.name, id);
-    const text = document?.record(definition.name, id);
-    if (cell === undefined || text === undefined) return undefined;
+    if (cell === undefined) return undefined;
     let parsed = this.#parsed.get(definition);
     if (parsed === undefined) {
       parsed = new WeakMap();
@@ -108,7 +107,7 @@ export class RecordReader {
     }
     let value = parsed.get(cell);
     if (value === undefined) {
-      value = this.parse(definition, id, text) ?? null;
+      value = this.parse(definition, id, textOf(cell)) ?? null;
       parsed.set(cell, value);
     }
     return value === null ? undefined : (value as T);

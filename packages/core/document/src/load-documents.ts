@@ -98,8 +98,7 @@ export async function takeNodes(
   const superfluous: string[] = [];
   for (const { node, held } of ascending) {
     const other = set.nodes.get(node);
-    const announced = set.announced(node)?.guid;
-    if (other !== undefined && other.guid === announced) {
+    if (other !== undefined && other.guid === set.announced(node)?.guid) {
       superfluous.push(held.replica.log);
       continue;
     }
@@ -125,13 +124,13 @@ async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
     if (log === STORAGE_LOG) {
       epoch = readEpoch(entries);
     } else if (log === MESH_LOG) {
-      load(mesh, entries);
+      loadChecked(mesh, () => mesh.load(entries));
     } else {
       const name = parseNodeLog(log);
       if (name === undefined)
         throw new MeshError("DATA_LOSS", `The store has a log that no peer wrote: ${log}`);
       const held = nodeReplica(name.id, name.guid);
-      load(held.replica, entries);
+      loadChecked(held.replica, () => held.replica.loadResting(entries));
       nodes.push({ node: name.id, held });
     }
   }
@@ -150,9 +149,9 @@ function readEpoch(entries: readonly Uint8Array[]): StoreEpoch {
   }
 }
 
-function load(replica: Replica, entries: readonly Uint8Array[]): void {
+function loadChecked(replica: Replica, load: () => void): void {
   try {
-    replica.load(entries);
+    load();
   } catch (error) {
     throw new MeshError("DATA_LOSS", `The document ${replica.log} cannot be read`, { cause: error });
   }

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { defineCollection } from "./collection.ts";
@@ -70,7 +70,7 @@ export function nodeClient(node: NodeId, guid: string): number {
  * @param author identifies the author and its write history, such as node id and storage epoch
  */
 export function clientIdOf(...author: readonly string[]): number {
-  const hash = createHash("sha256").update(author.join("\0")).digest();
+  const digest = hash("sha256", author.join("\0"), "buffer");
   // 0 is reserved for our own Y.Docs, which never write.
-  return Number(hash.readBigUInt64BE() >> 11n) || 1;
+  return Number(digest.readBigUInt64BE() >> 11n) || 1;
 }

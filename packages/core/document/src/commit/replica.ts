@@ -32,9 +32,13 @@ export class Replica {
   /** Applies the entries read from the log. */
   load(entries: readonly Uint8Array[]): void {
     this.document.apply(...entries);
-    const [first, ...rest] = entries;
-    this.noteSnapshot(first?.length ?? 0);
-    for (const entry of rest) this.#noteAppend(entry.length);
+    this.#noteLog(entries);
+  }
+
+  /** Like `load`, but faster for a document that will probably only be read. */
+  loadResting(entries: readonly Uint8Array[]): void {
+    this.document.loadResting(entries);
+    this.#noteLog(entries);
   }
 
   /** Applies updates that have been appended to the log. */
@@ -47,6 +51,11 @@ export class Replica {
     this.#snapshotBytes = bytes;
     this.#appendedBytes = 0;
     this.#appended = 0;
+  }
+
+  #noteLog([first, ...rest]: readonly Uint8Array[]): void {
+    this.noteSnapshot(first?.length ?? 0);
+    for (const entry of rest) this.#noteAppend(entry.length);
   }
 
   #noteAppend(bytes: number): void {

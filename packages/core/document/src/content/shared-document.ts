@@ -1,5 +1,6 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import * as Y from "yjs";
+import { type Cell, type Cells, indexLog } from "./index-log.ts";
 
 /** A struct's position in the history: its author, and how many structs that author wrote before it. */
 export interface StructId {
@@ -14,16 +15,13 @@ export type Touched = ReadonlyMap<string, ReadonlySet<string>>;
 const DIGEST_BYTES = 8;
 /** A document hibernates after this many calls of `restWhenIdle` without being used. */
 const IDLE_CALLS = 16;
+/** A log stays in memory as it was stored unless it exceeds twice the size of its records by more than this. */
+const SPARE_LOG_BYTES = 8 * 1024;
 
-/** A record's content, whose identity is stable until the record changes. */
-interface Cell {
-  getContent(): readonly unknown[];
-}
-
-/** A hibernating document: its records, and the update from which the Y.Doc is rebuilt on demand. */
+/** A hibernating document: its records, and the updates from which the Y.Doc is rebuilt on demand. */
 interface Resting {
-  readonly update: Uint8Array;
-  readonly cells: ReadonlyMap<string, ReadonlyMap<string, Cell>>;
+  readonly updates: readonly Uint8Array[];
+  readonly cells: Cells;
 }
 
 /**
@@ -49,10 +47,25 @@ export class SharedDocument {
     const doc = this.#opened();
     this.#touched = new Map();
     this.#digest = undefined;
-    doc.transact(() => {
-      for (const update of updates) Y.applyUpdate(doc, update);
-    });
+    applyAll(doc, updates);
     return this.#touched;
+  }
+
+  /**
+   * Fills an empty document from this peer's own store, and leaves it hibernating unless it is incomplete.
+   *
+   * @param updates may be kept, so they must not change afterwards
+   */
+  loadResting(updates: readonly Uint8Array[]): void {
+    const index = indexLog(updates);
+    const logBytes = updates.reduce((sum, { length }) => sum + length, 0);
+    if (index === undefined || logBytes > 2 * index.recordBytes + SPARE_LOG_BYTES) {
+      this.apply(...updates);
+      this.rest();
+      return;
+    }
+    this.#resting = { updates, cells: index.cells };
+    this.#digest = digestOf(index.snapshot);
   }
 
   /** Call periodically. Hibernates the document if it has been idle for a while. */
@@ -64,7 +77,7 @@ export class SharedDocument {
   rest(): void {
     if (this.#doc === undefined || !this.isComplete()) return;
     this.digest();
-    this.#resting = { update: this.encode(), cells: this.#cells() };
+    this.#resting = { updates: [this.encode()], cells: this.#cells() };
     this.#doc = undefined;
     this.#names.clear();
   }
@@ -78,7 +91,7 @@ export class SharedDocument {
   /** A record's raw, unvalidated JSON; undefined if it does not exist. */
   record(collection: string, id: string): string | undefined {
     const cell = this.cell(collection, id);
-    return cell === undefined ? undefined : String(cell.getContent()[0]);
+    return cell === undefined ? undefined : textOf(cell);
   }
 
   /** An object whose identity is stable until the record changes, for use as a cache key. */
@@ -149,16 +162,20 @@ export class SharedDocument {
    * @throws Error when the state vector cannot be decoded
    */
   encode(stateVector?: Uint8Array): Uint8Array {
-    if (stateVector === undefined && this.#resting !== undefined) return this.#resting.update;
-    return Y.encodeStateAsUpdate(this.#opened(), stateVector);
+    if (stateVector !== undefined || this.#resting === undefined) {
+      return Y.encodeStateAsUpdate(this.#opened(), stateVector);
+    }
+    const [update, ...later] = this.#resting.updates;
+    if (update !== undefined && later.length === 0) return update;
+    // Merge the log, but go back to sleep: a new peer asks for all documents at once.
+    this.#opened();
+    this.rest();
+    return this.encode();
   }
 
   /** A hash of the state vector and deletions. Equal on all peers with the same content and history. */
   digest(): string {
-    this.#digest ??= createHash("sha256")
-      .update(Y.encodeSnapshot(Y.snapshot(this.#opened())))
-      .digest("hex")
-      .slice(0, 2 * DIGEST_BYTES);
+    this.#digest ??= digestOf(Y.snapshot(this.#opened()));
     return this.#digest;
   }
 
@@ -168,7 +185,7 @@ export class SharedDocument {
     const doc = new Y.Doc({ gc: true, guid: "" });
     // Yjs warns and picks a new client id if an update appears to come from its own.
     doc.clientID = 0;
-    if (this.#resting !== undefined) Y.applyUpdate(doc, this.#resting.update);
+    if (this.#resting !== undefined) applyAll(doc, this.#resting.updates);
     // Register every collection by name, whether or not it is accessed.
     for (const name of this.#resting?.cells.keys() ?? []) doc.getMap(name);
     this.#resting = undefined;
@@ -186,7 +203,7 @@ export class SharedDocument {
     }
   }
 
-  #cells(): Resting["cells"] {
+  #cells(): Cells {
     const cellsOf = (collection: string) =>
       new Map(this.ids(collection).flatMap((id) => pairOf(id, this.cell(collection, id))));
     return new Map(this.collections().map((collection) => [collection, cellsOf(collection)]));
@@ -205,6 +222,21 @@ export class SharedDocument {
     }
     return name;
   }
+}
+
+/** A record's raw, unvalidated JSON. */
+export function textOf(cell: Cell): string {
+  return String(cell.getContent()[0]);
+}
+
+function applyAll(doc: Y.Doc, updates: readonly Uint8Array[]): void {
+  doc.transact(() => {
+    for (const update of updates) Y.applyUpdate(doc, update);
+  });
+}
+
+function digestOf(snapshot: Y.Snapshot): string {
+  return hash("sha256", Y.encodeSnapshot(snapshot), "hex").slice(0, 2 * DIGEST_BYTES);
 }
 
 function pairOf(id: string, cell: Cell | undefined): [string, Cell][] {

@@ -30,6 +30,9 @@ interface Extent {
   readonly digest: number;
 }
 
+/** How much is read in one trip to the thread pool. LevelDB's default of 16 KiB holds only two node documents. */
+const READ_BYTES = 512 * 1024;
+
 const NOTHING: Extent = { first: 0, next: 0, digest: 0 };
 
 /** A raw LevelDB entry with its parsed key. */
@@ -98,7 +101,8 @@ class LevelStore implements Store {
     let digest: Buffer | undefined;
     try {
       let reading: Reading | undefined;
-      for await (const [key, value] of this.#openedDatabase().iterator({ fillCache: false })) {
+      const iterator = this.#openedDatabase().iterator({ fillCache: false, highWaterMarkBytes: READ_BYTES });
+      for await (const [key, value] of iterator) {
         if (key === DIGEST_KEY) {
           digest = value;
           continue;

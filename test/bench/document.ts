@@ -2,7 +2,7 @@
 // restarting in between; one more peer hears of it all, as every peer of a mesh does. Flags: --nodes,
 // --pins, --transactions (in all), --restarts (in all).
 import { execFileSync } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -105,12 +105,10 @@ interface Load {
   readonly documents: number;
 }
 
-function load(directory: string, ids: readonly string[]): Load {
-  const program = join(import.meta.dirname, "document", "load.ts");
-  const output = execFileSync(process.execPath, ["--expose-gc", program, directory, ...ids], {
-    encoding: "utf8",
-  });
-  return JSON.parse(output) as Load;
+/** Runs a program of this benchmark in a fresh process, and returns the JSON that it prints. */
+function run(program: string, args: readonly string[]): unknown {
+  const path = join(import.meta.dirname, "document", program);
+  return JSON.parse(execFileSync(process.execPath, ["--expose-gc", path, ...args], { encoding: "utf8" }));
 }
 
 try {
@@ -121,20 +119,28 @@ try {
   await collector.stop();
 
   const sizes = await sizesIn(directory);
-  const loads = Array.from({ length: LOADS }, () => load(directory, ids));
-  const [first] = loads as [Load];
-  if (first.count !== nodes * pins || first.documents !== nodes + 1) {
+  const updateFile = join(base, "fresh-update");
+  await writeFile(updateFile, sizes.freshUpdate);
+  const loads = Array.from({ length: LOADS }, () => ({
+    ...(run("load.ts", [directory, ...ids]) as Load),
+    yjsMs: run("apply-fresh.ts", [updateFile]) as number,
+  }));
+  const medianOf = (key: keyof (typeof loads)[number]) => median(loads.map((load) => load[key]));
+  const [first] = loads;
+  if (first?.count !== nodes * pins || first.documents !== nodes + 1) {
     throw new Error(`not everything is there: ${JSON.stringify(first)}`);
   }
   console.log(
     `${transactions} transactions done; encoded ${sizes.encodedBytes} bytes, fresh ${sizes.freshBytes}; of these the mesh document ` +
       `${sizes.meshBytes}, fresh ${sizes.meshFreshBytes}; a restart with one document ` +
-      `${(restartMs / nodes / sessions).toFixed(1)} ms; parsing all records ${median(loads.map(({ parseMs }) => parseMs)).toFixed(0)} ms`,
+      `${(restartMs / nodes / sessions).toFixed(1)} ms; parsing all records ${medianOf("parseMs").toFixed(0)} ms; ` +
+      `Yjs applies one fresh update in ${medianOf("yjsMs").toFixed(0)} ms`,
   );
   console.log(
     `document size_ratio=${(sizes.encodedBytes / sizes.freshBytes).toFixed(3)} ` +
       `tx_us=${((transactionMs * 1000) / transactions).toFixed(1)} ` +
-      `load_ms=${median(loads.map(({ loadMs }) => loadMs)).toFixed(0)} heap_mb=${median(loads.map(({ heapMb }) => heapMb)).toFixed(1)}`,
+      `load_ms=${medianOf("loadMs").toFixed(0)} heap_mb=${medianOf("heapMb").toFixed(1)} ` +
+      `load_ratio=${(medianOf("loadMs") / medianOf("yjsMs")).toFixed(2)}`,
   );
 } finally {
   clearInterval(keepAlive);

@@ -46,6 +46,8 @@ export interface MeshStateComponents
   readonly gater: ConnectionGater;
   readonly addressBook: AddressBook;
   readonly discovery?: Discovery | undefined;
+  /** See `Membership`. */
+  readonly sampleOverload?: (() => boolean) | undefined;
   readonly trust: Trust;
   readonly secrets: MeshSecrets;
   readonly documentStore: Store;
@@ -144,7 +146,15 @@ function createReplication(
 ): Replication {
   const { component, eventLog, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
   const membership = new Membership(
-    { ...component("membership"), network, gossip, gater, signer, isNeeded },
+    {
+      ...component("membership"),
+      network,
+      gossip,
+      gater,
+      signer,
+      isNeeded,
+      sampleOverload: components.sampleOverload,
+    },
     { bootEpoch },
   );
   const documents = new Documents(

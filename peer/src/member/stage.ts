@@ -1,4 +1,5 @@
 import { Gateway } from "@pi-controller/access";
+import { overloadSampler } from "@pi-controller/hardware";
 import type { Api } from "@pi-controller/http";
 import type { IdentityCheck } from "@pi-controller/identity";
 import { type Service, startAll, stopAll } from "@pi-controller/runtime";
@@ -200,6 +201,7 @@ export class MemberStage implements Stage {
         gater,
         addressBook,
         discovery,
+        sampleOverload: overloadSampler(component("membership").clock),
         trust,
         secrets,
         board: this.#hardware.board,

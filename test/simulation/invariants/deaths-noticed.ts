@@ -5,6 +5,8 @@ import type { Invariant } from "./invariant.ts";
 
 /** Where nothing else goes wrong a death is known to all 2.7 s after it, and it was up to a second ago when it is seen. */
 const NOTICED_WITHIN_MS = 3_000;
+/** A process that lagged shortly before its end is granted a longer silence, and so is any by a lagging witness. */
+const NOTICED_IF_BUSY_WITHIN_MS = 16_000;
 /** Fewer may have nobody to confirm what they see. */
 const MIN_WITNESSES = 4;
 
@@ -47,6 +49,8 @@ export class DeathsAreNoticed implements Invariant {
     const isUndisturbed = witnesses.length === death.witnesses.size && witnesses.length >= MIN_WITNESSES;
     if (!isUndisturbed || machine.state !== "off") return false;
     if (nowMs - atMs < NOTICED_WITHIN_MS) return true;
+    const isBusy = witnesses.some(([, { core }]) => core.membership.isPatientWith(machine.id));
+    if (isBusy && nowMs - atMs < NOTICED_IF_BUSY_WITHIN_MS) return true;
     for (const [witness, { core }] of witnesses) {
       const believed = core.membership.member(machine.id);
       if (believed?.bootEpoch !== bootEpoch) continue;

@@ -9,6 +9,7 @@ export { headerOf } from "./header/header-of.ts";
 export { parsePin } from "./header/parse-pin.ts";
 export { interfaceSwitch } from "./interface-switch.ts";
 export { linuxMachine } from "./linux/linux-machine.ts";
+export { overloadSampler } from "./linux/overload.ts";
 export { socketUser } from "./linux/socket-user.ts";
 export type { DiskCounters, Machine } from "./machine.ts";
 export { openPinHardware } from "./open-pin-hardware.ts";

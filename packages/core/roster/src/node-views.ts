@@ -54,7 +54,8 @@ export function nodeViews(components: NodeViewsComponents): NodeViews {
     const member = membership.member(record.id);
     const clockBehindByMs = components.clockBehindByMs(record.id);
     const machines = components.machinesOf?.(record.id) ?? [];
-    const lastHeardMs = record.id === network.self ? clock.now() : (member?.lastHeardMs ?? null);
+    const sample = metricsOf(record.id);
+    const lastHeardMs = record.id === network.self ? clock.now() : lastHeardMsOf(member, sample.ageMs);
     return {
       ...record,
       ...(called?.text === undefined ? {} : { displayName: called.text }),
@@ -67,10 +68,16 @@ export function nodeViews(components: NodeViewsComponents): NodeViews {
       version: announcement?.version ?? null,
       ...(announcement?.keysInTpm === true ? { keysInTpm: true } : {}),
       board: board?.board ?? null,
-      metrics: metricsOf(record.id),
+      metrics: sample,
       ...(clockBehindByMs === 0 ? {} : { clockBehindByMs }),
       ...(machines.length === 0 ? {} : { machines: [...machines] }),
     };
+  }
+
+  /** Metrics are a sign of life too, and arrive more often than most members are probed. */
+  function lastHeardMsOf(member: MemberView | undefined, metricsAgeMs: number | null): number | null {
+    const probedMs = member?.lastHeardMs ?? null;
+    return metricsAgeMs === null ? probedMs : Math.max(probedMs ?? 0, clock.now() - metricsAgeMs);
   }
 
   function metricsOf(id: NodeId): RemoteValue<MetricsSample> {

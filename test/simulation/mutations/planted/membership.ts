@@ -54,7 +54,7 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     name: "membership-dead-are-not-asked",
-    file: `${folder}/prober.ts`,
+    file: `${folder}/probe-schedule.ts`,
     find: 'return table.connected.has(id) ? table.get(id)?.state === "dead" : table.isPresent(id);',
     replace: "return !table.connected.has(id) && table.isPresent(id);",
     why: "A cut shorter than the life of a connection leaves both sides dead to each other, and still connected.",

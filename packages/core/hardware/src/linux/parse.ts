@@ -5,6 +5,7 @@ type NetworkCounters = MetricsSample["network"][number];
 /** Total time across all CPUs since boot, in clock ticks. */
 export interface CpuTimes {
   readonly busy: number;
+  readonly ioWait: number;
   readonly total: number;
 }
 
@@ -22,7 +23,7 @@ export function parseCpuTimes(procStat: string): CpuTimes {
     throw new Error("/proc/stat has no line that starts with cpu");
   }
   const busy = user + nice + system + irq + softirq + steal;
-  return { busy, total: busy + idle + iowait };
+  return { busy, ioWait: iowait, total: busy + idle + iowait };
 }
 
 /** Share of time that the CPUs were busy between two readings, 0 to 1; null when no time passed. */

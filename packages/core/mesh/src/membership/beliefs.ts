@@ -1,6 +1,7 @@
 import type { Random } from "@pi-controller/runtime";
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 import { Dissemination } from "./dissemination.ts";
+import { Load } from "./load.ts";
 import {
   claim,
   compareVersions,
@@ -14,9 +15,9 @@ import {
 } from "./member.ts";
 import { isPresent, MemberTable } from "./member-table.ts";
 import { isVouchedFor, Self, type SelfReport, type SelfReportSigner } from "./self.ts";
-import { confirmationsWanted, Suspicion } from "./suspicion.ts";
+import { confirmationsWanted, reasonToDie, Suspicion } from "./suspicion.ts";
 import type { SwimEffect } from "./swim-types.ts";
-import { minimumSilenceMs, TIMING } from "./timing.ts";
+import { busySilenceMs, minimumSilenceMs, TIMING } from "./timing.ts";
 
 /** Maximum number of updates piggybacked on one message. */
 const UPDATES_PER_MESSAGE = 16;
@@ -24,6 +25,8 @@ const UPDATES_PER_MESSAGE = 16;
 const MAXIMUM_HEARSAY_MS = 1_000;
 /** After this process stalls, verdicts wait this long so that queued messages are read first. */
 const GRACE_AFTER_STALL_MS = 500;
+/** How long a connected suspect has to refute an accusation before another peer's verdict counts. */
+const TIME_TO_REFUTE_MS = 500;
 /** Roughly how many neighbours act on an event that all of them see at once, regardless of their number. */
 const SPOKESMEN = 8;
 
@@ -64,6 +67,7 @@ export interface BeliefsComponents {
  */
 export class Beliefs {
   readonly table = new MemberTable();
+  readonly load = new Load();
   readonly self: Self;
   readonly #components: BeliefsComponents;
   readonly #id: NodeId;
@@ -76,6 +80,16 @@ export class Beliefs {
     this.#components = components;
     this.#id = options.self;
     this.self = new Self(components.signer, options.self, options.bootEpoch);
+  }
+
+  /** Whether a member is suspect, or updates are waiting to be spread. */
+  get isUnsettled(): boolean {
+    return this.#suspicions.size > 0 || !this.#news.isEmpty;
+  }
+
+  /** Whether the verdict on a suspect is being delayed because it or this peer is busy. */
+  isPatientWith(id: NodeId): boolean {
+    return this.#suspicions.get(id)?.isBusy ?? false;
   }
 
   /**
@@ -177,12 +191,24 @@ export class Beliefs {
     const member = this.table.admit(told.id, told, nowMs);
     if (member === undefined || !supersedes(told, member)) return;
     const update = told.state === "left" ? told : withKnownSignature(told, member);
-    const accusation = update.state === "suspect" || update.state === "dead";
-    if (accusation && member.state === "alive" && (kind === "view" || contradicted(update, member, nowMs))) {
+    if (this.#isDoubtful(update, member, kind, nowMs)) {
       this.#components.inquiry.challenge(update.id, update, nowMs);
       return;
     }
     this.#adopt(update, member, kind, nowMs);
+  }
+
+  /** Whether an update is an accusation that the member should get the chance to refute first. */
+  #isDoubtful(update: MemberUpdate, member: Member, kind: "news" | "view", nowMs: number): boolean {
+    if (update.state !== "suspect" && update.state !== "dead") return false;
+    if (member.state === "alive" && (kind === "view" || contradicted(update, member, nowMs))) return true;
+    // A peer that was cut off delivers its verdicts on everybody when it returns. This peer rarely hears from
+    // most members, so it asks them.
+    const isVerdictOnSilence = update.state === "dead" && (update.silentForMs ?? 0) > 0;
+    if (!isVerdictOnSilence || !member.connected) return false;
+    const suspicion = this.#suspicions.get(member.id);
+    if (suspicion === undefined) return member.state === "alive";
+    return !suspicion.witnessed && nowMs - member.sinceMs < TIME_TO_REFUTE_MS;
   }
 
   /** Handles an unanswered probe, or a lost connection that could not be re-established. */
@@ -195,8 +221,10 @@ export class Beliefs {
     suspicion.witnessed = true;
     suspicion.addWitness(this.#id);
     this.#plan(suspicion);
-    if (suspicion.confirmations <= confirmationsWanted(this.table.present)) {
-      this.#accuse(member, "suspect", nowMs - suspicion.silentSinceMs);
+    // Few peers hear from a member regularly, so one that knows it to be busy always says so.
+    const isBusy = this.load.hasClaimed(id, nowMs);
+    if (isBusy || suspicion.confirmations <= confirmationsWanted(this.table.present)) {
+      this.#accuse(member, "suspect", nowMs - suspicion.silentSinceMs, isBusy);
     }
     if (suspicion.confirmations > 0) return;
     this.#components.inquiry.check(id, nowMs);
@@ -227,6 +255,7 @@ export class Beliefs {
 
   #judge(nowMs: number): void {
     for (const [id, suspicion] of this.#suspicions) {
+      if (this.load.isSelfBusy(nowMs)) this.#bePatient(suspicion);
       const due = suspicion.due(nowMs, TIMING.lastChanceMs);
       const member = this.table.get(id);
       if (due === undefined || member === undefined) continue;
@@ -235,8 +264,7 @@ export class Beliefs {
         continue;
       }
       const silentForMs = Math.round(nowMs - suspicion.silentSinceMs);
-      const reason = `no response for ${silentForMs} ms, confirmed by ${suspicion.confirmations} other nodes`;
-      this.#change(member, "dead", member, reason, nowMs);
+      this.#change(member, "dead", member, reasonToDie(suspicion, silentForMs), nowMs);
       this.#accuse(member, "dead", silentForMs);
     }
   }
@@ -267,6 +295,7 @@ export class Beliefs {
   drop(id: NodeId): void {
     this.#suspicions.delete(id);
     this.#news.remove(id);
+    this.load.drop(id);
   }
 
   leave(): void {
@@ -309,40 +338,56 @@ export class Beliefs {
       case "dead":
         this.#change(member, "dead", update, teller, nowMs);
         return;
-      case "suspect": {
-        const silentForMs = Math.min(update.silentForMs ?? 0, MAXIMUM_HEARSAY_MS);
-        const silentSinceMs = Math.max(nowMs - silentForMs, member.lastHeardMs ?? -Infinity);
-        this.#change(member, "suspect", update, teller, nowMs);
-        const suspicion = this.#begin(member.id, silentSinceMs);
-        if (update.by !== undefined) suspicion.addWitness(update.by);
-        this.#plan(suspicion);
-        if (member.connected && this.#isSpokesman()) this.#components.inquiry.check(member.id, nowMs);
-      }
+      case "suspect":
+        this.#adoptSuspicion(update, member, teller, nowMs);
+    }
+  }
+
+  #adoptSuspicion(update: MemberUpdate, member: Member, reason: string, nowMs: number): void {
+    const silentForMs = Math.min(update.silentForMs ?? 0, MAXIMUM_HEARSAY_MS);
+    const silentSinceMs = Math.max(nowMs - silentForMs, member.lastHeardMs ?? -Infinity);
+    this.#change(member, "suspect", update, reason, nowMs);
+    const suspicion = this.#begin(member.id, silentSinceMs, nowMs);
+    const mustSayBusy = suspicion.isBusy && update.busy !== true;
+    suspicion.isBusy ||= update.busy === true;
+    if (update.by !== undefined) suspicion.addWitness(update.by);
+    this.#plan(suspicion);
+    if (member.connected && (mustSayBusy || this.#isSpokesman())) {
+      this.#components.inquiry.check(member.id, nowMs);
     }
   }
 
   #confirm(update: MemberUpdate, member: Member): void {
     const suspicion = this.#suspicions.get(update.id);
-    if (suspicion === undefined || update.by === undefined || !suspicion.addWitness(update.by)) return;
+    if (suspicion === undefined) return;
+    if (update.busy === true) this.#bePatient(suspicion);
+    if (update.by === undefined || !suspicion.addWitness(update.by)) return;
     this.#news.add(withKnownSignature(update, member));
     this.#plan(suspicion);
   }
 
   #suspect(member: Member, silentSinceMs: number, reason: string, nowMs: number): Suspicion {
     this.#change(member, "suspect", member, reason, nowMs);
-    return this.#begin(member.id, silentSinceMs);
+    return this.#begin(member.id, silentSinceMs, nowMs);
   }
 
-  #begin(id: NodeId, silentSinceMs: number): Suspicion {
+  #begin(id: NodeId, silentSinceMs: number, nowMs: number): Suspicion {
     const suspicion = new Suspicion(silentSinceMs, 0.5 + 0.5 * this.#components.random.next());
+    suspicion.isBusy = this.load.hasClaimed(id, nowMs);
     this.#suspicions.set(id, suspicion);
     return suspicion;
+  }
+
+  #bePatient(suspicion: Suspicion): void {
+    suspicion.isBusy = true;
+    this.#plan(suspicion);
   }
 
   #plan(suspicion: Suspicion): void {
     const minimumMs = minimumSilenceMs(this.#components.inquiry.roundTripBoundMs());
     const maximumMs = minimumMs * TIMING.unconfirmedFactor;
-    suspicion.plan(confirmationsWanted(this.table.present), { minimumMs, maximumMs });
+    const { present } = this.table;
+    suspicion.plan(confirmationsWanted(present), { minimumMs, maximumMs }, busySilenceMs(present + 1));
     this.#await(suspicion);
   }
 
@@ -363,10 +408,15 @@ export class Beliefs {
     if (change !== undefined) this.#components.emit({ kind: "changed", change });
   }
 
-  #accuse(member: Member, state: "suspect" | "dead", silentForMs: number): void {
+  #accuse(member: Member, state: "suspect" | "dead", silentForMs: number, isBusy = false): void {
     const update = claim(member, state);
     if (update === undefined) return;
-    this.#broadcast({ ...update, by: this.#id, silentForMs: Math.round(silentForMs) });
+    this.#broadcast({
+      ...update,
+      by: this.#id,
+      silentForMs: Math.round(silentForMs),
+      ...(isBusy && { busy: true }),
+    });
   }
 
   #broadcast(update: MemberUpdate): void {

@@ -16,6 +16,10 @@ export class Dissemination {
   readonly #byCount: Map<NodeId, MemberUpdate>[] = [];
   readonly #countOf = new Map<NodeId, number>();
 
+  get isEmpty(): boolean {
+    return this.#countOf.size === 0;
+  }
+
   /** Replaces any older update about the same member. */
   add(update: MemberUpdate): void {
     this.remove(update.id);
@@ -39,7 +43,7 @@ export class Dissemination {
 
   /** Returns the next updates to send, and increments their transmit counts. */
   take(limit: number, members: number): MemberUpdate[] {
-    if (this.#countOf.size === 0) return [];
+    if (this.isEmpty) return [];
     const taken = this.#leastRepeated(limit);
     const repetitions = repetitionsIn(members);
     for (const { update, count } of taken) {

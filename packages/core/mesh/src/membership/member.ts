@@ -28,6 +28,8 @@ export interface MemberUpdate extends Version {
   readonly by?: NodeId | undefined;
   /** How long `by` had seen no sign of life when it sent the update, in ms. */
   readonly silentForMs?: number | undefined;
+  /** The suspect told `by` that it was busy, shortly before it fell silent. */
+  readonly busy?: boolean | undefined;
 }
 
 /** This peer's view of a member. Times are monotonic, in ms. */

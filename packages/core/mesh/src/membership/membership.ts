@@ -60,6 +60,8 @@ interface Components {
   readonly signer: SelfReportSigner;
   /** Whether this peer should be connected to another. Defaults to always. */
   readonly isNeeded?: (peer: NodeId) => boolean;
+  /** Called at each wake-up. Returns true about once a second while the machine is overloaded. */
+  readonly sampleOverload?: (() => boolean) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -85,7 +87,6 @@ export class Membership implements Service {
   #roster: ReadonlySet<NodeId> | undefined;
   readonly #subscriptions = new Subscriptions();
   readonly #timer: SingleTimer;
-  /** When the timer fires. It is reset only if the state machine needs to wake earlier. */
   #timerAtMs = Infinity;
   #running = false;
 
@@ -107,7 +108,7 @@ export class Membership implements Service {
     );
     this.#timer = new SingleTimer(clock, () => {
       this.#timerAtMs = Infinity;
-      this.#handle({ kind: "tick" });
+      this.#handle({ kind: "tick", isOverloaded: components.sampleOverload?.() });
     });
     this.#correspondence = new Correspondence(components);
     this.#limitedLogger = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
@@ -119,8 +120,8 @@ export class Membership implements Service {
     this.#running = true;
     this.#subscriptions.add(
       ...this.#correspondence.listen({
-        probed: (peer, { report, updates }) => {
-          this.#handle({ kind: "heard", peer, report, updates });
+        probed: (peer, message) => {
+          this.#handle({ kind: "heard", peer, ...message });
           return this.#message(peer);
         },
         compared: (peer, { report, digest }) => {
@@ -134,7 +135,7 @@ export class Membership implements Service {
           return { report: this.#swim.report, updates: this.#swim.view(buckets, told) };
         },
         helping: (target) => this.#message(target),
-        helped: (peer, { report, updates }) => this.#handle({ kind: "heard", peer, report, updates }),
+        helped: (peer, answer) => this.#handle({ kind: "heard", peer, ...answer }),
       }),
       network.observe((event) => this.#onNetworkEvent(event)),
       gossip.subscribe(TOPIC, (message) => this.#onGossip(message)),
@@ -192,6 +193,11 @@ export class Membership implements Service {
     return this.#swim.localHealth;
   }
 
+  /** Whether the verdict on a suspect is being delayed because it or this peer is busy. */
+  isPatientWith(id: NodeId): boolean {
+    return this.#swim.isPatientWith(id);
+  }
+
   /**
    * Announces that this peer is leaving. Resolves once its neighbours know, or after half a second at most.
    */
@@ -210,9 +216,8 @@ export class Membership implements Service {
   #handle(input: SwimInput): void {
     if (!this.#running) return;
     const effects = this.#swim.handle(input, this.#components.clock.monotonic());
-    // Most inputs schedule nothing earlier. The timer is then left alone, and may fire with nothing to do.
     const wakeAtMs = this.#swim.nextWakeAtMs;
-    if (wakeAtMs < this.#timerAtMs) {
+    if (wakeAtMs !== this.#timerAtMs && wakeAtMs < Infinity) {
       this.#timerAtMs = wakeAtMs;
       // Round up, because Node's timers truncate fractions of a ms and would have to fire again.
       this.#timer.set(Math.ceil(wakeAtMs - this.#components.clock.monotonic()));
@@ -258,8 +263,7 @@ export class Membership implements Service {
 
   async #probe(effect: SwimEffect & { kind: "probe" }): Promise<void> {
     const { probe, target: peer } = effect;
-    const message = { report: this.#swim.report, updates: effect.updates };
-    const answer = await this.#correspondence.probe(peer, message);
+    const answer = await this.#correspondence.probe(peer, this.#message(peer, effect.updates));
     if (answer === "unsendable") this.#handle({ kind: "unsendable", probe });
     else if (answer !== "silent") this.#handle({ kind: "heard", peer, probe, ...answer });
   }
@@ -290,9 +294,12 @@ export class Membership implements Service {
     if (typeof answer !== "string") this.#handle({ kind: "view", peer, ...answer });
   }
 
-  #message(recipient: NodeId): ProbeMessage {
-    const updates = this.#swim.updatesFor(recipient);
-    return { report: this.#swim.report, updates };
+  #message(
+    recipient: NodeId,
+    updates: ProbeMessage["updates"] = this.#swim.updatesFor(recipient),
+  ): ProbeMessage {
+    const message = { report: this.#swim.report, updates };
+    return this.#swim.isBusy(this.#components.clock.monotonic()) ? { ...message, busy: true } : message;
   }
 
   /** Keeps roster nodes that were never heard from, because some are registered manually and run no peer. */

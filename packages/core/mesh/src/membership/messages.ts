@@ -31,6 +31,7 @@ const updateSchema = z.object({
   ...version,
   by: nodeIdSchema.optional(),
   silentForMs: z.number().nonnegative().max(MAX_SILENCE_MS).optional(),
+  busy: z.boolean().optional(),
 });
 
 const reportSchema = z.object({ state: z.enum(["alive", "left"]), ...version });
@@ -39,6 +40,7 @@ const reportSchema = z.object({ state: z.enum(["alive", "left"]), ...version });
 const probeSchema = z.object({
   report: reportSchema,
   updates: z.array(updateSchema).max(MAX_UPDATES),
+  busy: z.boolean().optional(),
 });
 
 const digestSchema = z.string().regex(/^[0-9a-f]{16}$/, "must be 16 hexadecimal digits");
@@ -102,6 +104,8 @@ export function decode<Schema extends z.ZodType>(
 export interface ProbeMessage {
   readonly report: SelfReport;
   readonly updates: readonly MemberUpdate[];
+  /** The sender may stall for seconds, and asks for patience. */
+  readonly busy?: boolean | undefined;
 }
 
 /** Number of peers whose last message is cached; more than a peer has connections. */
@@ -110,11 +114,11 @@ const MAX_KEPT = 256;
 const MAX_KEPT_BYTES = 512;
 
 /**
- * Encodes and decodes probes and their responses. Each peer sends ten probes a second, mostly identical, so
- * the last message without updates is cached for this peer and for each other one.
+ * Encodes and decodes probes and their responses. Nearly all of them are identical, so the
+ * last message without updates is cached for this peer and for each other one.
  */
 export class ProbeCodec {
-  #own: { readonly report: SelfReport; readonly bytes: Uint8Array } | undefined;
+  #own: { readonly message: ProbeMessage; readonly bytes: Uint8Array } | undefined;
   readonly #last = new RecentMap<NodeId, { readonly bytes: Uint8Array; readonly message: ProbeMessage }>(
     MAX_KEPT,
   );
@@ -122,8 +126,8 @@ export class ProbeCodec {
   /** @returns shared bytes, which must not be modified */
   encode(message: ProbeMessage): Uint8Array {
     if (message.updates.length > 0) return encodeJson(message);
-    if (this.#own?.report !== message.report) {
-      this.#own = { report: message.report, bytes: encodeJson(message) };
+    if (this.#own?.message.report !== message.report || this.#own.message.busy !== message.busy) {
+      this.#own = { message, bytes: encodeJson(message) };
     }
     return this.#own.bytes;
   }

@@ -1,8 +1,8 @@
-import { jitter, type Random } from "@pi-controller/runtime";
+import type { Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type MemberUpdate, supersedes } from "./member.ts";
-import { isPresent, type MemberTable } from "./member-table.ts";
-import { ProbeOrder } from "./probe-order.ts";
+import type { MemberTable } from "./member-table.ts";
+import { ProbeSchedule } from "./probe-schedule.ts";
 import type { SwimEffect } from "./swim-types.ts";
 import { directTimeoutMs, LocalHealth, probeIntervalMs, RoundTrip, TIMING } from "./timing.ts";
 
@@ -10,16 +10,6 @@ import { directTimeoutMs, LocalHealth, probeIntervalMs, RoundTrip, TIMING } from
 const HELPERS = 3;
 /** The share of the timeout that helpers get, so that their nack arrives before the requester gives up. */
 const HELPER_SHARE = 0.7;
-/**
- * One in this many probes goes to an unconnected member. That costs a handshake and the initial exchanges,
- * and a silent member is noticed by its connected peers anyway. So such probes are normally rare: each member
- * receives one every 5 s on average. They become frequent while members are failing, because a member's
- * neighbours may have failed with it, and after a short partition both sides have open connections to members
- * that they believe dead. The alarm therefore lasts longer than a silent connection stays open.
- */
-const STRANGER_EVERY = 50;
-const STRANGER_EVERY_IN_ALARM = 8;
-const ALARM_MS = 30_000;
 /** Maximum number of accused members challenged per turn. The rest wait for the next one. */
 const CHALLENGES_PER_TURN = 10;
 /** Minimum interval between challenges to the same member. */
@@ -48,39 +38,37 @@ interface Components {
   /** The updates to piggyback on a message to this recipient. */
   readonly updatesFor: (recipient: NodeId) => MemberUpdate[];
   readonly onSilence: (target: NodeId, sinceMs: number, nowMs: number) => void;
+  /** Whether a member is suspect, or updates are waiting to be spread. */
+  readonly isUrgent: () => boolean;
 }
 
-/** Decides which member to probe when, how long to wait, and whether to trust the outcome. */
+/** Sends probes, and decides how long to wait and whether to trust the outcome. */
 export class Prober {
   readonly #components: Components;
   /** Outstanding probes by number. There are few at a time, since each ends within about a second. */
   readonly #probes = new Map<number, Probe>();
-  readonly #neighbours: ProbeOrder;
-  readonly #strangers: ProbeOrder;
+  readonly schedule: ProbeSchedule;
   readonly health = new LocalHealth();
   readonly #roundTrip = new RoundTrip();
   /** Members to challenge, with the accusation to send. */
   readonly #accused = new Map<NodeId, MemberUpdate | undefined>();
   readonly #challengedAtMs = new Map<NodeId, number>();
   #lastNumber = 0;
-  #turns = 0;
-  #alarmEndsMs = -Infinity;
-  #turnAtMs: number;
 
-  constructor(components: Components, nowMs: number) {
+  constructor(components: Components, self: NodeId, nowMs: number) {
     this.#components = components;
-    this.#neighbours = new ProbeOrder(components.random);
-    this.#strangers = new ProbeOrder(components.random);
-    // Peers that started together must not probe in lockstep.
-    this.#turnAtMs = nowMs + TIMING.probeIntervalMs * components.random.next();
+    const { random, table } = components;
+    const isUrgent = () => this.#accused.size > 0 || components.isUrgent();
+    const isOverdue = (id: NodeId) => this.#isOverdue(id);
+    this.schedule = new ProbeSchedule({ random, table, isUrgent, isOverdue }, self, nowMs);
   }
 
   get roundTripBoundMs(): number {
     return this.#roundTrip.boundMs;
   }
 
-  get nextDueAtMs(): number {
-    let next = this.#turnAtMs;
+  nextDueAtMs(nowMs: number): number {
+    let next = this.schedule.dueAtMs(nowMs);
     for (const { dueAtMs } of this.#probes.values()) next = Math.min(next, dueAtMs);
     return next;
   }
@@ -90,12 +78,9 @@ export class Prober {
     const due: Probe[] = [];
     for (const probe of this.#probes.values()) if (probe.dueAtMs <= nowMs) due.push(probe);
     for (const probe of due) this.#overdue(probe, nowMs);
-    if (nowMs < this.#turnAtMs) return;
-    const { smoothedMs } = this.#roundTrip;
-    const intervalMs = probeIntervalMs(smoothedMs, this.health.multiplier);
-    this.#turnAtMs = nowMs + jitter(this.#components.random, intervalMs, 0.1);
-    const target = this.#nextTarget(nowMs);
-    if (target !== undefined) this.send(target, "turn", nowMs);
+    if (nowMs < this.schedule.dueAtMs(nowMs)) return;
+    const intervalMs = probeIntervalMs(this.#roundTrip.smoothedMs, this.health.multiplier);
+    for (const target of this.schedule.take(intervalMs, nowMs)) this.send(target, "turn", nowMs);
     this.#challengeSome(nowMs);
   }
 
@@ -115,23 +100,6 @@ export class Prober {
   challenge(id: NodeId, accusation: MemberUpdate | undefined, nowMs: number): void {
     this.#accused.set(id, accusation ?? this.#accused.get(id));
     if (accusation === undefined) this.#challengeOne(id, nowMs);
-  }
-
-  /** @returns a peer to exchange views with */
-  pickNeighbour(): NodeId | undefined {
-    return this.#neighbours.sample(1, (id) => this.#isNeighbour(id))[0];
-  }
-
-  connected(peer: NodeId): void {
-    this.#neighbours.add(peer);
-  }
-
-  /**
-   * Probes unconnected members more often for a while, because one failure suggests others that went
-   * unnoticed.
-   */
-  alarm(nowMs: number): void {
-    this.#alarmEndsMs = nowMs + ALARM_MS;
   }
 
   /** Any sign of life completes all outstanding probes of that member. */
@@ -168,7 +136,7 @@ export class Prober {
   excuse(nowMs: number): void {
     this.#probes.clear();
     this.health.adjust(1);
-    this.#turnAtMs = nowMs + TIMING.probeIntervalMs * this.#components.random.next();
+    this.schedule.restart(nowMs);
   }
 
   /** Postpones all probe timeouts until this time. */
@@ -182,44 +150,21 @@ export class Prober {
     this.#challengedAtMs.delete(id);
   }
 
-  #nextTarget(nowMs: number): NodeId | undefined {
-    const { table } = this.#components;
-    const neighbour = () =>
-      this.#neighbours.take(
-        () => table.connected,
-        (id) => this.#isNeighbour(id),
-      );
-    const stranger = () =>
-      this.#strangers.take(
-        () => table.all.keys(),
-        (id) => this.#isStranger(id),
-      );
-    const every = nowMs < this.#alarmEndsMs ? STRANGER_EVERY_IN_ALARM : STRANGER_EVERY;
-    const strangerFirst = ++this.#turns % every === 0;
-    return strangerFirst ? (stranger() ?? neighbour()) : (neighbour() ?? stranger());
-  }
-
-  /** A member that can be probed without connecting first. */
-  #isNeighbour(id: NodeId): boolean {
-    const { table } = this.#components;
-    const state = table.get(id)?.state;
-    return table.connected.has(id) && (state === "unknown" || isPresent(state));
-  }
-
-  /** An unconnected member, or a connected one that is believed dead and may have come back unnoticed. */
-  #isStranger(id: NodeId): boolean {
-    const { table } = this.#components;
-    return table.connected.has(id) ? table.get(id)?.state === "dead" : table.isPresent(id);
+  #isOverdue(id: NodeId): boolean {
+    for (const { target, helpers } of this.#probes.values()) {
+      if (target === id && helpers !== undefined) return true;
+    }
+    return false;
   }
 
   #challengeSome(nowMs: number): void {
+    for (const [id, atMs] of this.#challengedAtMs) {
+      if (nowMs - atMs >= CHALLENGE_INTERVAL_MS) this.#challengedAtMs.delete(id);
+    }
     let challenges = 0;
     for (const id of this.#accused.keys()) {
       if (++challenges > CHALLENGES_PER_TURN) break;
       this.#challengeOne(id, nowMs);
-    }
-    for (const [id, atMs] of this.#challengedAtMs) {
-      if (nowMs - atMs >= CHALLENGE_INTERVAL_MS) this.#challengedAtMs.delete(id);
     }
   }
 
@@ -231,6 +176,7 @@ export class Prober {
 
   #overdue(probe: Probe, nowMs: number): void {
     if (probe.purpose === "turn" && probe.helpers === undefined) {
+      this.schedule.missed(probe.target, nowMs);
       this.#askHelpers(probe, nowMs);
       return;
     }
@@ -246,10 +192,8 @@ export class Prober {
   #askHelpers(probe: Probe, nowMs: number): void {
     const timeoutMs = TIMING.indirectTimeoutMs * this.health.multiplier;
     const { table } = this.#components;
-    const helpers = this.#neighbours.sample(
-      HELPERS,
-      (id) => id !== probe.target && table.connected.has(id) && table.get(id)?.state === "alive",
-    );
+    const isHelper = (id: NodeId) => id !== probe.target && table.get(id)?.state === "alive";
+    const helpers = this.schedule.sample(HELPERS, isHelper);
     probe.helpers = { asked: helpers.length, waiting: new Set(helpers) };
     probe.dueAtMs = nowMs + timeoutMs;
     if (helpers.length === 0) return;

@@ -22,7 +22,7 @@ describe("Suspicion", () => {
   const witnessed = (silentSinceMs: number) => {
     const suspicion = new Suspicion(silentSinceMs, 0.5);
     suspicion.witnessed = true;
-    suspicion.plan(0, LIMITS);
+    suspicion.plan(0, LIMITS, 0);
     return suspicion;
   };
 
@@ -44,17 +44,17 @@ describe("Suspicion", () => {
 
   it("waits longer on hearsay than as a witness", () => {
     const suspicion = new Suspicion(0, 0.5);
-    suspicion.plan(0, LIMITS);
+    suspicion.plan(0, LIMITS, 0);
     expect(suspicion.verdictAtMs).toBe(3_000);
     suspicion.witnessed = true;
-    suspicion.plan(0, LIMITS);
+    suspicion.plan(0, LIMITS, 0);
     expect(suspicion.verdictAtMs).toBe(2_000);
   });
 
   it("does not count the time that this process lost", () => {
     const suspicion = witnessed(0);
     suspicion.excuse(10_000, 10_500);
-    suspicion.plan(0, LIMITS);
+    suspicion.plan(0, LIMITS, 0);
     expect(suspicion.verdictAtMs).toBe(12_000);
   });
 });

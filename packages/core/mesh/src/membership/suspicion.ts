@@ -37,6 +37,10 @@ export class Suspicion {
   silentSinceMs: number;
   /** True once one of this peer's own probes has gone unanswered. */
   witnessed = false;
+  /** True once the suspect or this peer is known to be busy. */
+  isBusy = false;
+  /** How much longer the silence must last because of that, in ms. */
+  graceMs = 0;
   verdictAtMs = Infinity;
   #lastChanceGiven = false;
   #notBeforeMs = -Infinity;
@@ -65,9 +69,15 @@ export class Suspicion {
     return Math.max(this.#witnesses.size - 1, 0);
   }
 
-  /** Recomputes the time of the verdict. Call after any change to the suspicion. */
-  plan(wanted: number, limits: SilenceLimits): void {
-    const silenceMs = silenceToDieMs(this.confirmations, wanted, limits);
+  /**
+   * Recomputes the time of the verdict. Call after any change to the suspicion.
+   *
+   * @param busyMs the minimum silence if `isBusy`
+   */
+  plan(wanted: number, limits: SilenceLimits, busyMs: number): void {
+    const usualMs = silenceToDieMs(this.confirmations, wanted, limits);
+    this.graceMs = this.isBusy ? Math.max(busyMs - usualMs, 0) : 0;
+    const silenceMs = usualMs + this.graceMs;
     const waitMs = this.witnessed ? silenceMs : silenceMs * (1 + this.#patience);
     this.verdictAtMs = Math.max(this.silentSinceMs + waitMs, this.#notBeforeMs);
   }
@@ -111,4 +121,10 @@ export class Suspicion {
   adjourn(notBeforeMs: number): void {
     this.#notBeforeMs = Math.max(this.#notBeforeMs, notBeforeMs);
   }
+}
+
+/** A human-readable reason for a verdict. */
+export function reasonToDie({ confirmations, graceMs }: Suspicion, silentForMs: number): string {
+  const grace = graceMs > 0 ? ` (${Math.round(graceMs)} ms extra for a busy machine)` : "";
+  return `no response for ${silentForMs} ms${grace}, confirmed by ${confirmations} other nodes`;
 }

@@ -11,10 +11,15 @@ export interface Word {
 
 /** An input to the state machine. */
 export type SwimInput =
-  /** Time has passed. */
-  | { readonly kind: "tick" }
+  /** Time has passed. `isOverloaded`: the machine has no CPU to spare, or is waiting for its disk. */
+  | { readonly kind: "tick"; readonly isOverloaded?: boolean | undefined }
   /** A message directly from `peer`. `probe` is set if it answers that probe. */
-  | (Word & { readonly kind: "heard"; readonly report: SelfReport; readonly probe?: number | undefined })
+  | (Word & {
+      readonly kind: "heard";
+      readonly report: SelfReport;
+      readonly probe?: number | undefined;
+      readonly busy?: boolean | undefined;
+    })
   /** The peer's view of the members, which may be staler than updates from probes and gossip. */
   | (Word & { readonly kind: "view"; readonly report: SelfReport })
   /** Gossiped updates, authored by `peer`. */

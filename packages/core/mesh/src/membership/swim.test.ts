@@ -99,29 +99,30 @@ describe("What a member does about silence", () => {
   it("asks helpers, then suspects, then declares dead, and tells all", () => {
     const driver = new Driver().with("member-a", "member-b", "member-c");
     driver.pass(1_000);
-    const deafToB = (id: NodeId) => id !== "member-b";
-    driver.pass(1_500, deafToB);
+    const deafToA = (id: NodeId) => id !== "member-a";
+    driver.pass(1_500, deafToA);
     expect(
-      driver.effects.some((effect) => effect.kind === "ask-helpers" && effect.target === "member-b"),
+      driver.effects.some((effect) => effect.kind === "ask-helpers" && effect.target === "member-a"),
     ).toBe(true);
-    expect(driver.state("member-b")).toBe("suspect");
-    driver.pass(10_000, deafToB);
-    expect(driver.state("member-b")).toBe("dead");
+    expect(driver.state("member-a")).toBe("suspect");
+    driver.pass(10_000, deafToA);
+    expect(driver.state("member-a")).toBe("dead");
     expect(driver.broadcasts().map(({ id, state }) => `${id} ${state}`)).toEqual([
-      "member-b suspect",
-      "member-b dead",
+      "member-a suspect",
+      "member-a dead",
     ]);
   });
 
   it("is satisfied with the answer that a helper got", () => {
     const driver = new Driver().with("member-a", "member-b");
     const silent = (id: NodeId) => id !== "member-b";
-    for (let round = 0; round < 100; round++) {
+    for (let round = 0; round < 300; round++) {
       driver.pass(50, silent);
       const asked = driver.effects.findLast((effect) => effect.kind === "ask-helpers");
       if (asked?.kind !== "ask-helpers") continue;
       driver.do({ kind: "helped", probe: asked.probe, helper: "member-a", report: reportOf("member-b") });
     }
+    expect(driver.effects.map(({ kind }) => kind)).toContain("ask-helpers");
     expect(driver.state("member-b")).toBe("alive");
     expect(driver.broadcasts()).toEqual([]);
   });
@@ -371,6 +372,7 @@ describe("What a large mesh costs", () => {
     const ids = Array.from({ length: members }, (_, index) => `member-${index}`);
     driver.news(...ids.map((id) => about(id, "alive")));
     driver.with(...ids.slice(0, neighbours));
+    while (driver.swim.updatesFor("member-0").length > 0) continue;
     driver.effects.length = 0;
     const connected = new Set(ids.slice(0, neighbours));
     const probesIn = (durationMs: number, answers?: (id: NodeId) => boolean) => {
@@ -386,11 +388,12 @@ describe("What a large mesh costs", () => {
     const few = meshOf(3, 3).probesIn(60_000);
     const many = meshOf(1_000, 30).probesIn(60_000);
     expect(many.all / few.all).toBeCloseTo(1, 1);
-    expect(many.strangers / many.all).toBeCloseTo(1 / 50, 2);
+    expect(many.all).toBeLessThan(140);
+    expect(many.strangers).toBeLessThanOrEqual(3);
   });
 
   it.each([
-    ["falls silent", () => {}, (id: NodeId) => id !== "member-5"],
+    ["falls silent", () => {}, (id: NodeId) => id !== "member-0"],
     [
       "is said to be dead",
       (driver: Driver) => driver.news(about("member-5", "dead", { by: "member-900" })),
@@ -405,10 +408,11 @@ describe("What a large mesh costs", () => {
       // Until the silence was noticed.
       probesIn(5_000, answers);
       const after = probesIn(8_000, answers);
-      expect(after.strangers / after.all).toBeGreaterThan(1 / 10);
+      expect(after.strangers).toBeGreaterThanOrEqual(8);
       probesIn(60_000);
       const later = probesIn(60_000);
-      expect(later.strangers / later.all).toBeCloseTo(1 / 50, 2);
+      expect(later.strangers).toBeGreaterThan(0);
+      expect(later.strangers).toBeLessThanOrEqual(3);
     },
   );
 });

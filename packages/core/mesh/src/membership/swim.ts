@@ -46,7 +46,7 @@ export class Swim {
           challenge: (id, accusation, atMs) => this.#prober.challenge(id, accusation, atMs),
           dial: (id, atMs) => this.#dial(id, atMs),
           heard: (id) => this.#prober.heard(id),
-          alarm: (atMs) => this.#prober.alarm(atMs),
+          alarm: (atMs) => this.#prober.schedule.alarm(atMs),
           roundTripBoundMs: () => this.#prober.roundTripBoundMs,
         },
       },
@@ -60,7 +60,9 @@ export class Swim {
         updatesFor: (recipient) => this.updatesFor(recipient),
         onSilence: (target, sinceMs, atMs) =>
           this.#beliefs.noAnswer(target, sinceMs, "it did not respond", atMs),
+        isUrgent: () => this.#beliefs.isUnsettled,
       },
+      options.self,
       nowMs,
     );
     this.#syncAtMs = nowMs + (options.syncIntervalMs ?? TIMING.syncIntervalMs) * random.next();
@@ -83,6 +85,16 @@ export class Swim {
   /** The deadline for the next call of `handle` with a tick. */
   get nextWakeAtMs(): number {
     return this.#wakeAtMs;
+  }
+
+  /** Whether this peer has lagged recently, or its machine is overloaded. */
+  isBusy(nowMs: number): boolean {
+    return this.#beliefs.load.isSelfBusy(nowMs);
+  }
+
+  /** Whether the verdict on a suspect is being delayed because it or this peer is busy. */
+  isPatientWith(id: NodeId): boolean {
+    return this.#beliefs.isPatientWith(id);
   }
 
   /** The updates to piggyback on a response to `recipient`. They are counted as transmitted. */
@@ -110,6 +122,7 @@ export class Swim {
     this.#effects = [];
     const lateMs = nowMs - this.#wakeAtMs;
     const { ownDelayMs, ownStallMs } = TIMING;
+    this.#beliefs.load.lagged(lateMs, nowMs);
     if (lateMs > ownStallMs) this.#recoverFromStall(lateMs, nowMs);
     else if (lateMs > ownDelayMs) this.#adjourn(nowMs + 2 * lateMs);
     this.#take(input, nowMs);
@@ -117,7 +130,7 @@ export class Swim {
       this.#wakeAtMs = Infinity;
     } else {
       this.#doWhatIsDue(nowMs);
-      this.#wakeAtMs = this.#nextDueAtMs();
+      this.#wakeAtMs = this.#nextDueAtMs(nowMs);
     }
     return this.#effects;
   }
@@ -125,10 +138,13 @@ export class Swim {
   #take(input: SwimInput, nowMs: number): void {
     switch (input.kind) {
       case "tick":
+        if (input.isOverloaded === true) this.#beliefs.load.overloaded(nowMs);
         return;
       case "heard":
         if (input.probe !== undefined) this.#prober.answered(input.probe, nowMs);
         this.#hear(input, "news", nowMs);
+        if (input.busy === true && this.members.has(input.peer))
+          this.#beliefs.load.claimed(input.peer, nowMs);
         return;
       case "view":
         this.#hear(input, "view", nowMs);
@@ -199,7 +215,7 @@ export class Swim {
     const member = table.admit(peer, null, nowMs);
     table.setConnected(peer, true);
     table.heard(peer, nowMs);
-    this.#prober.connected(peer);
+    this.#prober.schedule.connected(peer);
     // Both sides agree that the lower id starts the exchange.
     if (this.#options.self < peer) this.#effects.push({ kind: "sync", peer });
     // The other side waits, unless it believes that the peer is not alive.
@@ -246,14 +262,14 @@ export class Swim {
     this.#prober.doWhatIsDue(nowMs);
     this.#beliefs.doWhatIsDue(nowMs);
     if (nowMs < this.#syncAtMs) return;
-    const peer = this.#prober.pickNeighbour();
+    const [peer] = this.#prober.schedule.sample(1);
     if (peer !== undefined) this.#effects.push({ kind: "sync", peer });
     const intervalMs = syncIntervalMs(this.#beliefs.table.present + 1, this.#options.syncIntervalMs);
     this.#syncAtMs = nowMs + jitter(this.#random, intervalMs, 0.2);
   }
 
-  #nextDueAtMs(): number {
-    return Math.min(this.#prober.nextDueAtMs, this.#beliefs.nextDueAtMs, this.#syncAtMs);
+  #nextDueAtMs(nowMs: number): number {
+    return Math.min(this.#prober.nextDueAtMs(nowMs), this.#beliefs.nextDueAtMs, this.#syncAtMs);
   }
 
   #recoverFromStall(lateMs: number, nowMs: number): void {

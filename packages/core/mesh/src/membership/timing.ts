@@ -1,14 +1,14 @@
 /**
  * Failure detection timings, in ms. The baseline is Serf's LAN profile, which takes about 7 s with 20 nodes.
- * Here, a probe reaches a stopped process within 0.1 s on average, and the verdict follows 2.1 s later.
+ * Here, a probe reaches a stopped process within 0.5 s, and the verdict follows 2.1 s later.
  */
 export const TIMING = {
   /**
-   * Time between this peer's probes. With N peers probing at random, each member is probed once per interval
-   * on average, regardless of N. A probe is one small request on an open stream. At 150 ms, sending and
-   * answering probes took 1 % of a core with 20 peers on a busy 2-core x86-64 machine; a slower machine
-   * stretches the interval.
+   * Time between probes of this peer's successor on the ring. It sets the idle cost of failure detection, and
+   * half of it is added to the average time until a verdict.
    */
+  successorIntervalMs: 500,
+  /** Time between probes of random neighbours while a member is suspect or updates are spreading. */
   probeIntervalMs: 100,
   /** A slow machine or network stretches the interval up to this. */
   maximumProbeIntervalMs: 600,
@@ -27,6 +27,8 @@ export const TIMING = {
   stallMarginMs: 60,
   /** An unconfirmed suspicion lasts this many times as long (Lifeguard's beta). */
   unconfirmedFactor: 3,
+  /** The silence granted on a busy machine in a mesh of up to 10, about as long as Serf always grants. */
+  busySilenceMs: 4_800,
   /** How long before the verdict the final probe is sent. */
   lastChanceMs: 300,
   /** If this process wakes this late, queued messages are read before any verdict. */
@@ -43,7 +45,7 @@ export const TIMING = {
 const ROUND_TRIPS_PER_INTERVAL = 5;
 
 /**
- * The delay before the next probe. A round trip is mostly CPU time on the two machines, so a multiple of it
+ * The delay between quick probes. A round trip is mostly CPU time on the two machines, so a multiple of it
  * bounds the share of a slow machine's time spent on probing.
  *
  * @param roundTripMs smoothed round-trip time of probes
@@ -71,6 +73,11 @@ export function directTimeoutMs(roundTripBoundMs: number, healthMultiplier: numb
 export function minimumSilenceMs(roundTripBoundMs: number): number {
   const allowanceMs = Math.min(ROUND_TRIPS_TO_RECOVER * roundTripBoundMs, MAXIMUM_SILENCE_ALLOWANCE_MS);
   return TIMING.toleratedStallMs + TIMING.stallMarginMs + allowanceMs;
+}
+
+/** The minimum silence on a busy machine. A larger mesh has more chances to err, so it grows as in memberlist. */
+export function busySilenceMs(members: number): number {
+  return TIMING.busySilenceMs * Math.max(1, Math.log10(members));
 }
 
 /** A full view grows with the mesh, so a large mesh exchanges it less often (as memberlist does). */

@@ -25,6 +25,8 @@ export class SimulatedMesh {
   readonly hub: SimulatedNetwork;
   readonly random: Random;
   readonly members = new Map<NodeId, SimulatedMember>();
+  /** The members whose machines report overload. */
+  readonly overloaded = new Set<NodeId>();
 
   constructor(seed: number, conditions: Partial<LinkConditions> = {}) {
     this.random = seededRandom(seed);
@@ -61,8 +63,18 @@ export class SimulatedMesh {
     const addressBook = new AddressBook();
     const { network, gossip, clock } = this.hub.createPeer(id, { addressBook, gater, logger: silentLogger });
     const random = seededRandom(randomInteger(this.random, 2 ** 31));
+    const sampleOverload = () => this.overloaded.has(id);
     const membership = new Membership(
-      { network, gossip, gater, signer: simulatedSigner(id), clock, random, logger: silentLogger },
+      {
+        network,
+        gossip,
+        gater,
+        signer: simulatedSigner(id),
+        clock,
+        random,
+        logger: silentLogger,
+        sampleOverload,
+      },
       { bootEpoch },
     );
     const changes: SimulatedMember["changes"] = [];

@@ -31,6 +31,7 @@ export class Driver {
   readonly disallowed = new Set<NodeId>();
   readonly effects: SwimEffect[] = [];
   readonly swim: Swim;
+  readonly #unanswered: (SwimEffect & { kind: "probe" })[] = [];
 
   constructor(seed = 1) {
     const options = { self: "self-0000", bootEpoch: 1, syncIntervalMs: 1e9 };
@@ -53,6 +54,7 @@ export class Driver {
   do(input: SwimInput): readonly SwimEffect[] {
     const effects = this.swim.handle(input, this.nowMs);
     this.effects.push(...effects);
+    this.#unanswered.push(...effects.filter((effect) => effect.kind === "probe"));
     return effects;
   }
 
@@ -78,20 +80,23 @@ export class Driver {
   /** Lets time pass, waking when the machine wants it; `answers` says who answers probes. */
   pass(durationMs: number, answers: (id: NodeId) => boolean = () => true): void {
     const endMs = this.nowMs + durationMs;
-    let answered = this.effects.length;
+    this.#answer(answers);
     while (this.swim.nextWakeAtMs <= endMs) {
       this.nowMs = this.swim.nextWakeAtMs;
       this.do({ kind: "tick" });
-      for (; answered < this.effects.length; answered++) {
-        const effect = this.effects[answered];
-        if (effect?.kind !== "probe" || !answers(effect.target)) continue;
-        const { target: peer, probe } = effect;
-        const member = this.swim.members.get(peer);
-        const report = reportOf(peer, "alive", member);
-        this.do({ kind: "heard", peer, report, updates: [], probe });
-      }
+      this.#answer(answers);
     }
     this.nowMs = endMs;
+  }
+
+  #answer(answers: (id: NodeId) => boolean): void {
+    // An answer may cause further probes, which the loop then sees too.
+    for (const { target: peer, probe } of this.#unanswered) {
+      if (!answers(peer)) continue;
+      const report = reportOf(peer, "alive", this.swim.members.get(peer));
+      this.do({ kind: "heard", peer, report, updates: [], probe });
+    }
+    this.#unanswered.length = 0;
   }
 
   state(id: NodeId): string | undefined {

@@ -1,0 +1,161 @@
+import { jitter, type Random } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { isPresent, type MemberTable } from "./member-table.ts";
+import { ProbeOrder } from "./probe-order.ts";
+import { TIMING } from "./timing.ts";
+
+/** While all is calm, a random neighbour is probed this often, which exercises the links outside the ring. */
+const CALM_NEIGHBOUR_INTERVAL_MS = 5_000;
+/**
+ * Probing an unconnected member costs a handshake and the initial exchanges, and a silent member is noticed
+ * by its connected peers anyway. So such probes are normally rare. They become frequent while members are
+ * failing, because a member's neighbours may have failed with it, and after a short partition both sides have
+ * open connections to members that they believe dead. The alarm therefore lasts longer than a silent
+ * connection stays open.
+ */
+const STRANGER_INTERVAL_MS = 20_000;
+const STRANGER_INTERVAL_IN_ALARM_MS = 800;
+const ALARM_MS = 30_000;
+
+interface Components {
+  readonly random: Random;
+  readonly table: MemberTable;
+  /** Whether a member has missed a probe, and helpers are looking for it. */
+  readonly isOverdue: (id: NodeId) => boolean;
+  /** Whether a member is suspect, or updates are waiting to be spread. */
+  readonly isUrgent: () => boolean;
+}
+
+/**
+ * Decides which members to probe, and when.
+ *
+ * Each peer probes its successor on the ring of ids at a steady pace. So every member is probed once per
+ * interval, whereas random probes at the same rate would leave gaps several times as long. While something is
+ * urgent, the peer also probes random neighbours in quick succession, as in SWIM.
+ */
+export class ProbeSchedule {
+  readonly #components: Components;
+  readonly #self: NodeId;
+  readonly #neighbours: ProbeOrder;
+  readonly #strangers: ProbeOrder;
+  #successorDueAtMs = 0;
+  /** The earliest time for the next quick probe. */
+  #quickDueAtMs = 0;
+  #neighbourProbedAtMs: number;
+  #strangerProbedAtMs: number;
+  #alarmEndsMs = -Infinity;
+
+  constructor(components: Components, self: NodeId, nowMs: number) {
+    this.#components = components;
+    this.#self = self;
+    this.#neighbours = new ProbeOrder(components.random);
+    this.#strangers = new ProbeOrder(components.random);
+    this.#neighbourProbedAtMs = nowMs;
+    this.#strangerProbedAtMs = nowMs;
+    this.restart(nowMs);
+  }
+
+  /** The time of the next turn. Rare probes wait for one, so that they cause no wake-up of their own. */
+  dueAtMs(nowMs: number): number {
+    if (!this.#isUrgent()) return this.#successorDueAtMs;
+    return Math.min(this.#successorDueAtMs, Math.max(this.#quickDueAtMs, nowMs));
+  }
+
+  /**
+   * Takes a turn.
+   *
+   * @param quickIntervalMs the time between turns while something is urgent
+   * @returns the members to probe now
+   */
+  take(quickIntervalMs: number, nowMs: number): Set<NodeId> {
+    const targets = new Set<NodeId>();
+    const add = (id: NodeId | undefined) => id !== undefined && targets.add(id);
+    if (nowMs >= this.#successorDueAtMs) {
+      this.#successorDueAtMs = nowMs + TIMING.successorIntervalMs;
+      add(this.#successor() ?? this.#nextNeighbour() ?? this.#nextStranger());
+    }
+    const isQuickTurn = this.#isUrgent() && nowMs >= this.#quickDueAtMs;
+    if (isQuickTurn || nowMs - this.#neighbourProbedAtMs >= CALM_NEIGHBOUR_INTERVAL_MS) {
+      this.#quickDueAtMs = nowMs + jitter(this.#components.random, quickIntervalMs, 0.1);
+      this.#neighbourProbedAtMs = nowMs;
+      add(this.#nextNeighbour());
+    }
+    const strangerMs = nowMs < this.#alarmEndsMs ? STRANGER_INTERVAL_IN_ALARM_MS : STRANGER_INTERVAL_MS;
+    if (nowMs - this.#strangerProbedAtMs >= strangerMs) {
+      this.#strangerProbedAtMs = nowMs;
+      add(this.#nextStranger());
+    }
+    return targets;
+  }
+
+  /** Starts at a random phase, because peers that started or stalled together must not probe in lockstep. */
+  restart(nowMs: number): void {
+    const phase = this.#components.random.next();
+    this.#successorDueAtMs = nowMs + TIMING.successorIntervalMs * phase;
+    this.#quickDueAtMs = nowMs + TIMING.probeIntervalMs * phase;
+  }
+
+  /** Call before a member counts as overdue. If it is the successor, nobody watches the next one any more. */
+  missed(id: NodeId, nowMs: number): void {
+    if (id === this.#successor()) this.#successorDueAtMs = nowMs;
+  }
+
+  /** Probes unconnected members more often for a while, because one failure suggests others. */
+  alarm(nowMs: number): void {
+    this.#alarmEndsMs = nowMs + ALARM_MS;
+  }
+
+  connected(peer: NodeId): void {
+    this.#neighbours.add(peer);
+  }
+
+  /** Picks up to `count` random neighbours, without using up their turns. */
+  sample(count: number, eligible: (id: NodeId) => boolean = () => true): NodeId[] {
+    return this.#neighbours.sample(count, (id) => this.#isNeighbour(id) && eligible(id));
+  }
+
+  #isUrgent(): boolean {
+    const { isUrgent, table } = this.#components;
+    return table.connected.size > 0 && isUrgent();
+  }
+
+  /** The responsive neighbour with the next higher id, wrapping around. */
+  #successor(): NodeId | undefined {
+    const { isOverdue, table } = this.#components;
+    let next: NodeId | undefined;
+    let lowest: NodeId | undefined;
+    for (const id of table.connected) {
+      if (table.get(id)?.state !== "alive" || isOverdue(id)) continue;
+      if (id > this.#self && (next === undefined || id < next)) next = id;
+      if (lowest === undefined || id < lowest) lowest = id;
+    }
+    return next ?? lowest;
+  }
+
+  #nextNeighbour(): NodeId | undefined {
+    return this.#neighbours.take(
+      () => this.#components.table.connected,
+      (id) => this.#isNeighbour(id),
+    );
+  }
+
+  #nextStranger(): NodeId | undefined {
+    return this.#strangers.take(
+      () => this.#components.table.all.keys(),
+      (id) => this.#isStranger(id),
+    );
+  }
+
+  /** A member that can be probed without connecting first. */
+  #isNeighbour(id: NodeId): boolean {
+    const { table } = this.#components;
+    const state = table.get(id)?.state;
+    return table.connected.has(id) && (state === "unknown" || isPresent(state));
+  }
+
+  /** An unconnected member, or a connected one that is believed dead and may have come back unnoticed. */
+  #isStranger(id: NodeId): boolean {
+    const { table } = this.#components;
+    return table.connected.has(id) ? table.get(id)?.state === "dead" : table.isPresent(id);
+  }
+}

@@ -90,7 +90,8 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     if (inspection.verdict !== "fit" && inspection.verdict !== "known") return inspection;
     if (!batch.claim(old === undefined ? [log] : [log, old.replica.log])) return "later";
     batch.change(generationChanges(next, update, old), () => {
-      next.replica.load([update]);
+      // A copy, because the update is a view of a message that may hold hundreds of documents.
+      next.replica.loadResting([new Uint8Array(update)]);
       set.setNode(node, next);
     });
     return { verdict: "applied" };

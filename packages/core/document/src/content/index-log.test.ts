@@ -101,6 +101,12 @@ describe("a log that cannot be indexed", () => {
     ["no beginning", [second]],
     ["a deletion of a missing write", [first, deletion]],
     ["a repeated update", [first, second, second]],
+    ["bytes after the end", [Uint8Array.of(...first, 0)]],
+    // No structs, and for one author two deletions of clock 0.
+    [
+      "overlapping deletions",
+      [encodeWrites(new SharedDocument(), 7, [put("a")]), Uint8Array.of(0, 1, 7, 2, 0, 1, 0, 1)],
+    ],
     ["a second author", [first, ofOtherAuthor]],
     [
       "two first writes under one id",

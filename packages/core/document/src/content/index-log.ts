@@ -65,7 +65,7 @@ class Indexer {
   #author: number | undefined;
 
   add(reader: UpdateReader): boolean {
-    return this.#addStructs(reader) && this.#addDeletions(reader);
+    return this.#addStructs(reader) && this.#addDeletions(reader) && reader.offset === reader.bytes.length;
   }
 
   finish(): LogIndex {
@@ -85,7 +85,7 @@ class Indexer {
     const count = reader.uint();
     const author = reader.uint();
     this.#author ??= author;
-    if (count === 0 || author !== this.#author || reader.uint() !== this.#slots.length) return false;
+    if (!(count > 0) || author !== this.#author || reader.uint() !== this.#slots.length) return false;
     for (let index = 0; index < count; index++) if (!this.#addStruct(reader)) return false;
     return true;
   }
@@ -128,10 +128,13 @@ class Indexer {
     const authors = reader.uint();
     if (authors !== 1) return authors === 0;
     if (reader.uint() !== this.#author) return false;
+    let end = 0;
     for (let ranges = reader.uint(); ranges > 0; ranges--) {
       const first = reader.uint();
-      const end = first + reader.uint();
-      if (end === first || end > this.#slots.length) return false;
+      // Overlapping ranges would let a small update keep this loop busy.
+      if (first < end) return false;
+      end = first + reader.uint();
+      if (!(end > first) || end > this.#slots.length) return false;
       for (let clock = first; clock < end; clock++) {
         const slot = this.#slotLastWrittenAt(clock);
         if (slot !== undefined) slot.bytes = undefined;

@@ -52,7 +52,7 @@ export class SharedDocument {
   }
 
   /**
-   * Fills an empty document from this peer's own store, and leaves it hibernating unless it is incomplete.
+   * Like `apply` for an empty document, but leaves it hibernating unless it is incomplete.
    *
    * @param updates may be kept, so they must not change afterwards
    */
@@ -64,6 +64,7 @@ export class SharedDocument {
       this.rest();
       return;
     }
+    this.#doc = undefined;
     this.#resting = { updates, cells: index.cells };
     this.#digest = digestOf(index.snapshot);
   }

@@ -188,9 +188,9 @@ export function noteWritten(author: Author, set: DocumentSet, applied: readonly 
     }
     author.ownWritten.add(writes);
     const held = set.nodes.get(author.self);
-    if (held === undefined) continue;
+    if (held === undefined || author.ownBeginning !== undefined) continue;
     const beginning = beginningOf(update, held.client);
-    author.ownBeginning ??= beginning && { guid: held.guid, ...beginning };
+    author.ownBeginning = beginning && { guid: held.guid, ...beginning };
   }
 }
 

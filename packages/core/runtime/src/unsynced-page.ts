@@ -52,15 +52,15 @@ async function openOrCreate(path: string): Promise<FileHandle> {
 
 /** The size of a page in the kernel's cache. A kill cannot tear a single write to one page. */
 const PAGE_BYTES = 4_096;
+const SPACE = 0x20;
 const HEADER = /^([0-9a-f]{8}) (\d{1,6})\n/;
 
 /** Encodes a value for an `UnsyncedPage`: checksum, length and JSON, padded with spaces to whole pages. */
 export function encodePage(value: unknown): Buffer {
-  const json = Buffer.from(JSON.stringify(value));
-  const header = Buffer.from(`${checksum(json)} ${json.length}\n`);
-  const used = header.length + json.length;
-  const padding = Buffer.alloc(Math.ceil(used / PAGE_BYTES) * PAGE_BYTES - used, " ");
-  return Buffer.concat([header, json, padding]);
+  const json = JSON.stringify(value);
+  const text = `${checksum(json)} ${Buffer.byteLength(json)}\n${json}`;
+  const page = Buffer.allocUnsafe(Math.ceil(Buffer.byteLength(text) / PAGE_BYTES) * PAGE_BYTES);
+  return page.fill(SPACE, page.write(text));
 }
 
 /** @returns the value that `encodePage` was given, not validated; undefined if the page is torn, empty or in another format */
@@ -73,6 +73,6 @@ export function decodePage(bytes: Uint8Array): unknown {
   return JSON.parse(json.toString());
 }
 
-function checksum(bytes: Uint8Array): string {
-  return crc32(bytes).toString(16).padStart(8, "0");
+function checksum(data: Uint8Array | string): string {
+  return crc32(data).toString(16).padStart(8, "0");
 }

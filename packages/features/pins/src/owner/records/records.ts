@@ -1,8 +1,8 @@
-import type { Transaction, WritableDocument } from "@pi-controller/document";
+import type { ReadonlyCollection, Transaction, WritableDocument } from "@pi-controller/document";
 import type { ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { reservationsCollection } from "../../collections.ts";
 import type { Reservation } from "../reservation.ts";
-import { type Genuine, type Seal, Sealed } from "./sealing.ts";
+import { type Envelope, type Genuine, type Seal, Sealed } from "./sealing.ts";
 
 /**
  * This node's persistent reservation records. Writes are on disk when they resolve, and throw as `transact`. It tracks
@@ -11,12 +11,14 @@ import { type Genuine, type Seal, Sealed } from "./sealing.ts";
 export class Records {
   readonly #own: WritableDocument;
   readonly #sealed: Sealed<ReservationRecord>;
+  readonly #macs: ReadonlyCollection<Pick<Envelope, "mac">>;
   /** The MAC of each record's latest version, by id, including writes in flight. */
   readonly #latest = new Map<ReservationId, string>();
 
   constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
     this.#own = components.own;
     this.#sealed = new Sealed(components.seal, reservationsCollection);
+    this.#macs = components.own.collection(this.#sealed.macs);
   }
 
   /** Treats the record as this node's latest write. */
@@ -31,7 +33,7 @@ export class Records {
 
   /** Whether the document matches the latest write, or has no record if there was none. */
   isAsWritten(id: ReservationId): boolean {
-    const envelope = this.#own.collection(this.#sealed.collection).get(id);
+    const envelope = this.#macs.get(id);
     const latest = this.#latest.get(id);
     return envelope === undefined ? latest === undefined : latest !== undefined && envelope.mac === latest;
   }

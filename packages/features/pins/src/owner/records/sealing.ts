@@ -13,8 +13,11 @@ export interface Seal {
 
 const MAX_MAC_LENGTH = 128;
 
+const macShape = { mac: z.string().max(MAX_MAC_LENGTH).optional() };
+const macOnlySchema = z.object(macShape);
+
 /** A stored record, with the MAC as an extra field that other readers ignore. */
-const envelopeSchema = z.looseObject({ mac: z.string().max(MAX_MAC_LENGTH).optional() });
+const envelopeSchema = z.looseObject(macShape);
 export type Envelope = z.infer<typeof envelopeSchema>;
 
 /** A record that this node wrote. */
@@ -32,6 +35,8 @@ export interface Genuine<T> {
 export class Sealed<T extends { readonly id: string }> {
   /** The raw collection. Its records must not be trusted until `open` has verified them. */
   readonly collection: CollectionDefinition<Envelope>;
+  /** The same collection without the records' content, which is cheaper to read. */
+  readonly macs: CollectionDefinition<z.infer<typeof macOnlySchema>>;
   readonly #seal: Seal;
   readonly #schema: z.ZodType<T>;
   /** Keyed by the document's object, whose identity is stable until the record changes. */
@@ -41,6 +46,7 @@ export class Sealed<T extends { readonly id: string }> {
     this.#seal = seal;
     this.#schema = of.schema;
     this.collection = { name: of.name, schema: envelopeSchema };
+    this.macs = { name: of.name, schema: macOnlySchema };
   }
 
   /** @throws MeshError INVALID_ARGUMENT */

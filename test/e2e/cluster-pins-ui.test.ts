@@ -113,7 +113,8 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ku
       const { cookie } = await logIn(agent, await addUser(agent, "mona", ["gardener"]));
       const ask = (query = "") =>
         agent.request(`/api/v1/clusters/home/pins${query}`, { headers: { cookie } });
-      expect((await ask()).body).toEqual({ items: [], total: 0, quotas: [] });
+      // The server checks the user again, so it must have heard of her and her role.
+      await expect.poll(async () => (await ask()).body).toEqual({ items: [], total: 0, quotas: [] });
       expect((await ask("?namespace=default")).status).toBe(403);
     }, 60_000);
 

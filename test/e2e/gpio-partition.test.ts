@@ -67,11 +67,13 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a pin in a mesh whose cab
 
     farHost.plug();
     await allSee([near, owner, far], names, "alive", 40_000);
-    const stale = await far.send("PUT", `/api/v1/gpio/${heater.id}`, {
-      token: heater.token,
-      value: { level: "high" },
-    });
-    expect(stale.status).toBe(409);
+    // A node that is known to be alive may still be out of reach.
+    const writeStale = async () => {
+      const write = { token: heater.token, value: { level: "high" } };
+      const { status } = await far.send("PUT", `/api/v1/gpio/${heater.id}`, write);
+      return ![503, 504].includes(status) && status;
+    };
+    expect(await waitFor("the owner answers", writeStale, { withinMs: 30_000 })).toBe(409);
     const now = (await far.request(`/api/v1/gpio/${taken.id}`)).body as GpioView;
     expect(now.observed).toMatchObject({ status: "current", value: { level: "low" } });
     // What the far side asked for while it was alone was not done behind its back. Lists are of the owner's document,

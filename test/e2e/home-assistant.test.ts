@@ -146,22 +146,23 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       ...{ "binary_sensor.pi_a_online": "on", "binary_sensor.pi_b_online": "on" },
       ...{ "sensor.meter": "0", "sensor.pi_a_temperature": expect.stringMatching(/^\d/) },
     });
+    const sensors = [
+      "air_temperature",
+      "air_humidity",
+      "air_pressure",
+      "light_illuminance",
+      "battery_voltage",
+      "meter",
+      "meter_rate",
+    ].map((id) => `sensor.${id}`);
+    // Home Assistant adds entities one by one.
+    await shows(Object.fromEntries(sensors.map((id) => [id, expect.any(String)])));
     const entities = await homeAssistant.entities();
     const classOf = (id: string) => {
-      const { device_class, unit_of_measurement } = entities[`sensor.${id}`]?.attributes ?? {};
+      const { device_class, unit_of_measurement } = entities[id]?.attributes ?? {};
       return [device_class, unit_of_measurement];
     };
-    expect(
-      [
-        "air_temperature",
-        "air_humidity",
-        "air_pressure",
-        "light_illuminance",
-        "battery_voltage",
-        "meter",
-        "meter_rate",
-      ].map(classOf),
-    ).toEqual([
+    expect(sensors.map(classOf)).toEqual([
       ["temperature", "°C"],
       ["humidity", "%"],
       ["pressure", "hPa"],

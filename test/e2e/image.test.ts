@@ -130,7 +130,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       const { items } = await command<NodePage>("GET", "nodes?name=pi-attic");
       const path = `nodes/${items[0]?.id}/protection`;
       const off = { available: true, protected: false, afterRestart: false, problem: null };
-      expect(await command("GET", path)).toEqual(off);
+      await expect.poll(() => command("GET", path), { timeout: 30_000 }).toEqual(off);
       const { password } = access;
       expect(await command("PUT", path, { protected: true, password })).toEqual({
         ...off,

@@ -57,7 +57,8 @@ describe.skipIf(skipWithout(capabilities.namespaces))("on a LAN with IPv6", () =
     const lan = ethernet();
     const [hostA, hostB] = [lan.addHost("pi-a", "IPv6"), lan.addHost("pi-b", "IPv6")];
     const [first, second] = await meetOn(hostA, hostB);
-    expect(await addressesOfConnections(first)).toEqual([hostB.address]);
+    // Two peers that dial each other at once have two connections.
+    expect(new Set(await addressesOfConnections(first))).toEqual(new Set([hostB.address]));
     const laptop = lan.addHost("laptop", "IPv6");
     for (const [peer, host] of [
       [first, hostA],

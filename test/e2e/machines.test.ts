@@ -23,7 +23,7 @@ describe.skipIf(skipWithout(capabilities.machines))("machines for tests", () => 
     (await other.attempt(["curl", "-s", "--max-time", "1", "telnet://pi-a:22"], "")).stdout;
 
   it("know each other by name, and have an identity of their own", async () => {
-    expect(await pings()).toContain("SSH-2.0");
+    await expect.poll(pings).toContain("SSH-2.0");
     const identities = await Promise.all(
       [one, other].map((machine) =>
         machine.run(["cat", "/etc/machine-id", "/etc/ssh/ssh_host_ed25519_key.pub"]),
@@ -37,7 +37,7 @@ describe.skipIf(skipWithout(capabilities.machines))("machines for tests", () => 
     one.host.cut();
     expect(await pings()).toBe("");
     one.host.plug();
-    expect(await pings()).toContain("SSH-2.0");
+    await expect.poll(pings).toContain("SSH-2.0");
   });
 
   it("keep their disk when they are rebooted, powered off, or lose their power", async () => {
@@ -56,6 +56,7 @@ describe.skipIf(skipWithout(capabilities.machines))("machines for tests", () => 
     await one.run(["systemd-run", "--unit=busy", "--property=MemoryMax=50M", "sleep", "1000"]);
     expect(await one.run(["systemctl", "show", "busy", "--property=MemoryMax"])).toBe("MemoryMax=52428800");
     await one.run(["systemctl", "kill", "--signal=KILL", "busy"]);
-    expect((await one.attempt(["systemctl", "is-active", "busy"])).stdout).not.toBe("active\n");
+    const state = async () => (await one.attempt(["systemctl", "is-active", "busy"])).stdout;
+    await expect.poll(state).not.toBe("active\n");
   });
 });

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
-import { randomPassword } from "../../scripts/mesh-setup.ts";
+import { becomesMember, randomPassword } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import {
   expectFits,
@@ -96,6 +96,8 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       for (const name of ["pi-a", "pi-b", "pi-c"]) await nodeRow(page, name).getByText("alive").waitFor();
       await expectFits(page, "8-three");
 
+      // A node is alive in the mesh before it opens its API.
+      await becomesMember((path, init) => third.request(path, init));
       const elsewhere = await openPage(cleanup, browser, urlFromElsewhere(third, hostC));
       await expectFits(elsewhere.page, "9-login");
       await logInOn(elsewhere.page, { userName: "admin", password });

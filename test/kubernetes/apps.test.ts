@@ -114,7 +114,10 @@ describe.skipIf(skip)("apps on two clusters", { timeout: TEST_WITHIN_MS }, () =>
 
     const output = await until("hello answers without the node", () => guide.follow("Lose a node"));
     expect(output).toMatch(/^Hello from hello-web-.*\ntea/);
-    await clusters.pictl("objects", "put", "hello", "order-8", "item=coffee");
+    // A store whose primary has just changed can be read before it has a replica to confirm writes.
+    await until("the store takes a write", () =>
+      clusters.pictl("objects", "put", "hello", "order-8", "item=coffee"),
+    );
     await until("other nodes have taken over its replicas", async () => {
       const nodes = await nodesOfReplicas();
       return nodes.length === before.length && !nodes.includes(lost);

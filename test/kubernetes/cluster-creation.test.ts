@@ -25,6 +25,8 @@ import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const CHANGED_WITHIN_MS = 280_000;
+/** A node may hear that an operation has ended before it hears of what other nodes did in it. */
+const GOSSIP = { timeout: 60_000, interval: 500 };
 
 describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machines with the package", () => {
   const cleanup = new Cleanup();
@@ -143,8 +145,9 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machi
       await killed.run(["systemctl", "start", "pi-controller"]);
       const [last = one] = others(cutOff, killed);
       await done(last, change);
-      const cluster = await ask<ClusterView>(last, "GET", "clusters/home");
-      expect(cluster).toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
+      await expect
+        .poll(() => ask(last, "GET", "clusters/home"), GOSSIP)
+        .toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
     },
     2 * CHANGED_WITHIN_MS,
   );
@@ -176,12 +179,14 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machi
       if (operation === null) throw new Error("Nothing was started");
       await done(one, { operation });
     }
-    expect(await ask(one, "GET", "clusters/home")).toMatchObject({ summary: "All 3 nodes are ready" });
+    await expect
+      .poll(() => ask(one, "GET", "clusters/home"), GOSSIP)
+      .toMatchObject({ summary: "All 3 nodes are ready" });
   });
 
   it("are as they were once the cluster is deleted", async () => {
     await done(two, await ask<ClusterChange>(two, "DELETE", "clusters/home"));
-    expect(await ask(one, "GET", "clusters")).toEqual({ items: [] });
+    await expect.poll(() => ask(one, "GET", "clusters"), GOSSIP).toEqual({ items: [] });
     expect(await filesOf(pis)).toEqual(filesBefore);
     for (const pi of pis) {
       const units = await pi.run([

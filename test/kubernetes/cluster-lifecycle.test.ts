@@ -83,8 +83,8 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
     await succeeds(cluster.command, change.operation, RESTORED_WITHIN_MS);
 
     await expect(cluster.kubectl("get", "configmap/mistake")).rejects.toThrow("NotFound");
-    await waitFor("the pod runs again", () => inPod("true"), PATIENTLY);
-    expect(await inPod("cat /notes/today")).toBe("written after the backup");
+    const notes = await waitFor("the pod runs again", () => inPod("cat /notes/today"), PATIENTLY);
+    expect(notes).toBe("written after the backup");
   });
 
   it("drains and removes a node, although one of its pods is in a namespace that is being deleted", async () => {

@@ -96,8 +96,12 @@ async function planAndDeploy(page: Page, source: string): Promise<void> {
   await expectFits(page, "plan");
   await dialog.getByRole("button", { name: "Deploy" }).click();
   await page.getByRole("row", { name: /^edge available 1 / }).waitFor();
-  await press(page, "Call");
-  expect(await page.getByRole("region", { name: "Response" }).textContent()).toContain(MARKUP);
+  // The gateways learn of a new deployment at different times.
+  const call = async () => {
+    await press(page, "Call");
+    return page.getByRole("region", { name: "Response" }).textContent({ timeout: 10_000 });
+  };
+  await expect.poll(call, { timeout: 90_000 }).toContain(MARKUP);
 }
 
 async function updateAndUndo(page: Page, source: string): Promise<void> {

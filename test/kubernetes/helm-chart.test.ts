@@ -25,6 +25,7 @@ import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PATIENTLY = { withinMs: 120_000, everyMs: 1_000 };
+const POLL = { timeout: PATIENTLY.withinMs, interval: PATIENTLY.everyMs };
 const TIMEOUT = `--timeout=${PATIENTLY.withinMs}ms`;
 const NAMESPACE = "--namespace=pi-controller";
 /** The port that the manual's `helm install` sets. */
@@ -184,7 +185,10 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
 
     await cluster.kubectl("wait", "--for=delete", NAMESPACE, TIMEOUT, "pods", "--all");
     const kinds = "crds,deviceclasses,clusterroles,clusterrolebindings,daemonsets,services";
-    expect(await cluster.kubectl("get", kinds, NAMESPACE, "--output=name")).not.toContain("pi-controller");
+    // Helm does not wait until the objects are gone.
+    await expect
+      .poll(() => cluster.kubectl("get", kinds, NAMESPACE, "--output=name"), POLL)
+      .not.toContain("pi-controller");
   });
 
   it("is installed and removed with kubectl alone", async () => {
@@ -199,7 +203,7 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
     const status = await waitFor("a pod shows its status", () => cluster.shell(showStatus), PATIENTLY);
     expect(status).toContain("a node of the mesh garden");
     // The pin of the object that went before the last uninstallation was released.
-    expect((await ask<GpioPage>("gpio", PORT)).items).toEqual([]);
+    await expect.poll(async () => (await ask<GpioPage>("gpio", PORT)).items, POLL).toEqual([]);
 
     await cluster.kubectl("delete", NAMESPACE, TIMEOUT, "--filename=kubernetes.yaml");
     expect(await cluster.kubectl("get", "crds", "--output=name")).not.toContain("pi-controller");

@@ -54,8 +54,12 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a hundred pins of Kuberne
     );
 
     const tookMs = await reserveAtOnce(kube, PINS, { free, withinMs: WITHIN_MS });
-    const { items } = await clientOf(leader).gpio.list({ limit: 500 });
-    expect(new Set(items.map(({ node, resource }) => `${node} ${resource}`)).size).toBe(PINS);
+    // The leader learns of the other nodes' reservations by gossip.
+    const countHeld = async () => {
+      const { items } = await clientOf(leader).gpio.list({ limit: 500 });
+      return new Set(items.map(({ node, resource }) => `${node} ${resource}`)).size;
+    };
+    await expect.poll(countHeld, { timeout: WITHIN_MS, interval: 500 }).toBe(PINS);
     const told = () => kube.get<{ readonly items: readonly object[] }>(EVENTS);
     const events = await waitFor(
       "people were told of all",

@@ -58,6 +58,9 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     return file;
   }
 
+  /** The server learns of the agent's reservations by gossip, and shows no levels while the agent is slow to answer. */
+  const expectHeld = () => expect.poll(() => cluster.held(), POLL);
+
   async function readyNames(): Promise<readonly string[]> {
     const { items } = await cluster.read<{ readonly items: readonly PinObject[] }>("gpiopins");
     return items
@@ -70,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
       manifest("GPIOPin", "pump", { pin: 17, mode: "output", state: "high", onExpire: "low" }),
     );
     await cluster.reaches("gpiopin/pump", "Ready");
-    expect(await cluster.held()).toMatchObject([
+    await expectHeld().toMatchObject([
       {
         resource: "GPIO17",
         namespace: "default",
@@ -81,10 +84,12 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     ]);
     await cluster.patch("gpiopin/pump", { spec: { state: "low" } });
     await cluster.kubectl("wait", "--for=jsonpath={.status.state}=low", "gpiopin/pump");
-    expect(await cluster.held()).toMatchObject([{ observed: { value: { level: "low" } } }]);
-    expect(await cluster.kubectl("events")).toMatch(/Reserved +GPIOPin\/pump +pi-\w has reserved GPIO17/);
+    await expectHeld().toMatchObject([{ observed: { value: { level: "low" } } }]);
+    await expect
+      .poll(() => cluster.kubectl("events"), POLL)
+      .toMatch(/Reserved +GPIOPin\/pump +pi-\w has reserved GPIO17/);
     await cluster.kubectl("delete", "gpiopin/pump");
-    expect(await cluster.held()).toEqual([]);
+    await expectHeld().toEqual([]);
   });
 
   it("runs the manual's examples, and the role in them allows pins but not quotas", async () => {
@@ -135,7 +140,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     const spec = { pin: 24, mode: "output", state: "high", onExpire: "low", leaseDurationSeconds: 2 };
     await cluster.apply(manifest("GPIOPin", "heater", spec));
     await cluster.reaches("gpiopin/heater", "Expired");
-    expect(await cluster.held()).toEqual([]);
+    await expectHeld().toEqual([]);
     await cluster.patch("gpiopin/heater", { spec: { renewTime: new Date().toISOString() } });
     // The pin may have expired again by the time we look, but the events remain.
     const grants = async () => (await cluster.kubectl("events", "--for=gpiopin/heater")).match(/ Reserved /g);
@@ -172,6 +177,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     expect((await cluster.read("pwm/motor")).status).toMatchObject({ currentDutyCycle: 25 });
     expect((await cluster.read("i2c/sensor")).status?.connected).toBeTypeOf("boolean");
     const reservations = async () => (await cluster.held()).map(({ id }) => id).toSorted();
+    await expectHeld().toHaveLength(objects.length);
     const before = await reservations();
 
     await cluster.kubectl("replace", "-f", save(...objects));
@@ -184,7 +190,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
 
     await cluster.kubectl("replace", "--force", "-f", save(...objects));
     expect(await settled()).toEqual(onAgent);
-    expect(await reservations()).toHaveLength(objects.length);
+    await expectHeld().toHaveLength(objects.length);
   });
 
   it("gives the room in a quota to only as many waiting objects as fit", async () => {
@@ -202,7 +208,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     await cluster.patch("gq/few", { spec: { hard: { gpiopins: 2 } } });
     await expect.poll(() => cluster.kubectl("get", "gq"), POLL).toMatch(/few +2 +200mW/);
     await expect.poll(readyNames, POLL).toHaveLength(2);
-    expect(await cluster.held()).toHaveLength(2);
+    await expectHeld().toHaveLength(2);
   });
 
   it("shares a quota between objects and the claims of pods", async () => {
@@ -265,7 +271,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     await expect.poll(health, POLL).toMatchObject({ cluster: { state: "ready" }, failed: [] });
     await cluster.apply(manifest("GPIOPin", "after", { ...onNode("pi-b"), pin: 6, mode: "output" }));
     await cluster.reaches("gpiopin/after", "Ready");
-    expect(await cluster.held()).toHaveLength(2);
+    await expectHeld().toHaveLength(2);
   });
 
   it("puts back everything that it has installed", async () => {
@@ -290,6 +296,6 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     await cluster.installed();
     await cluster.apply(manifest("GPIOPin", "fresh", { ...onNode("pi-b"), pin: 5 }));
     await cluster.reaches("gpiopin/fresh", "Ready");
-    expect(await cluster.held()).toMatchObject([{ purpose: "GPIOPin default/fresh" }]);
+    await expectHeld().toMatchObject([{ purpose: "GPIOPin default/fresh" }]);
   });
 });

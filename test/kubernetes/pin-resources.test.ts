@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
 import { Cleanup } from "../support/peer-process.ts";
+import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -68,7 +69,9 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the custom resources of p
     server = machines.add("pi-a");
     await server.startServer();
     await server.kubectl("apply", "-f", definitions);
-    await server.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=60s");
+    // `kubectl wait` fails on a definition that has no conditions yet, and discovery lags behind them.
+    const kinds = "gpiopins,pwmcontrollers,i2cdevices,spidevices,gpioquotas";
+    await waitFor("all kinds are served", () => server.kubectl("get", kinds), { withinMs: 60_000 });
   });
 
   /** @returns what kubectl answers or complains of */

@@ -10,6 +10,8 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
+const POLL = { timeout: PATIENCE.withinMs, interval: PATIENCE.everyMs };
+
 describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on three servers", () => {
   let mesh: KubeMesh;
   let peers: [PeerProcess, PeerProcess, PeerProcess];
@@ -26,18 +28,20 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
   /** The leader first. */
   async function byRole(): Promise<typeof peers> {
     const lease = ["lease/pi-controller-pins", "--namespace=kube-system"];
-    const holder = await via(peers[0]).kubectl("get", ...lease, "--output=jsonpath={.spec.holderIdentity}");
-    const leader = (await peers[0].nodes()).find(({ id }) => id === holder)?.name;
-    expect(leader).toBeDefined();
+    const findLeader = async () => {
+      const holder = await via(peers[0]).kubectl("get", ...lease, "--output=jsonpath={.spec.holderIdentity}");
+      return (await peers[0].nodes()).find(({ id }) => id === holder)?.name;
+    };
+    const leader = await waitFor("a server leads", findLeader, PATIENCE);
     return peers.toSorted((a, b) => Number(b.name === leader) - Number(a.name === leader)) as typeof peers;
   }
 
   /** Kills a peer and all parts of its Kubernetes at once. */
   async function cutPower(peer: PeerProcess): Promise<void> {
     const programs = descendantsOf(peer.pid);
-    for (const pid of programs) process.kill(pid, "SIGSTOP");
+    for (const pid of programs) signalIfRunning(pid, "SIGSTOP");
     await peer.kill("SIGKILL");
-    for (const pid of programs) killIfRunning(pid);
+    for (const pid of programs) signalIfRunning(pid, "SIGKILL");
   }
 
   async function startAgain(peer: PeerProcess): Promise<void> {
@@ -66,6 +70,8 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     await cluster.kubectl("delete", `gpiopin/${second.name}`);
     const grants = async () =>
       (await cluster.held()).map(({ id, purpose, token }) => ({ id, purpose, token }));
+    // The lamp, the valve and one blocker. A node learns of the reservations of others by gossip.
+    await expect.poll(grants, POLL).toHaveLength(3);
     const kept = (await grants()).filter(({ purpose }) => !purpose.endsWith("valve"));
 
     await cutPower(leader);
@@ -83,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
 
     await startAgain(leader);
     await cluster.reaches("gpiopin/lamp", "Ready");
-    await expect.poll(grants, { timeout: PATIENCE.withinMs }).toEqual(kept);
+    await expect.poll(grants, POLL).toEqual(kept);
   }, 480_000);
 
   it("leaves pins as they are while Kubernetes does not answer", async () => {
@@ -91,17 +97,18 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     const cluster = via(leader);
     await cluster.apply(manifest("GPIOPin", "siren", { pin: 27, mode: "output", state: "high" }));
     await cluster.reaches("gpiopin/siren", "Ready");
+    await expect.poll(() => cluster.held(), POLL).toHaveLength(1);
     const before = (await cluster.held()).map(({ id, token }) => ({ id, token }));
     const logged = leader.log.length;
     const programs = peers.flatMap(({ pid }) => descendantsOf(pid));
     expect(programs.length).toBeGreaterThanOrEqual(3);
-    for (const pid of programs) process.kill(pid, "SIGSTOP");
+    for (const pid of programs) signalIfRunning(pid, "SIGSTOP");
     try {
       const hasResigned = () => leader.log.includes("No longer controls pins for Kubernetes", logged);
       await waitFor("the leader resigns", hasResigned, PATIENCE);
       expect(await cluster.held()).toMatchObject(before);
     } finally {
-      for (const pid of programs) process.kill(pid, "SIGCONT");
+      for (const pid of programs) signalIfRunning(pid, "SIGCONT");
     }
     await waitFor(
       "the API answers",
@@ -117,9 +124,9 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
   });
 });
 
-function killIfRunning(pid: number): void {
+function signalIfRunning(pid: number, signal: NodeJS.Signals): void {
   try {
-    process.kill(pid, "SIGKILL");
+    process.kill(pid, signal);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
   }

@@ -18,7 +18,7 @@ function ip(...args: string[]): void {
  * this machine's network is touched.
  */
 export class Ethernet {
-  readonly #prefix = `pc${process.pid % 10_000}`;
+  readonly #prefix = `pc${process.pid}`;
   readonly #hosts: Host[] = [];
   readonly #multicast: boolean;
 

@@ -1,5 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { ifThere } from "@pi-controller/runtime";
 import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectFits, launchBrowser, openAddNode, openLoggedIn } from "../support/browser.ts";
@@ -44,15 +46,22 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       await isCompared.check();
       expect(await install.isEnabled()).toBe(true);
 
-      // Another key was not compared.
+      // Another key was not compared. It is held back, so that the moment without a key cannot be missed.
+      const firstKey = await key.innerText();
+      const answer = Promise.withResolvers<void>();
+      await page.route("**/provision", async (route) => {
+        await answer.promise;
+        await route.continue();
+      });
       await port.fill(String(other.port));
       await isCompared.waitFor({ state: "detached" });
       expect(await install.isDisabled()).toBe(true);
+      answer.resolve();
       await key.waitFor();
       expect(await isCompared.isChecked()).toBe(false);
       expect(await install.isDisabled()).toBe(true);
       await port.fill(String(machine.port));
-      await isCompared.waitFor({ state: "detached" });
+      await expect.poll(() => key.innerText(), { timeout: 30_000 }).toBe(firstKey);
       await isCompared.check();
       await expectFits(page, "install-dialog");
 
@@ -73,9 +82,13 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       await page.getByText("mona@127.0.0.1 is not allowed to use sudo").first().waitFor();
       await expectFits(page, "install-failed");
       expect(await page.content()).not.toContain(PASSWORD);
-      const files = readdirSync(peer.dataDirectory, { recursive: true, withFileTypes: true })
+      const paths = readdirSync(peer.dataDirectory, { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile())
-        .map((entry) => readFileSync(join(entry.parentPath, entry.name)));
+        .map((entry) => join(entry.parentPath, entry.name));
+      // The peer is running, so a file may be gone by now.
+      const files = await Promise.all(
+        paths.map(async (path) => (await ifThere(readFile(path))) ?? Buffer.of()),
+      );
       for (const kept of [Buffer.from(peer.log), ...files]) {
         expect(encodingsOf(PASSWORD).some((form) => kept.includes(form))).toBe(false);
       }

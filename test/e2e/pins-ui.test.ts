@@ -29,6 +29,10 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 afterAll(() => ofAll.run());
 
+/** The page renews it after a third of this, so a busy machine may stall for the other two thirds. */
+const LEASE_MS = 3_000;
+const PATIENTLY = { withinMs: 30_000 };
+
 /** The browser reports each request that a peer refuses; what the page makes of it is what is looked at here. */
 const REFUSED = /status of (400|409|412|429)/;
 
@@ -130,22 +134,23 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     const wired = await reserveInput(client, node, "GPIO26");
     const page = await visit(first, headerOf(node));
     const dialog = await reserve(page, "GPIO22", {
-      texts: { "Lease, in ms": "1500" },
+      texts: { "Lease, in ms": String(LEASE_MS) },
       choices: { "When it ends, the pin becomes": "high" },
     });
     await dialog.waitFor({ state: "detached" });
     const granted = async () => (await client.gpio.list({ node, resource: "GPIO22" })).items;
-    const [held] = await granted();
-    if (held === undefined) throw new Error("GPIO22 was reserved");
+    const held = await waitFor("pi-a lists the reservation", async () => (await granted())[0], PATIENTLY);
     // On whatever page of the application that is.
     await goToPage(page, "Events");
     const since = performance.now();
-    await waitFor("three terms are over", async () => performance.now() - since > 4_500, { withinMs: 6_000 });
+    await waitFor("three terms are over", async () => performance.now() - since > 3 * LEASE_MS, PATIENTLY);
     expect((await granted()).map(({ id }) => id)).toEqual([held.id]);
     expect(await levelOf(client, wired)).toBe("low");
 
     await page.close();
-    await waitFor("the lease is over", async () => (await granted()).length === 0, { withinMs: 5_000 });
+    await waitFor("the lease is over", async () => (await granted()).length === 0, {
+      withinMs: LEASE_MS + 3_500,
+    });
     expect(await levelOf(client, wired)).toBe("high");
     await client.gpio.release(wired.id, { token: tokenOf(wired) });
   });

@@ -89,24 +89,24 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const guess = async (password: string) => {
       await page.getByLabel("User name", { exact: true }).fill("mallory");
       await page.getByLabel("Password", { exact: true }).fill(password);
-      await page.getByRole("button", { name: "Log in", exact: true }).click();
+      await Promise.all([
+        page.waitForResponse((response) => response.request().method() === "POST"),
+        page.getByRole("button", { name: "Log in", exact: true }).click(),
+      ]);
     };
     await guess("not the password");
     await page.getByText("Wrong user name or password").first().waitFor();
     await expectFits(page, "login-wrong");
-    // As often as nothing is asked for it.
-    for (let tries = 0; tries < 6; tries++) {
-      if (await page.getByText("Try again in").isVisible()) break;
+    // The first lockout lasts a second, so one read has to check all of it. If that comes too late, the next one is longer.
+    const logIn = { name: "Log in", exact: true };
+    const locked = page
+      .locator("form", { hasText: "Try again in" })
+      .getByRole("button", { ...logIn, disabled: true });
+    for (let tries = 0; !(await locked.isVisible()); tries++) {
+      expect(tries, "guesses without a lockout").toBeLessThan(10);
       await guess(`guess number ${tries}`);
-      await page
-        .getByRole("button", { name: "Log in", exact: true })
-        .and(page.locator(":enabled"))
-        .or(page.getByText("Try again in"))
-        .first()
-        .waitFor();
+      await locked.or(page.getByRole("button", { ...logIn, disabled: false })).waitFor();
     }
-    await page.getByText("Try again in").waitFor();
-    expect(await page.getByRole("button", { name: "Log in", exact: true }).isDisabled()).toBe(true);
     await expectFits(page, "login-locked");
     await page.getByText("Try again in").waitFor({ state: "detached" });
 
@@ -141,6 +141,9 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const ann = await makeUser(admin, "ann", "monitor");
     await expectFits(admin, "users");
     // On another node than the one she was made on.
+    await expect
+      .poll(async () => JSON.stringify((await second.request("/api/v1/users")).body))
+      .toContain('"ann"');
     const page = await visitAs(ann, second, "/nodes");
     await nodeRow(page, "pi-a").getByText("alive").waitFor();
     expect(await page.getByRole("button", { name: "Add node" }).count()).toBe(0);
@@ -329,7 +332,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await logInOn(page, first.access);
     await goToPage(page, "Nodes");
     await nodeRow(page, "pi-a").getByText("alive").waitFor();
-    expect(await page.getByRole("link", { name: "pi-b", exact: true }).count()).toBe(0);
+    await page.getByRole("link", { name: "pi-b", exact: true }).waitFor({ state: "detached" });
   });
 
   it("lets the last node leave after a warning, which then waits to be set up again", async () => {

@@ -10,8 +10,6 @@ const source = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe
  * can check, and good practice), as it is drawn now: in the colours and the size that the page has.
  */
 export async function expectAccessible(page: Page, step: string): Promise<void> {
-  // What fades in is not yet as dark as it will be.
-  await page.evaluate("Promise.allSettled(document.getAnimations().map((animation) => animation.finished))");
   if (await page.evaluate<boolean>('typeof axe === "undefined"')) await page.evaluate(`${source}; undefined`);
   const violations = await page.evaluate<string[]>(
     `axe.run(document, { resultTypes: ["violations"] }).then(({ violations }) =>

@@ -58,7 +58,8 @@ export async function openPage(
   url: string,
   viewport = DESKTOP,
 ): Promise<TestPage> {
-  const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true });
+  // Without transitions, axe never measures the contrast of a colour that is still changing.
+  const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true, reducedMotion: "reduce" });
   cleanup.add(() => context.close());
   const page = await context.newPage();
   const complaints: string[] = [];

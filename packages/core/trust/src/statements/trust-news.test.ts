@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { TrustFixture } from "../testing/peers.ts";
 import { revocationStatements } from "./building/revocation.ts";
 import { createTrustNews } from "./trust-news.ts";
@@ -77,6 +77,19 @@ describe("TrustNews", () => {
     const news = createTrustNews({ network: fixture.peer(0).network, trust });
     await fixture.finish(news.spread(roles.slice(0, 1)));
     expect([...fixture.peer(1).trust.view.roles.keys()]).toEqual(["gardener"]);
+  });
+
+  it("merges a repeated message only once, unless some of it was rejected", async () => {
+    const fixture = await withoutCarriers(2);
+    const { trust, authority } = fixture.mesh;
+    const role = trust.sign({ kind: "role", name: "cook", description: "", rules: [], deleted: false }, [
+      authority,
+    ]);
+    const forged = { ...role, statement: role.statement.replace("cook", "thief") };
+    const news = createTrustNews({ network: fixture.peer(0).network, trust });
+    const merge = vi.spyOn(fixture.peer(1).trust, "merge");
+    for (const envelope of [role, role, forged, forged]) await fixture.finish(news.spread([envelope]));
+    expect(merge.mock.calls).toEqual([[[role]], [[forged]], [[forged]]]);
   });
 
   it("lets what can wait go with the document", async () => {

@@ -1,5 +1,6 @@
+import { hash } from "node:crypto";
 import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { claimedKey } from "./signed-statement.ts";
@@ -19,6 +20,9 @@ const MAX_ENVELOPES = 64;
 /** Short, because the caller is waiting to cut this peer off. */
 const TELL_WITHIN_MS = 500;
 
+/** How many messages are remembered as merged. A flood lasts only moments, so a few are enough. */
+const MAX_MERGED = 8;
+
 const newsSchema = z.object({ envelopes: z.array(envelopeSchema).max(MAX_ENVELOPES) });
 
 export type TrustNews = ReturnType<typeof createTrustNews>;
@@ -29,16 +33,13 @@ export type TrustNews = ReturnType<typeof createTrustNews>;
  */
 export function createTrustNews({ network, trust }: TrustNewsComponents) {
   let published: readonly string[] = [];
+  /** Digests of messages that were merged in full. A flooded one arrives once over every connection. */
+  const merged = new RecentMap<string, true>(MAX_MERGED);
 
   const service = backgroundService("trust news", (subscriptions) => {
     subscriptions.add(
       network.handle(METHOD, async ({ from, payload }) => {
-        const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
-        const { accepted } = await trust.merge(envelopes);
-        // Flood revocations, so that they reach every peer even if the document is slow or full of junk. Each member
-        // forwards one once, when it is new, along with the accompanying statements: without the re-signed entries, the
-        // nodes that the revoked one sponsored would be cut off.
-        if (accepted.some(isRevocation)) void passOn(envelopes, from);
+        await receive(payload, from);
         return new Uint8Array();
       }),
       trust.onPublish(async (keys) => {
@@ -62,6 +63,20 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
         });
     },
   };
+
+  /** @throws MeshError INVALID_ARGUMENT for a malformed message */
+  async function receive(payload: Uint8Array, from: NodeId): Promise<void> {
+    const digest = hash("sha256", payload);
+    if (merged.has(digest)) return;
+    const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
+    const { accepted, rejected } = await trust.merge(envelopes);
+    // A rejected statement may become valid once another one has arrived.
+    if (rejected.length === 0) merged.set(digest, true);
+    // Flood revocations, so that they reach every peer even if the document is slow or full of junk. Each member
+    // forwards one once, when it is new, along with the accompanying statements: without the re-signed entries, the
+    // nodes that the revoked one sponsored would be cut off.
+    if (accepted.some(isRevocation)) void passOn(envelopes, from);
+  }
 
   /** Never rejects. */
   async function passOn(envelopes: readonly Envelope[], from: NodeId): Promise<void> {

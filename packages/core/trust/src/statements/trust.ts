@@ -162,6 +162,10 @@ export class Trust {
     const rejected: RejectedStatement[] = [];
     // Yield to the event loop, because a peer may send thousands of statements, valid or not.
     for (const _turn of this.#read(envelopes, incoming, rejected)) await setImmediate();
+    // Most merges bring nothing new, and adding takes time in proportion to all statements.
+    if (incoming.length === 0 && rejected.length === 0 && this.#unsaved.size === 0) {
+      return { accepted: [], rejected };
+    }
     const addition = this.#add(incoming);
     this.#commit(addition, { mustLast: false });
     for (const [signed, reason] of addition.refused) {

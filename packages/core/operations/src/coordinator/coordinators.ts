@@ -81,11 +81,13 @@ export class Coordinators implements Service {
   #reconcile(): void {
     const { store } = this.#components;
     if (!this.#isRunning) return;
-    const alive = this.#components.alive();
+    // This runs on every change of membership, so the members are listed only if an operation depends on them.
+    let listed: readonly NodeId[] | undefined;
+    const alive = () => (listed ??= this.#components.alive());
     for (const operation of store.all()) {
       const driven = this.#drives.get(operation.id);
       if (driven === undefined && !this.#needsWork(operation, alive)) continue;
-      const isMine = this.#isElected(operation, alive);
+      const isMine = this.#isElected(operation, alive());
       if (isMine && driven === undefined) this.#takeOver(operation);
       if (!isMine) driven?.abort.abort(new MeshError("CANCELLED", "Another peer coordinates the operation"));
     }
@@ -99,7 +101,7 @@ export class Coordinators implements Service {
     return electCoordinator(operation.id, candidates) === self;
   }
 
-  #needsWork(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+  #needsWork(operation: StoredOperation, alive: () => readonly NodeId[]): boolean {
     const { action, now, store } = this.#components;
     const { createdAt, id, plan } = operation;
     const run = store.run(id);
@@ -109,7 +111,7 @@ export class Coordinators implements Service {
     const outcomes = store.outcomes(operation);
     const steps = reversibleSteps(plan.steps, outcomes, (name) => action(name)?.isIrreversible === true);
     const left = leftBehind(steps, outcomes, { ...run, end: end.state });
-    return left.some(({ node }) => alive.includes(node));
+    return left.some(({ node }) => alive().includes(node));
   }
 
   #takeOver(operation: StoredOperation): void {

@@ -40,6 +40,7 @@ export function ringOf(
   const newestFirst = inOrder(secrets);
   let needed = 1;
   for (const node of others) {
+    if (needed >= newestFirst.length) break;
     const place = placeOf(newestFirst, acknowledged.get(node));
     needed = Math.max(needed, place === undefined ? newestFirst.length : place + 1);
   }

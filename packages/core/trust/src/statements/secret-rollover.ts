@@ -109,7 +109,9 @@ class SecretRollover implements Service {
     const { document, secrets, trust } = this.#components;
     const { members } = trust.view;
     const records = document.collection(acknowledgementsCollection);
-    for (const id of [...this.#verified.keys()]) if (!members.has(id)) this.#verified.delete(id);
+    if (changed === undefined) {
+      for (const id of this.#verified.keys()) if (!members.has(id)) this.#verified.delete(id);
+    }
     // Members acknowledge a new secret one after another, so reading all records each time would be quadratic.
     for (const id of changed ?? members.keys()) {
       if (!members.has(id)) continue;
@@ -120,7 +122,7 @@ class SecretRollover implements Service {
       if (record.signature === known?.signature) continue;
       if (record.id === id && this.#isGenuine(record)) this.#verified.set(id, record);
     }
-    secrets.setAcknowledged(new Map(this.#verified));
+    secrets.setAcknowledged(this.#verified);
   }
 
   async #acknowledge(): Promise<void> {

@@ -5,6 +5,13 @@ import type { SeedReport } from "./simulate-seed.ts";
 const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
 /** A process is exchanged after so many seeds: what a thousand runs leave behind adds up. */
 const SEEDS_PER_PROCESS = 20;
+/** Peers allocate much that is soon garbage, and a hundred of them can outgrow Node's default heap. */
+const NODE_OPTIONS = [
+  "--disable-warning=ExperimentalWarning",
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+  "--max-old-space-size=8192",
+];
 
 export interface PoolOptions {
   readonly seeds: Iterable<number>;
@@ -28,7 +35,7 @@ export async function runPool({ argv, onReport, seeds, workers }: PoolOptions): 
   const children = new Set<ChildProcess>();
   const work = async (): Promise<void> => {
     for (let seed = next(); seed !== undefined; ) {
-      const child = fork(WORKER, [...argv], { execArgv: ["--disable-warning=ExperimentalWarning"] });
+      const child = fork(WORKER, [...argv], { execArgv: NODE_OPTIONS });
       children.add(child);
       await answerOf<"ready">(child);
       for (let count = 0; count < SEEDS_PER_PROCESS && seed !== undefined; count++, seed = next()) {

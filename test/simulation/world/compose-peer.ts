@@ -31,6 +31,7 @@ import { witnessesOf } from "../../../peer/src/member/witnesses.ts";
 import { type PinCall, watchedPins } from "../gpio/watched-pins.ts";
 import type { MachineThings } from "../operations/machine-things.ts";
 import type { UnclaimedContext } from "./compose-unclaimed.ts";
+import { SIMULATED_PINS } from "./lazy-modules.ts";
 import { BUILD_MS, type MachineParts, NAME } from "./machine-parts.ts";
 import { worldLogger } from "./world-logger.ts";
 
@@ -185,12 +186,7 @@ function simulatedBoard(common: Common, { clock, disk }: MachineParts, onPinCall
   let hardware: ReturnType<typeof openPinHardware> | undefined;
   const pinMachine: PinMachine = {
     openHardware(board) {
-      hardware = openPinHardware(common, board, {
-        driver: "simulated",
-        chip: "",
-        pigpiodAddress: "",
-        simulationFile: "",
-      });
+      hardware = openPinHardware(common, board, SIMULATED_PINS);
       return watchedPins(hardware, onPinCall);
     },
     leasePage: new SimulatedFile({ disk }, { name: "gpio-leases" }),

@@ -1,5 +1,6 @@
 import nodeCrypto, { webcrypto } from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
+import timers from "node:timers/promises";
 import { type Random, randomInteger, seededRandom } from "@pi-controller/runtime";
 import { createPublicKey, verify } from "./known-signatures.ts";
 import { RealWork } from "./real-work.ts";
@@ -41,6 +42,8 @@ export function beDeterministic(): Determinism {
   const undo = [
     // All peers are one process; asking the kernel takes longer than all else of a sample of metrics.
     replace(process.memoryUsage, "rss", () => PROCESS_BYTES),
+    // Code that yields to the event loop must take turns with the simulated timers.
+    replace(timers, "setImmediate", (() => work.turns.next()) as never),
     replace(Math, "random", () => random.next()),
     replace(nodeCrypto, "createPublicKey", createPublicKey),
     replace(nodeCrypto, "verify", verify as never),

@@ -1,4 +1,4 @@
-import nodeCrypto, { createHash, type KeyObject } from "node:crypto";
+import nodeCrypto, { hash, type KeyObject } from "node:crypto";
 
 /** Some 200 bytes each. */
 const MAX_KNOWN = 200_000;
@@ -37,7 +37,7 @@ export function verify(...args: readonly unknown[]): unknown {
   }
   const ofKey = verdicts.get(key) ?? new Map<string, boolean>();
   verdicts.set(key, ofKey);
-  const name = createHash("sha256").update(data).digest("base64") + Buffer.from(signature).toString("latin1");
+  const name = hash("sha256", data, "base64") + Buffer.from(signature).toString("latin1");
   const known = ofKey.get(name);
   if (known !== undefined) return known;
   const isGood = original.verify(null, data, key, signature);

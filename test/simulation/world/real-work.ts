@@ -1,3 +1,5 @@
+import { Turns } from "./turns.ts";
+
 /** What was handed to threads of this process, as ciphers are, and has not been taken back. */
 interface Handed {
   isDone: boolean;
@@ -10,6 +12,7 @@ interface Handed {
  * that a run is the same however fast the threads are.
  */
 export class RealWork {
+  readonly turns = new Turns();
   readonly #handed: Handed[] = [];
 
   /** What `work` comes to, once its turn has come. */
@@ -43,25 +46,25 @@ export class RealWork {
 
   /** Resolves when all promises have settled that wait for nothing but promises and work that was followed. */
   readonly settle = (): Promise<void> =>
-    new Promise((resolve) => void setImmediate(this.#afterTurn, resolve));
+    new Promise((resolve) => this.turns.add(() => this.#afterTurn(resolve)));
 
   /** Between two timers nothing was handed out, mostly: it should cost no more than the turn. */
-  readonly #afterTurn = (settled: () => void): void => {
+  #afterTurn(settled: () => void): void {
     if (this.#handed.length === 0) settled();
     else void this.#takeBack().then(settled);
-  };
+  }
 
   async #takeBack(): Promise<void> {
     for (let first = this.#handed[0]; first !== undefined; first = this.#handed[0]) {
-      while (!first.isDone) await turn();
+      while (!first.isDone) await pollThreads();
       this.#handed.shift();
       first.release();
-      await turn();
+      await this.turns.next();
     }
   }
 }
 
-/** One turn of the event loop. */
-function turn(): Promise<void> {
+/** One turn of the real event loop, in which other threads deliver their results. */
+function pollThreads(): Promise<void> {
   return new Promise((resolve) => void setImmediate(resolve));
 }

@@ -11,6 +11,7 @@ import type { SimulatedPeerContext } from "./compose-peer.ts";
 import { PendingContacts } from "./contacts.ts";
 import type { Determinism } from "./determinism.ts";
 import { type Founding, found } from "./founding.ts";
+import { loadLazyModules } from "./lazy-modules.ts";
 import { LocalNetwork } from "./local-network.ts";
 import { originOf, SimulatedApis } from "./simulated-apis.ts";
 import { type CardImage, SimulatedMachine } from "./simulated-machine.ts";
@@ -126,6 +127,7 @@ export class World {
 
   /** Founds a mesh and sets its machines up, all of them off. */
   static async create(options: WorldOptions, determinism: Determinism): Promise<World> {
+    await loadLazyModules();
     determinism.seed(options.members);
     const founding = await determinism.work.finish(found(options.members, START_MS - 3_600_000));
     determinism.seed(options.seed);

@@ -1,0 +1,22 @@
+import { openPinHardware, simulatedMachine } from "@pi-controller/hardware";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+
+export const SIMULATED_PINS = {
+  driver: "simulated",
+  chip: "",
+  pigpiodAddress: "",
+  simulationFile: "",
+} as const;
+
+/**
+ * Loads the modules that a member imports on first use. That takes real time, in which any amount of simulated time could
+ * pass, so the first run in a process would not be repeatable.
+ */
+export async function loadLazyModules(): Promise<void> {
+  const components = { clock: new VirtualClock(), random: seededRandom(0), logger: silentLogger };
+  const board = await simulatedMachine(components, { board: "pi-4", hostname: "loader" }).detect();
+  const hardware = openPinHardware(components, board, SIMULATED_PINS);
+  await hardware.start(new AbortController().signal);
+  await hardware.stop();
+}

@@ -26,9 +26,9 @@ export async function huntAll(options: {
       console.log(`${mutation.name}: NOT CAUGHT`);
       continue;
     }
-    const { seed, tried, tookMs, violation } = caught;
+    const { seed, tookMs, violation } = caught;
     const when = `after ${Math.round(violation.atMs / 1_000)} s simulated, ${(tookMs / 1_000).toFixed(1)} s real`;
-    console.log(`${mutation.name}: caught at seed ${seed} (run ${tried}) by ${violation.invariant} ${when}`);
+    console.log(`${mutation.name}: caught at seed ${seed} by ${violation.invariant} ${when}`);
     console.log(`  ${violation.text}`);
   }
   console.log(`${wanted.length - missed} of ${wanted.length} planted bugs caught`);

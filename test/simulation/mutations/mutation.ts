@@ -17,12 +17,13 @@ export interface Mutation {
   readonly hunt: HuntScale;
 }
 
-/** The cheapest world in which a mutation was found; what is left out is as usual. */
+/**
+ * A small world whose faults are aimed at what a bug needs; omitted options are as usual. It names no seed, because any
+ * change to the product changes what a seed does.
+ */
 export interface HuntScale extends Partial<Omit<PlanOptions, "peers" | "durationMs">> {
   readonly peers: number;
   readonly minutes: number;
   /** Defaults to `usual`. */
   readonly scenario?: ScenarioName;
-  /** One that finds it. Product code that draws other numbers than it did may make that another one. */
-  readonly seed: number;
 }

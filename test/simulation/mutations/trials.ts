@@ -55,14 +55,14 @@ export async function tryMutation({ name }: Mutation, options: TrialOptions): Pr
 
 export interface Catch extends Trial {
   readonly violation: NonNullable<Trial["violation"]>;
-  /** Seeds that were run up to this one. */
-  readonly tried: number;
 }
 
+/** Whether the unchanged product passes, by world and seed. Many mutations share a world. */
+const cleanResults = new Map<string, boolean>();
+
 /**
- * Looks for a seed with which a mutation is noticed, and the product without it is fine.
+ * Tries seeds from 1 on, until one fails with a mutation and passes without it.
  *
- * @param options `from`: begin with the seed that is known to find it when left out, then go on from 1
  * @returns undefined when there is none among `seeds`, or none was found in time
  */
 export async function hunt(
@@ -70,30 +70,25 @@ export async function hunt(
   options: { readonly seeds: number; readonly withinMs: number },
 ): Promise<Catch | undefined> {
   const endMs = performance.now() + options.withinMs;
-  let tried = 0;
-  const ranges = [
-    { from: mutation.hunt.seed, seeds: 1 },
-    { from: 1, seeds: options.seeds },
-  ];
-  for (const range of ranges) {
-    let { from } = range;
-    const last = range.from + range.seeds - 1;
-    while (from <= last) {
-      const withinMs = endMs - performance.now();
-      if (withinMs <= 0) return undefined;
-      const trials = await tryMutation(mutation, { from, seeds: last - from + 1, withinMs });
-      tried += trials.length;
-      const found = trials.at(-1);
-      if (found === undefined || found.violation === null) break;
-      const [clean] = await tryMutation(mutation, {
-        from: found.seed,
-        seeds: 1,
-        isClean: true,
-        withinMs: options.withinMs,
-      });
-      if (clean?.violation === null) return { ...found, violation: found.violation, tried };
-      from = found.seed + 1;
-    }
+  for (let from = 1; from <= options.seeds && performance.now() < endMs; ) {
+    const withinMs = endMs - performance.now();
+    const found = (await tryMutation(mutation, { from, seeds: options.seeds - from + 1, withinMs })).at(-1);
+    if (found === undefined || found.violation === null) return undefined;
+    const { seed, violation } = found;
+    if (await passesClean(mutation, seed, options.withinMs)) return { ...found, violation };
+    from = seed + 1;
   }
   return undefined;
+}
+
+/** Reports a failure, because that is a defect of the product which the hunt would otherwise hide. */
+async function passesClean(mutation: Mutation, seed: number, withinMs: number): Promise<boolean> {
+  const world = JSON.stringify({ ...mutation.hunt, seed });
+  const known = cleanResults.get(world);
+  if (known !== undefined) return known;
+  const [clean] = await tryMutation(mutation, { from: seed, seeds: 1, isClean: true, withinMs });
+  if (clean === undefined) return false;
+  if (clean.violation !== null) console.warn(`${world} fails without a planted bug: ${clean.violation.text}`);
+  cleanResults.set(world, clean.violation === null);
+  return clean.violation === null;
 }

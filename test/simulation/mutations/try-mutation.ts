@@ -1,3 +1,4 @@
+import { enableCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { applyMutation } from "./apply.ts";
 import { mutationNamed } from "./planted/index.ts";
@@ -14,20 +15,22 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     clean: { type: "boolean", default: false },
-    from: { type: "string" },
+    from: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
   },
 });
 const mutation = mutationNamed(positionals[0] ?? "");
+// A hunt starts a hundred of these processes. The cache checks each source, so it never serves a mutated one by mistake.
+enableCompileCache();
 if (!values.clean) applyMutation(mutation);
 
 // Only now: what is imported before the mutation is applied stays as it is.
 const { run } = await import("../run.ts");
 const { scenarioPlan, scenarios } = await import("../scenarios.ts");
 
-const { scenario = "usual", seed: known, ...scale } = mutation.hunt;
+const { scenario = "usual", ...scale } = mutation.hunt;
 const { parts } = scenarios[scenario];
-const first = Number(values.from ?? known);
+const first = Number(values.from);
 for (let seed = first; seed < first + Number(values.seeds); seed++) {
   const plan = scenarioPlan(scenario, seed, scale);
   const { violations, tookMs } = await run(plan, { parts, stopEarly: true });

@@ -10,6 +10,6 @@ export const connectorMutations: readonly Mutation[] = [
     replace: "if (ring.length <= Math.log2(FULL_MESH_SIZE)) return",
     why: "In a small mesh each is connected to all others, and no connection is closed as one too many.",
     invariant: "connections",
-    hunt: { peers: 7, strangers: 0, minutes: 2, seed: 1, faultsPerPeerMinute: 0 },
+    hunt: { peers: 7, strangers: 0, minutes: 2, faultsPerPeerMinute: 0 },
   },
 ];

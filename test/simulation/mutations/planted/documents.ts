@@ -1,6 +1,16 @@
-import type { Mutation } from "../mutation.ts";
+import type { HuntScale, Mutation } from "../mutation.ts";
 
 const folder = "packages/core/document/src";
+/** The link is cut for the last seconds: the connection survives, and no later broadcast reveals what was lost. */
+const lastBroadcastsLost: HuntScale = {
+  peers: 2,
+  strangers: 0,
+  scenario: "documents",
+  minutes: 0.25,
+  quietMs: 13_000,
+  faultsPerPeerMinute: 4,
+  weights: { partition: 1 },
+};
 
 export const documentMutations: readonly Mutation[] = [
   {
@@ -13,7 +23,6 @@ export const documentMutations: readonly Mutation[] = [
     hunt: {
       peers: 4,
       minutes: 3,
-      seed: 1,
       faultsPerPeerMinute: 2,
       weights: { "disk-slow": 3, "disk-full": 1, kill: 2 },
     },
@@ -31,7 +40,6 @@ export const documentMutations: readonly Mutation[] = [
     hunt: {
       peers: 4,
       minutes: 3,
-      seed: 1,
       faultsPerPeerMinute: 1,
       weights: { "disk-full": 1, "disk-broken": 1 },
     },
@@ -43,7 +51,7 @@ export const documentMutations: readonly Mutation[] = [
     replace: "() => undefined,",
     why: "A broadcast that was lost, with none after it, is made up for by exchanges alone.",
     invariant: "documents",
-    hunt: { peers: 2, minutes: 1, seed: 2, faultsPerPeerMinute: 3, weights: { "bad-link": 1 } },
+    hunt: lastBroadcastsLost,
   },
   {
     name: "documents-set-back-is-not-recovered-from",
@@ -56,7 +64,6 @@ export const documentMutations: readonly Mutation[] = [
       peers: 2,
       strangers: 0,
       minutes: 3,
-      seed: 1,
       faultsPerPeerMinute: 4,
       weights: { "lying-disk": 2, partition: 2 },
     },
@@ -68,7 +75,7 @@ export const documentMutations: readonly Mutation[] = [
     replace: "",
     why: "An update that builds on a lost one waits in the document, on the disk too: it cannot be read again.",
     invariant: "processes",
-    hunt: { peers: 2, minutes: 2, seed: 1, faultsPerPeerMinute: 3, weights: { "bad-link": 2, kill: 1 } },
+    hunt: { peers: 2, minutes: 2, faultsPerPeerMinute: 3, weights: { "bad-link": 2, kill: 1 } },
   },
   {
     name: "documents-others-updates-in-memory",
@@ -79,7 +86,7 @@ export const documentMutations: readonly Mutation[] = [
       (local === undefined ? [] : [local.update]).map(`,
     why: "What others wrote is on this disk, too: own writes build on it, and cannot be read again without.",
     invariant: "processes",
-    hunt: { peers: 2, minutes: 1, seed: 5, faultsPerPeerMinute: 2, weights: { kill: 1 } },
+    hunt: { peers: 2, minutes: 1, faultsPerPeerMinute: 2, weights: { kill: 1 } },
   },
   {
     name: "documents-digest-without-deletions",
@@ -88,7 +95,7 @@ export const documentMutations: readonly Mutation[] = [
     replace: "Y.encodeStateVector(snapshot.sv)",
     why: "A deletion moves no clock: a peer that compares clocks alone never finds out that it missed one.",
     invariant: "documents",
-    hunt: { peers: 2, minutes: 1, seed: 7, faultsPerPeerMinute: 3, weights: { "bad-link": 1 } },
+    hunt: { ...lastBroadcastsLost, quietMs: 14_600 },
   },
   {
     name: "documents-buckets-without-digest",
@@ -97,7 +104,7 @@ export const documentMutations: readonly Mutation[] = [
     replace: "`${node} ${guid}\\n`",
     why: "Two that hold the same generation of a document may still hold different parts of it.",
     invariant: "documents",
-    hunt: { peers: 2, minutes: 1, seed: 1, faultsPerPeerMinute: 3, weights: { "bad-link": 1 } },
+    hunt: lastBroadcastsLost,
   },
   {
     name: "documents-compaction-after-appends",
@@ -110,7 +117,6 @@ export const documentMutations: readonly Mutation[] = [
       peers: 2,
       strangers: 0,
       minutes: 4,
-      seed: 1,
       scenario: "documents",
       faultsPerPeerMinute: 4,
       weights: { "disk-slow": 1, kill: 1 },
@@ -127,7 +133,6 @@ export const documentMutations: readonly Mutation[] = [
       peers: 2,
       strangers: 0,
       minutes: 3,
-      seed: 2,
       faultsPerPeerMinute: 3,
       weights: { "disk-slow": 1 },
     },
@@ -140,6 +145,6 @@ export const documentMutations: readonly Mutation[] = [
       'if (old !== undefined || set.announced(node)?.guid !== guid) return { verdict: "unannounced" };',
     why: "A node's next generation takes the place of the one that is held.",
     invariant: "documents",
-    hunt: { peers: 4, minutes: 2, seed: 1, faultsPerPeerMinute: 0.2, weights: { kill: 1 } },
+    hunt: { peers: 4, minutes: 2, faultsPerPeerMinute: 0.2, weights: { kill: 1 } },
   },
 ];

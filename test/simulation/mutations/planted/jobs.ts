@@ -1,7 +1,7 @@
 import type { HuntScale, Mutation } from "../mutation.ts";
 
 const folder = "packages/features/jobs/src";
-const scale: HuntScale = { scenario: "jobs", peers: 3, minutes: 1, faultsPerPeerMinute: 4, seed: 1 };
+const scale: HuntScale = { scenario: "jobs", peers: 3, minutes: 1, faultsPerPeerMinute: 4 };
 
 export const jobMutations: readonly Mutation[] = [
   {
@@ -29,7 +29,7 @@ export const jobMutations: readonly Mutation[] = [
     replace: "of [])",
     why: "The next holder of a job's lock finds out what has run before.",
     invariant: "job-repeats",
-    hunt: { ...scale, peers: 5, faultsPerPeerMinute: 2, seed: 4 },
+    hunt: { ...scale, peers: 5, faultsPerPeerMinute: 2 },
   },
   {
     name: "jobs-restart-drops-custody",

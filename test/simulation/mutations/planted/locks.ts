@@ -1,7 +1,7 @@
 import type { HuntScale, Mutation } from "../mutation.ts";
 
 const folder = "packages/features/locks/src";
-const scale: HuntScale = { scenario: "locks", peers: 6, minutes: 1, faultsPerPeerMinute: 2, seed: 1 };
+const scale: HuntScale = { scenario: "locks", peers: 6, minutes: 1, faultsPerPeerMinute: 2 };
 
 export const lockMutations: readonly Mutation[] = [
   {
@@ -65,7 +65,7 @@ export const lockMutations: readonly Mutation[] = [
     replace: "",
     why: "Tokens rise even if the clock of the peer that proposes them is wrong.",
     invariant: "lock-tokens",
-    hunt: { ...scale, peers: 3, weights: { "clock-jump": 1, "no-clock": 1 }, seed: 3 },
+    hunt: { ...scale, peers: 3, weights: { "clock-jump": 1, "no-clock": 1 } },
   },
   {
     name: "locks-unfenced-note",

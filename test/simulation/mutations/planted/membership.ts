@@ -13,7 +13,6 @@ export const membershipMutations: readonly Mutation[] = [
     hunt: {
       peers: 8,
       minutes: 3,
-      seed: 1,
       faultsPerPeerMinute: 1,
       weights: { stop: 3, partition: 1, pause: 1 },
     },
@@ -25,7 +24,7 @@ export const membershipMutations: readonly Mutation[] = [
     replace: "this.#become({ bootEpoch: claim.bootEpoch, incarnation: claim.incarnation });",
     why: "Who denies its death has to raise its incarnation: a word of the same version takes nothing back.",
     invariant: "membership",
-    hunt: { peers: 8, minutes: 4, seed: 1 },
+    hunt: { peers: 8, minutes: 4 },
   },
   {
     name: "membership-incarnation-before-boot-epoch",
@@ -34,7 +33,7 @@ export const membershipMutations: readonly Mutation[] = [
     replace: "return a.incarnation - b.incarnation || a.bootEpoch - b.bootEpoch;",
     why: "A process that starts again is newer than the one before, however often that one denied its death.",
     invariant: "membership",
-    hunt: { peers: 5, minutes: 3, seed: 1, faultsPerPeerMinute: 1, weights: { pause: 1, kill: 1 } },
+    hunt: { peers: 5, minutes: 3, faultsPerPeerMinute: 1, weights: { pause: 1, kill: 1 } },
   },
   {
     name: "membership-confirmations-off-by-one",
@@ -47,7 +46,6 @@ export const membershipMutations: readonly Mutation[] = [
       peers: 8,
       strangers: 0,
       minutes: 2,
-      seed: 1,
       faultsPerPeerMinute: 0.4,
       weights: { "power-off": 1 },
     },
@@ -59,7 +57,7 @@ export const membershipMutations: readonly Mutation[] = [
     replace: "return !table.connected.has(id) && table.isPresent(id);",
     why: "A cut shorter than the life of a connection leaves both sides dead to each other, and still connected.",
     invariant: "membership",
-    hunt: { peers: 4, minutes: 4, seed: 1, faultsPerPeerMinute: 0.5, weights: { partition: 1 } },
+    hunt: { peers: 4, minutes: 4, faultsPerPeerMinute: 0.5, weights: { partition: 1 } },
   },
   {
     name: "membership-dead-are-not-told",
@@ -72,7 +70,6 @@ export const membershipMutations: readonly Mutation[] = [
       peers: 4,
       strangers: 0,
       minutes: 3,
-      seed: 1,
       faultsPerPeerMinute: 1,
       weights: { pause: 1, partition: 1 },
     },
@@ -87,6 +84,6 @@ export const membershipMutations: readonly Mutation[] = [
       }`,
     why: "A question that was not answered waits no more: else a peer ends up asking nobody any more.",
     invariant: "membership",
-    hunt: { peers: 6, minutes: 6, seed: 2, faultsPerPeerMinute: 1, weights: { pause: 1, partition: 1 } },
+    hunt: { peers: 6, minutes: 6, faultsPerPeerMinute: 1, weights: { pause: 1, partition: 1 } },
   },
 ];

@@ -10,6 +10,6 @@ export const operationMutations: readonly Mutation[] = [
     replace: "await this.#repeated(async () => void action.undo, given);",
     why: "What is said to be undone is undone.",
     invariant: "operations",
-    hunt: { peers: 3, strangers: 0, minutes: 2, seed: 1, faultsPerPeerMinute: 0 },
+    hunt: { peers: 3, strangers: 0, minutes: 2, faultsPerPeerMinute: 0 },
   },
 ];

@@ -11,7 +11,7 @@ export const trustMutations: readonly Mutation[] = [
       "allows: (peer) => peer === self || trust.view.members.has(peer) || trust.view.revocations.has(peer),",
     why: "The gater lets valid members in: somebody revoked is known, and no member.",
     invariant: "trust",
-    hunt: { peers: 6, minutes: 4, seed: 1, scenario: "trust" },
+    hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
     name: "trust-gater-cuts-nobody",
@@ -20,7 +20,7 @@ export const trustMutations: readonly Mutation[] = [
     replace: "const gone = view.members.size < members.size - 1;",
     why: "Connections to a node end as soon as it is revoked.",
     invariant: "trust",
-    hunt: { peers: 6, minutes: 4, seed: 1, scenario: "trust" },
+    hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
     name: "trust-revocation-of-the-entry-before",
@@ -29,7 +29,7 @@ export const trustMutations: readonly Mutation[] = [
     replace: "return revocation !== undefined && member.version < revocation.memberVersion;",
     why: "A revocation voids the entry that it names, not only those before it.",
     invariant: "trust",
-    hunt: { peers: 6, minutes: 4, seed: 1, scenario: "trust" },
+    hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
     name: "trust-carrier-hears-no-changes",
@@ -38,7 +38,7 @@ export const trustMutations: readonly Mutation[] = [
     replace: "",
     why: "Statements that come with the mesh document are taken in.",
     invariant: "trust",
-    hunt: { peers: 6, minutes: 4, seed: 1, scenario: "trust" },
+    hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
     name: "enrolment-token-once-too-often",
@@ -47,6 +47,6 @@ export const trustMutations: readonly Mutation[] = [
     replace: 'return used > token.uses ? "used-up" : "valid";',
     why: "A join token admits as many nodes as it says.",
     invariant: "join tokens",
-    hunt: { peers: 2, strangers: 8, minutes: 4, seed: 4, scenario: "trust", faultsPerPeerMinute: 0 },
+    hunt: { peers: 2, strangers: 14, minutes: 2, scenario: "trust", faultsPerPeerMinute: 0 },
   },
 ];

@@ -22,6 +22,7 @@ import {
   levelAddonBesideBundle,
   locksOfOneProcess,
   readsWithoutThrowing,
+  schemasWhenUsed,
   sha256OfNode,
   systemOfSystemInformation,
 } from "./bundle-plugins.ts";
@@ -88,7 +89,7 @@ export const PEER_SOURCES: readonly string[] = [
   "{peer,ui}/src/**/*",
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
-  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins}.ts",
+  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas}.ts",
   "{package.json,pnpm-lock.yaml}",
 ];
 
@@ -133,6 +134,7 @@ export async function buildPeer(): Promise<void> {
       locksOfOneProcess,
       sha256OfNode,
       readsWithoutThrowing,
+      schemasWhenUsed,
       systemOfSystemInformation,
     ],
     define: {

@@ -56,13 +56,19 @@ export const builtinsWhenUsed: Plugin = {
   setup(build) {
     const load = createRequire(import.meta.url);
     const names = new Set([...builtinModules, "sqlite"].map((name) => name.replace(/^node:/, "")));
-    build.onResolve({ filter: /^(node:)?[a-z0-9_/]+$/ }, ({ path, kind }) => {
+    build.onResolve({ filter: /^(node:)?[a-z0-9_/]+$/ }, ({ path, kind, namespace }) => {
       const name = path.replace(/^node:/, "");
       if (!names.has(name)) return undefined;
       // Loaded with its first use as it is. As a chunk of the bundle it would export nothing but a default.
       if (kind === "dynamic-import") return { path: `node:${name}`, external: true };
-      return { path: name, namespace: "builtin" };
+      const isImported = kind === "import-statement" && namespace !== "builtin-exports";
+      return { path: name, namespace: isImported ? "builtin-exports" : "builtin" };
     });
+    // esbuild makes a getter for each export of a CommonJS module, in every file that imports it. So only this one does.
+    build.onLoad({ filter: /.*/, namespace: "builtin-exports" }, ({ path }) => ({
+      contents: `export * from "node:${path}"; export { default } from "node:${path}";`,
+      loader: "js",
+    }));
     build.onLoad({ filter: /.*/, namespace: "builtin" }, ({ path }) => {
       const module = `process.getBuiltinModule("node:${path}")`;
       const exported = Object.keys(load(`node:${path}`) as object);
@@ -117,10 +123,7 @@ export const readsWithoutThrowing: Plugin = {
   name: "reads-without-throwing",
   setup(build) {
     build.onLoad({ filter: /@libp2p\/utils\/dist\/src\/length-prefixed-decoder\.js$/ }, ({ path }) => {
-      const source = readFileSync(path, "utf8");
-      const loop = "while (true)";
-      if (source.split(loop).length !== 2) throw new Error(`${path} no longer has exactly one ${loop}`);
-      return { contents: source.replace(loop, "while (this.buffer.byteLength > 0)"), loader: "js" };
+      return { contents: patched(path, "while (true)", "while (this.buffer.byteLength > 0)"), loader: "js" };
     });
   },
 };
@@ -148,3 +151,24 @@ export const locksOfOneProcess: Plugin = {
     );
   },
 };
+
+/** Has zod initialize a schema when it is first used; see deferred-schemas.ts. */
+export const schemasWhenUsed: Plugin = {
+  name: "schemas-when-used",
+  setup(build) {
+    build.onLoad({ filter: /\/zod\/v4\/core\/core\.js$/ }, ({ path }) => {
+      const declaration = "function $constructor(";
+      const wrapper = `${declaration}...args) { return deferredClass(createClass, ...args); }
+        import { deferredClass } from ${JSON.stringify(join(import.meta.dirname, "deferred-schemas.ts"))};
+        function createClass(`;
+      return { contents: patched(path, declaration, wrapper), loader: "js" };
+    });
+  },
+};
+
+/** Reads a library's file, with one passage replaced. @throws Error if a new version of the library has changed that passage */
+function patched(path: string, passage: string, replacement: string): string {
+  const parts = readFileSync(path, "utf8").split(passage);
+  if (parts.length !== 2) throw new Error(`${path} no longer has exactly one ${passage}`);
+  return parts.join(replacement);
+}

@@ -28,6 +28,7 @@ import {
 } from "./bundle-plugins.ts";
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { fingerprintOf } from "./fingerprint.ts";
+import { type MergeOptions, mergeChunks } from "./merge-chunks.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, secondsSince } from "./processes.ts";
 
 /** What is in dist/ beside the program: packages made of it, notes on the build, and what running peers keep there. */
@@ -89,11 +90,44 @@ export const PEER_SOURCES: readonly string[] = [
   "{peer,ui}/src/**/*",
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
-  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas}.ts",
+  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas,merge-chunks}.ts",
   "{package.json,pnpm-lock.yaml}",
 ];
 
 const JOB_SUPERVISOR = "packages/features/jobs/src/runner/job-supervisor.pl";
+
+const MAIN = "peer/src/main.ts";
+
+const OPTIONS = {
+  // What `inputs` of the metafile are relative to.
+  absWorkingDir: repositoryRoot,
+  bundle: true,
+  // Names stay as they are: shortened ones have to be set again at run time where errors and logs show them.
+  minifySyntax: true,
+  minifyWhitespace: true,
+  platform: "node",
+  format: "esm",
+  target: "node24",
+  // Dependencies that are CommonJS inside expect these.
+  banner: {
+    js: 'import { createRequire as __createRequire } from "node:module";const require=__createRequire(import.meta.url),__dirname=import.meta.dirname;',
+  },
+  logLevel: "warning",
+} as const;
+
+/** The files that a member loads at its start. There are several so that other commands and stages load less. */
+const LAYERS: MergeOptions["layers"] = {
+  settings: { atStart: [MAIN], others: ["peer/src/status/print-status.ts"] },
+  base: { atStart: ["peer/src/log.ts"], others: ["peer/src/machine/run-board-plugin.ts"] },
+  node: {
+    atStart: ["peer/src/create-peer.ts"],
+    others: ["peer/src/unclaimed/stage.ts", "peer/src/doctor/run-doctor.ts"],
+  },
+  member: {
+    atStart: ["peer/src/member/stage.ts", "packages/core/mesh/src/libp2p/gossip-services.ts"],
+    others: [],
+  },
+};
 
 const stamp = join(bundleDirectory, ".sources");
 
@@ -108,25 +142,17 @@ export async function buildPeer(): Promise<void> {
     rmSync(join(bundleDirectory, name), { recursive: true });
   }
   const result = await build({
+    ...OPTIONS,
     entryPoints: {
-      program: join(repositoryRoot, "peer", "src", "main.ts"),
+      program: join(repositoryRoot, MAIN),
       "switching-thread": join(repositoryRoot, "packages/core/hardware/src/gpio/gpiod/switching-thread.ts"),
     },
-    // What `inputs` of the metafile are relative to.
-    absWorkingDir: repositoryRoot,
     outdir: bundleDirectory,
     outExtension: { ".js": ".mjs" },
-    bundle: true,
     splitting: true,
     chunkNames: "chunks/[name]-[hash]",
-    // Names stay as they are: shortened ones have to be set again at run time where errors and logs show them.
-    minifySyntax: true,
-    minifyWhitespace: true,
-    platform: "node",
     // ssh2 uses the first only to choose a cipher, and grpc-js the second only for services that we do not offer.
     external: ["cpu-features", "@grpc/proto-loader"],
-    format: "esm",
-    target: "node24",
     plugins: [
       levelAddonBesideBundle(join(bundleDirectory, "native")),
       builtinsWhenUsed,
@@ -142,13 +168,9 @@ export async function buildPeer(): Promise<void> {
       // A day less: a node that gets it at once may have a clock that is some minutes behind, which is no wrong one.
       PI_CONTROLLER_BUILD_DATE_MS: String(Date.now() - 86_400_000),
     },
-    // Dependencies that are CommonJS inside expect these.
-    banner: {
-      js: 'import { createRequire as __createRequire } from "node:module";const require=__createRequire(import.meta.url),__dirname=import.meta.dirname;',
-    },
     metafile: true,
-    logLevel: "warning",
   });
+  await mergeChunks(result.metafile.outputs, { main: MAIN, layers: LAYERS, options: OPTIONS });
   warnOfWideSources();
   refuseNamesOfCommonJs(result.metafile);
   writeFileSync(join(bundleDirectory, "meta.json"), JSON.stringify(result.metafile));

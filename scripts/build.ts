@@ -25,6 +25,7 @@ import {
   schemasWhenUsed,
   sha256OfNode,
   systemOfSystemInformation,
+  tagsSortedWithoutLocale,
 } from "./bundle-plugins.ts";
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { fingerprintOf } from "./fingerprint.ts";
@@ -162,6 +163,7 @@ export async function buildPeer(): Promise<void> {
       readsWithoutThrowing,
       schemasWhenUsed,
       systemOfSystemInformation,
+      tagsSortedWithoutLocale,
     ],
     define: {
       PI_CONTROLLER_VERSION: JSON.stringify(version),

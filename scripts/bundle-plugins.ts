@@ -128,6 +128,17 @@ export const readsWithoutThrowing: Plugin = {
   },
 };
 
+/** libp2p sorts each peer's tags only to compare two records. `localeCompare` would load ICU's collation for that. */
+export const tagsSortedWithoutLocale: Plugin = {
+  name: "tags-sorted-without-locale",
+  setup(build) {
+    build.onLoad({ filter: /@libp2p\/peer-store\/dist\/src\/utils\/to-peer-pb\.js$/ }, ({ path }) => ({
+      contents: patched(path, "a.localeCompare(b)", "(a > b) - (a < b)", 2),
+      loader: "js",
+    }));
+  },
+};
+
 /** Bundles only the part of systeminformation that identifies the machine. */
 export const systemOfSystemInformation: Plugin = {
   name: "system-of-systeminformation",
@@ -166,9 +177,9 @@ export const schemasWhenUsed: Plugin = {
   },
 };
 
-/** Reads a library's file, with one passage replaced. @throws Error if a new version of the library has changed that passage */
-function patched(path: string, passage: string, replacement: string): string {
+/** Reads a library's file, with a passage replaced. @throws Error if a new version of the library has changed that passage */
+function patched(path: string, passage: string, replacement: string, count = 1): string {
   const parts = readFileSync(path, "utf8").split(passage);
-  if (parts.length !== 2) throw new Error(`${path} no longer has exactly one ${passage}`);
+  if (parts.length !== count + 1) throw new Error(`${path} no longer has exactly ${count} of ${passage}`);
   return parts.join(replacement);
 }

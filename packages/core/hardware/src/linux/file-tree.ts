@@ -39,8 +39,7 @@ export class FileTree {
   /** Names in a folder in natural order (`mmcblk2` before `mmcblk10`); none when there is no folder. */
   async list(path: string): Promise<string[]> {
     const names = await orAbsent(() => readdir(join(this.root, path)));
-    // `localeCompare` would make a collator for each pair: `/dev` alone has hundreds of names.
-    return (names ?? []).sort(new Intl.Collator("en", { numeric: true }).compare);
+    return inNaturalOrder(names ?? []);
   }
 
   /** Resolves symbolic links, and returns the path as seen from the tree's root. */
@@ -59,4 +58,15 @@ async function orAbsent<T>(read: () => Promise<T>): Promise<T | undefined> {
     if (ABSENT.has(errorCode(error) ?? "")) return undefined;
     throw error;
   }
+}
+
+/** Does not use `Intl.Collator`, whose code and tables would stay in an idle peer's memory. */
+function inNaturalOrder(names: readonly string[]): string[] {
+  return names
+    .map((name) => ({
+      name,
+      key: name.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(20, "0")),
+    }))
+    .sort((one, other) => Number(one.key > other.key) - Number(one.key < other.key))
+    .map(({ name }) => name);
 }

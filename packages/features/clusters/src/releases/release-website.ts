@@ -35,12 +35,11 @@ const channelsSchema = z.object({
 /** The K3s download site, or a mirror of it. */
 export class ReleaseWebsite {
   readonly #options: ReleaseWebsiteOptions;
-  readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
+  /** Created on first use, because the second one loads TLS. */
+  #agents: { readonly http: HttpAgent; readonly https: HttpsAgent } | undefined;
 
   constructor(options: ReleaseWebsiteOptions) {
     this.#options = options;
-    const proxyEnv = { ...options.env };
-    this.#agents = { http: new HttpAgent({ proxyEnv }), https: new HttpsAgent({ proxyEnv }) };
   }
 
   /** The newest version of each channel, stable first. @throws MeshError UNAVAILABLE */
@@ -154,6 +153,8 @@ export class ReleaseWebsite {
   #ask(url: URL, signal: AbortSignal, headers: Record<string, string>): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const isSecure = url.protocol === "https:";
+      const proxyEnv = { ...this.#options.env };
+      this.#agents ??= { http: new HttpAgent({ proxyEnv }), https: new HttpsAgent({ proxyEnv }) };
       const agent = isSecure ? this.#agents.https : this.#agents.http;
       const options = { agent, headers: { "user-agent": "pi-controller", ...headers }, signal };
       const request = (isSecure ? httpsGet : httpGet)(url, options, resolve);

@@ -22,13 +22,15 @@ const SAMPLE_INTERVAL_MS = 1_000;
 const TICK_MS = 10;
 
 const { values: flags } = parseArgs({
-  options: { "idle-seconds": { type: "string", default: "60" }, starts: { type: "string", default: "15" } },
+  options: { "idle-seconds": { type: "string", default: "60" }, starts: { type: "string", default: "11" } },
 });
 const idleSeconds = Number(flags["idle-seconds"]);
 const starts = Number(flags.starts);
 const scratch = mkdtempSync(join(tmpdir(), "pi-controller-footprint-"));
 const peers = new BundledPeers(scratch);
 const children: ChildProcess[] = [];
+
+type Started = Pick<BundledPeer, "child" | "servingMs">;
 
 async function installNodeRed(): Promise<string> {
   const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache");
@@ -57,11 +59,15 @@ function ownNode(name: string): string {
   return path;
 }
 
-function start(command: readonly string[]): ChildProcess {
-  const [program = "", ...args] = command;
-  const child = spawn(program, args, { stdio: "ignore" });
+/** Starts Node-RED with its default settings and no flows, and waits until it serves its editor. */
+async function startNodeRed(node: string, program: string): Promise<Started> {
+  const port = await freePort();
+  const settings = ["--userDir", join(scratch, "node-red"), "--port", String(port), "-D", "uiHost=127.0.0.1"];
+  const startedMs = performance.now();
+  const child = spawn(node, [program, ...settings], { stdio: "ignore" });
   children.push(child);
-  return child;
+  await answers(`http://127.0.0.1:${port}/`, 60_000);
+  return { child, servingMs: performance.now() - startedMs };
 }
 
 /** Proportional set size in MB (`smaps_rollup`, proc(5)). */
@@ -105,20 +111,38 @@ function wait(durationMs: number): Promise<void> {
 
 interface StartTimes {
   readonly servingMs: number;
-  /** User plus system CPU time until the peer was serving. */
+  /** User plus system CPU time until the program was serving. */
   readonly cpuMs: number;
 }
 
-async function spawnTimes(node: string): Promise<StartTimes[]> {
-  const times: StartTimes[] = [];
+async function timeStart(start: () => Promise<Started>): Promise<StartTimes> {
+  const { child, servingMs } = await start();
+  const times = { servingMs, cpuMs: cpuMs(child) };
+  await stop(child);
+  return times;
+}
+
+/** Starts a member and the rival in turns. Each has run once before, so its files and caches exist. */
+async function spawnTimes(
+  node: string,
+  startRival: () => Promise<Started>,
+): Promise<{ readonly ours: StartTimes[]; readonly theirs: StartTimes[] }> {
   const place = await peers.place("spawn");
   await peers.makeMesh([place]);
+  const startPeer = () => peers.start(place, { launchedNode: node });
+  await timeStart(startPeer);
+  await timeStart(startRival);
+  const ours: StartTimes[] = [];
+  const theirs: StartTimes[] = [];
   for (let index = 0; index < starts; index++) {
-    const { child, servingMs } = await peers.start(place, { command: [node] });
-    times.push({ servingMs, cpuMs: cpuMs(child) });
-    await stop(child);
+    ours.push(await timeStart(startPeer));
+    theirs.push(await timeStart(startRival));
   }
-  return times;
+  return { ours, theirs };
+}
+
+function medianOf(times: readonly StartTimes[], key: keyof StartTimes): number {
+  return median(times.map((each) => each[key]));
 }
 
 /** From the spawn of the first of three members, all at once as after a power cut, until all see each other. */
@@ -126,7 +150,7 @@ async function timeToMesh(node: string): Promise<number> {
   const places = await Promise.all(["mesh-0", "mesh-1", "mesh-2"].map((name) => peers.place(name)));
   const access = await peers.makeMesh(places);
   const startedMs = performance.now();
-  const started = await Promise.all(places.map((place) => peers.start(place, { command: [node] })));
+  const started = await Promise.all(places.map((place) => peers.start(place, { launchedNode: node })));
   await allAlive(started, access);
   const elapsedMs = performance.now() - startedMs;
   await Promise.all(started.map(({ child }) => stop(child)));
@@ -140,7 +164,9 @@ function describe({ pssMb, cpuSeconds }: Idle): string {
 try {
   const nodeRed = await installNodeRed();
   const peerNode = ownNode("peer");
-  const spawned = await spawnTimes(peerNode);
+  const rivalNode = ownNode("node-red");
+  const startRival = () => startNodeRed(rivalNode, nodeRed);
+  const spawned = await spawnTimes(peerNode, startRival);
   const mesh3Ms = await timeToMesh(peerNode);
 
   const places = await Promise.all(
@@ -149,29 +175,34 @@ try {
   const access = await peers.makeMesh(places);
   const [place, ...otherPlaces] = places;
   if (place === undefined) throw new Error("A mesh has a first peer");
-  const measured = await peers.start(place, { command: [peerNode] });
+  const measured = await peers.start(place, { launchedNode: peerNode });
   const others: BundledPeer[] = [];
   for (const other of otherPlaces) others.push(await peers.start(other));
   await allAlive([measured, ...others], access);
-  const nodeRedPort = await freePort();
-  const rival = start([
-    ...[ownNode("node-red"), nodeRed, "--userDir", join(scratch, "node-red"), "--port", String(nodeRedPort)],
-  ]);
-  await answers(`http://127.0.0.1:${nodeRedPort}/`, 60_000);
+  const rival = await startRival();
   console.log(`Idle for ${idleSeconds} s ...`);
-  const [ours, theirs] = await watchIdle([measured.child, rival], idleSeconds);
+  const [ours, theirs] = await watchIdle([measured.child, rival.child], idleSeconds);
   if (ours === undefined || theirs === undefined) throw new Error("nothing was measured");
 
   console.log(`Peer in a mesh of ${MESH_SIZE}: ${describe(ours)}; ${NODE_RED}: ${describe(theirs)}`);
-  const servingMs = spawned.map((times) => times.servingMs);
-  console.log(`Spawn to serving, ${starts} starts: ${servingMs.map((time) => time.toFixed(0)).join(" ")} ms`);
+  for (const [name, times] of [
+    ["peer", spawned.ours],
+    [NODE_RED, spawned.theirs],
+  ] as const) {
+    console.log(
+      `Spawn to serving, ${name}: ${times.map(({ servingMs }) => servingMs.toFixed(0)).join(" ")} ms`,
+    );
+  }
   const figures = {
     pss_ratio: (ours.pssMb / theirs.pssMb).toFixed(3),
-    spawn_p50_ms: median(servingMs).toFixed(0),
+    spawn_ratio: (medianOf(spawned.ours, "servingMs") / medianOf(spawned.theirs, "servingMs")).toFixed(3),
+    spawn_p50_ms: medianOf(spawned.ours, "servingMs").toFixed(0),
+    node_red_spawn_p50_ms: medianOf(spawned.theirs, "servingMs").toFixed(0),
     mesh3_ms: mesh3Ms.toFixed(0),
     pss_mb: ours.pssMb.toFixed(1),
     node_red_pss_mb: theirs.pssMb.toFixed(1),
-    spawn_cpu_p50_ms: median(spawned.map((times) => times.cpuMs)).toFixed(0),
+    spawn_cpu_p50_ms: medianOf(spawned.ours, "cpuMs").toFixed(0),
+    node_red_spawn_cpu_p50_ms: medianOf(spawned.theirs, "cpuMs").toFixed(0),
     idle_cpu_s: ours.cpuSeconds.toFixed(2),
     node_red_idle_cpu_s: theirs.cpuSeconds.toFixed(2),
   };

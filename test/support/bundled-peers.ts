@@ -33,6 +33,8 @@ export interface BundledPeer {
 export interface StartOptions {
   /** Node, with what comes before it; left out: this process' own. */
   readonly command?: readonly string[];
+  /** Starts it by the launcher, as its unit does, with this Node. Replaces `command`. */
+  readonly launchedNode?: string;
   readonly logLevel?: string;
   /** File descriptor of its log; left out: nobody reads it. */
   readonly log?: number;
@@ -54,17 +56,21 @@ export class BundledPeers {
   }
 
   async start(place: Place, options: StartOptions = {}): Promise<BundledPeer> {
-    const { command = [process.execPath], env, log = "ignore", logLevel = "warn" } = options;
+    const { command = [process.execPath], env, launchedNode, log = "ignore", logLevel = "warn" } = options;
     const { dataDirectory, meshPort, name, port } = place;
+    const peer =
+      launchedNode === undefined
+        ? [...command, ...runtimeFlags, join(bundleDirectory, "peer.mjs")]
+        : [join(bundleDirectory, "pi-controller")];
     const startedMs = performance.now();
     const [program = "", ...args] = [
-      ...[...command, ...runtimeFlags, join(bundleDirectory, "peer.mjs")],
+      ...peer,
       ...["--data-dir", dataDirectory, "--name", name, "--listen", "127.0.0.1"],
       ...["--port", String(port), "--mesh-port", String(meshPort), "--no-mdns", "--log-level", logLevel],
     ];
     const child = spawn(program, args, {
       stdio: ["ignore", log, log],
-      env: { ...process.env, ...runtimeEnvironment, ...env },
+      env: { ...process.env, ...runtimeEnvironment, NODE: launchedNode, ...env },
     });
     this.#children.push(child);
     const url = `http://127.0.0.1:${port}`;

@@ -1,0 +1,81 @@
+// Every module that a member loads at its start costs time then, and memory for as long as it runs.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { Metafile } from "esbuild";
+import { afterEach, expect, it } from "vitest";
+import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
+import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+
+const RECORD = join(import.meta.dirname, "module-budget.json");
+/** Modules allowed beyond the record, so that splitting a file needs no new one. A feature or a library has more. */
+const ALLOWANCE = 15;
+
+/** The number of modules, by package. */
+type Counts = Readonly<Record<string, number>>;
+
+const cleanup = new Cleanup();
+afterEach(() => cleanup.run());
+
+/** Starts a member of the bundle. @returns the files that it has loaded once it serves, relative to the repository */
+async function filesLoadedAtStart(): Promise<string[]> {
+  const [founder] = await startMesh(cleanup, 1, { meshName: "budget" });
+  if (founder === undefined) throw new Error("A mesh has a first peer");
+  await founder.kill("SIGTERM");
+  const list = join(cleanup.temporaryDirectory(), "loaded");
+  const hook = join(repositoryRoot, "test/support/list-loaded-files.ts");
+  cleanup.peer(
+    await PeerProcess.start({
+      name: founder.name,
+      dataDirectory: founder.dataDirectory,
+      flags: ["--no-mdns"],
+      env: { NODE_OPTIONS: `--import ${JSON.stringify(hook)}`, LOADED_FILES: list },
+    }),
+  );
+  return readFileSync(list, "utf8")
+    .split("\n")
+    .filter((url) => url.startsWith("file:"))
+    .map((url) => relative(repositoryRoot, fileURLToPath(url)));
+}
+
+/** Counts the source modules that have code in these files of the bundle. */
+function countModules(files: readonly string[]): Counts {
+  const { outputs } = JSON.parse(readFileSync(join(bundleDirectory, "meta.json"), "utf8")) as Metafile;
+  const packages = files
+    .flatMap((file) => Object.entries(outputs[file]?.inputs ?? {}))
+    .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
+    .map(([source]) => packageOf(source))
+    .sort();
+  return Object.fromEntries(
+    [...Map.groupBy(packages, (name) => name)].map(([name, all]) => [name, all.length]),
+  );
+}
+
+function packageOf(source: string): string {
+  if (source.startsWith("builtin")) return "node";
+  const library = /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(source)?.[1];
+  return library ?? source.replace(/\/src\/.*/, "");
+}
+
+function total(counts: Counts): number {
+  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+}
+
+function describeGrowth(recorded: Counts, loaded: Counts): string {
+  return [
+    `A member loads ${total(loaded)} modules at its start; ${total(recorded)} are recorded. These packages have grown:`,
+    ...Object.entries(loaded)
+      .filter(([name, count]) => count > (recorded[name] ?? 0))
+      .map(([name, count]) => `  ${name}: ${recorded[name] ?? 0} -> ${count}`),
+    "Load what an idle peer does not need with import(). If it needs all of it, update the record:",
+    "  UPDATE_BUDGET=1 npm test -- integration module-budget",
+  ].join("\n");
+}
+
+it("a member loads no more modules at its start than its budget allows", async () => {
+  const loaded = countModules(await filesLoadedAtStart());
+  expect(Object.keys(loaded)).toEqual(expect.arrayContaining(["libp2p", "packages/features/pins"]));
+  if (process.env.UPDATE_BUDGET === "1") writeFileSync(RECORD, `${JSON.stringify(loaded, undefined, 2)}\n`);
+  const recorded = JSON.parse(readFileSync(RECORD, "utf8")) as Counts;
+  expect(total(loaded), describeGrowth(recorded, loaded)).toBeLessThanOrEqual(total(recorded) + ALLOWANCE);
+});

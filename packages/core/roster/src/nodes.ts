@@ -24,7 +24,7 @@ export interface NodesComponents extends NodeRegistryComponents, NodeViewsCompon
   readonly network: Pick<Network, "self" | "dial" | "status">;
   readonly documents: Pick<Documents, "mesh" | "node" | "status">;
   readonly membership: Pick<Membership, "member" | "localHealth">;
-  readonly metrics: Pick<MetricsExchange, "last" | "history" | "staleAfterMs">;
+  readonly metrics: Pick<MetricsExchange, "last" | "history" | "staleAfterMs" | "watch">;
   readonly discovery: Pick<Discovery, "status"> | undefined;
   readonly partition: () => Partition | undefined;
   /** Members that do not know this node. */
@@ -48,6 +48,7 @@ export interface Revised<T> {
 
 /** Reads and changes the list of nodes. All rules are here, and none in the edges. */
 export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget"> {
+  /** Like `get` and `metrics`, it makes the other nodes send live metrics for a while. Periodic work should use `all`. */
   list(query: NodeQuery): NodePage;
   /** Every node, sorted by name. */
   all(): readonly NodeView[];
@@ -85,14 +86,23 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
     value: views.view(record),
     revision: revisionOf(record),
   });
+  const watch = (id: NodeId) => {
+    if (id !== components.network.self) components.metrics.watch();
+  };
   return {
     remove: (id, ifMatch, context) => registry.remove(id, ifMatch, context),
     admit: (id, wish) => registry.admit(id, wish),
     merge: (machine, member, context) => registry.merge(machine, member, context),
     forget: (id, context) => registry.forget(id, context),
-    list: (query) => listNodes(views.all(), query),
+    list(query) {
+      components.metrics.watch();
+      return listNodes(views.all(), query);
+    },
     all: () => listNodes(views.all(), { limit: Number.POSITIVE_INFINITY, sort: "name" }).items,
-    get: (id) => revised(registry.get(id)),
+    get(id) {
+      watch(id);
+      return revised(registry.get(id));
+    },
     async register(registration, context) {
       const { record, created } = await registry.register(registration, context);
       return { ...revised(record), created };
@@ -101,6 +111,7 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
       revised(await registry.update(id, update, ifMatch, context)),
     metrics(id, { since, limit }): NodeMetrics {
       registry.get(id);
+      watch(id);
       return {
         node: id,
         last: views.metrics(id),

@@ -70,7 +70,7 @@ describe("the budget for metrics", () => {
 
 describe("the metrics codec", () => {
   it("loses nothing that matters on the way", () => {
-    const there = decodeMetrics(encodeMetrics([packSample(largeSample)])).map(unpackSample);
+    const there = decodeMetrics(encodeMetrics([packSample(largeSample)])).samples.map(unpackSample);
     const roundedDisk = (bytes: number) => Math.round(bytes / 1024) * 1024;
     expect(there).toEqual([
       { ...largeSample, diskUsedBytes: roundedDisk(1.5e12), diskTotalBytes: roundedDisk(2e12) },
@@ -94,7 +94,7 @@ describe("the metrics codec", () => {
     const refused = (payload: Uint8Array) => {
       try {
         // And what passes is a good sample.
-        for (const packed of decodeMetrics(payload)) metricsSampleSchema.parse(unpackSample(packed));
+        for (const packed of decodeMetrics(payload).samples) metricsSampleSchema.parse(unpackSample(packed));
       } catch (error) {
         expect(error).toMatchObject({ code: "INVALID_ARGUMENT" });
       }

@@ -4,7 +4,7 @@
  * With up to 32 peers, each is connected to all others and sends them every sample, once every 2 s. Measured
  * over libp2p on loopback, including headers and acknowledgements, sent plus received, a message costs each
  * peer 1.2 kB with 3 peers, 1.7 with 12 and 1.1 with 32. The budget is 30 kB/s, so 32 peers could publish
- * every 1.8 s.
+ * every 1.8 s. While nobody is looking, they send the same samples in batches, every 10 s.
  *
  * In a larger mesh, each peer repeatedly compares its samples with those of a random connected peer, and the
  * two exchange the newer ones. Three costs limit the rate, each depending on the number of peers N:
@@ -27,6 +27,8 @@
 const FULL_MESH = 32;
 /** Samples are never needed more often than this. */
 export const MIN_INTERVAL_MS = 2_000;
+/** The interval in a mesh of up to 32 while nobody is looking. A batch must fit into one message. */
+export const BATCH_INTERVAL_MS = 10_000;
 /** Approximately the largest payload with which the cost of a direct message was measured. */
 export const PAYLOAD_BYTES = 200;
 const BYTES_PER_DIRECT_MESSAGE = 1_700;
@@ -109,6 +111,11 @@ export function spreadTimeMs(memberCount: number): number {
 export function staleAfterMs(memberCount: number): number {
   if (!spreadsByExchange(memberCount)) return 3.5 * publishIntervalMs(memberCount);
   return 2 * (publishIntervalMs(memberCount) + spreadTimeMs(memberCount));
+}
+
+/** Like `staleAfterMs`, while peers may be sending batches. It allows for one missed batch. */
+export function batchStaleAfterMs(memberCount: number): number {
+  return Math.max(staleAfterMs(memberCount), 2.5 * BATCH_INTERVAL_MS);
 }
 
 /** History points across all nodes. At about 300 bytes each, they take 4 MB of memory. */

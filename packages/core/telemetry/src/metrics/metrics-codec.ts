@@ -72,7 +72,16 @@ const ONLY_VOLTAGE = 1 << FLAGS.length;
 const messageSchema = z.object({
   version: z.literal(1),
   samples: z.array(packedSampleSchema).min(1).max(MAX_SAMPLES),
+  /** 1 if the author wants each sample at once. Earlier releases omit it, and expect that. */
+  live: z.literal([0, 1]).default(1),
 });
+
+export interface MetricsMessage {
+  /** Oldest first. */
+  readonly samples: readonly PackedSample[];
+  /** Whether the author wants each sample at once. */
+  readonly live: boolean;
+}
 
 export function packSample(sample: MetricsSample): PackedSample {
   const scaled = (value: number | null, factor: number) =>
@@ -139,18 +148,16 @@ export function unpackSample(packed: PackedSample): MetricsSample {
 }
 
 /** One message for the topic `metrics`, oldest sample first. */
-export function encodeMetrics(samples: readonly PackedSample[]): Uint8Array {
-  return encodeJson({ version: 1, samples });
+export function encodeMetrics(samples: readonly PackedSample[], { live = false } = {}): Uint8Array {
+  return encodeJson({ version: 1, samples, live: Number(live) });
 }
 
-/**
- * @returns the samples of a message, oldest first
- * @throws MeshError INVALID_ARGUMENT, naming the problem
- */
-export function decodeMetrics(payload: Uint8Array): PackedSample[] {
+/** @throws MeshError INVALID_ARGUMENT, naming the problem */
+export function decodeMetrics(payload: Uint8Array): MetricsMessage {
   // Oversized input is not parsed, because parsing costs many times its size.
   const value = payload.byteLength > MAX_PAYLOAD_BYTES ? undefined : decodeJson(payload);
-  return parseInput(messageSchema, value, "metrics message").samples;
+  const { live, samples } = parseInput(messageSchema, value, "metrics message");
+  return { samples, live: live === 1 };
 }
 
 /** Encodes a sample for signing, dropping interfaces until it fits into `MAX_SAMPLE_BYTES`. */

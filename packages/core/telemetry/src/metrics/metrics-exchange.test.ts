@@ -21,14 +21,23 @@ async function make(memberCount = 3) {
     peers.push({ ...peer, exchange });
   }
   const [one, two, three] = peers as [(typeof peers)[0], (typeof peers)[0], (typeof peers)[0]];
-  /** Measures at the first peer every two seconds. */
+  /** Measures at the first peer every two seconds, while somebody is looking. */
   const measure = async (rounds: number, fields: (round: number) => Partial<MetricsSample> = () => ({})) => {
     for (let round = 0; round < rounds; round++) {
+      one.exchange.watch();
       one.exchange.record(sampleAt(mesh.clock.now(), fields(round)));
       await mesh.clock.advance(2_000);
     }
   };
-  return { ...mesh, one, two, three, measure, size };
+  /** Measures at all peers every two seconds, and calls `each` before every round. */
+  const measureAll = async (rounds: number, each: () => unknown = () => {}) => {
+    for (let round = 0; round < rounds; round++) {
+      await each();
+      for (const { exchange } of [one, two, three]) exchange.record(sampleAt(mesh.clock.now()));
+      await mesh.clock.advance(2_000);
+    }
+  };
+  return { ...mesh, one, two, three, measure, measureAll, size };
 }
 
 describe("MetricsExchange", () => {
@@ -55,6 +64,47 @@ describe("MetricsExchange", () => {
     expect(history.map((heard) => heard.sample.cpuUsage)).toEqual(history.map((_, round) => round / 100));
     expect(two.exchange.history("peer-aaaa", { limit: 5 })).toEqual(history.slice(-5));
     expect(two.exchange.history("peer-aaaa", { limit: 0 })).toEqual([]);
+  });
+
+  it("sends every sample in batches while nobody is looking, and none of them is stale", async () => {
+    const { clock, one, two, measureAll } = await make();
+    await measureAll(10);
+    const sent = one.gossip.published.length;
+    await measureAll(60, () => {
+      const ageMs = clock.monotonic() - (two.exchange.last("peer-aaaa")?.receivedAtMs ?? 0);
+      expect(ageMs).toBeLessThan(two.exchange.staleAfterMs() / 2);
+    });
+    expect(one.gossip.published.length - sent).toBeLessThanOrEqual(12);
+    const all = one.exchange.history("peer-aaaa", { limit: 100 }).map(({ sample }) => sample);
+    const heard = two.exchange.history("peer-aaaa", { limit: 100 }).map(({ sample }) => sample);
+    expect(heard.length).toBeGreaterThanOrEqual(65);
+    expect(heard).toEqual(all.slice(0, heard.length));
+  });
+
+  it("sends each sample at once while somebody is looking at another peer, and calms down afterwards", async () => {
+    const { one, two, measureAll } = await make();
+    await measureAll(20);
+    await measureAll(4, () => two.exchange.watch());
+    await measureAll(10, () => {
+      two.exchange.watch();
+      expect(two.exchange.last("peer-aaaa")?.sample).toEqual(one.exchange.last("peer-aaaa")?.sample);
+      expect(two.exchange.staleAfterMs()).toBe(7_000);
+    });
+    await measureAll(10);
+    const sent = one.gossip.published.length;
+    await measureAll(30);
+    expect(one.gossip.published.length - sent).toBeLessThanOrEqual(6);
+  });
+
+  it("sends each sample at once to a mesh with an earlier release, which would take a batch for stale", async () => {
+    const { clock, one, three, measureAll } = await make();
+    await measureAll(20);
+    const sent = one.gossip.published.length;
+    await measureAll(10, async () => {
+      const message = { version: 1, samples: [packSample(sampleAt(clock.now()))] };
+      await three.gossip.publish("metrics", Buffer.from(JSON.stringify(message)));
+    });
+    expect(one.gossip.published.length - sent).toBeGreaterThanOrEqual(9);
   });
 
   it("counts ages by the own clock, whatever the clock of the other shows", async () => {

@@ -9,6 +9,8 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, type MetricsSample, type NodeId } from "@pi-controller/schema";
 import {
+  BATCH_INTERVAL_MS,
+  batchStaleAfterMs,
   MAX_NODES,
   MIN_INTERVAL_MS,
   publishIntervalMs,
@@ -16,6 +18,7 @@ import {
   staleAfterMs,
 } from "./metrics-budget.ts";
 import { decodeMetrics, encodeMetrics, MAX_SAMPLES, packSample } from "./metrics-codec.ts";
+import { MetricsDemand } from "./metrics-demand.ts";
 import { type HeardSample, MetricsHistory } from "./metrics-history.ts";
 import { SampleSpread, type SampleSpreadComponents, type SampleSpreadOptions } from "./sample-spread.ts";
 
@@ -44,6 +47,7 @@ export class MetricsExchange implements Service {
   readonly #components: MetricsExchangeComponents;
   readonly #self: NodeId;
   readonly #history = new MetricsHistory();
+  readonly #demand = new MetricsDemand();
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #limitedLogger: Logger;
   readonly #spread: SampleSpread;
@@ -71,6 +75,8 @@ export class MetricsExchange implements Service {
     if (this.#unsubscribe !== undefined) return;
     this.#unsubscribe = this.#components.gossip.subscribe(METRICS_TOPIC, (message) => this.#receive(message));
     this.#spread.start();
+    // A peer that has just started knows nothing yet.
+    this.watch();
   }
 
   async stop(): Promise<void> {
@@ -89,6 +95,12 @@ export class MetricsExchange implements Service {
     this.#unsent.push(sample);
     this.#unsent.splice(0, this.#unsent.length - MAX_UNSENT);
     if (this.#isDue(nowMs)) this.#publish(nowMs);
+    this.#spread.resume();
+  }
+
+  /** Call this whenever somebody reads other nodes' metrics. They then send each sample at once for a few seconds. */
+  watch(): void {
+    this.#demand.watch(this.#components.clock.monotonic());
   }
 
   /** A node's latest sample; undefined if none was received. */
@@ -121,9 +133,11 @@ export class MetricsExchange implements Service {
     return clocks;
   }
 
-  /** The age at which a value is stale at the current mesh size, in ms. */
+  /** The age at which a value is stale at the current mesh size and pace, in ms. */
   staleAfterMs(): number {
-    return staleAfterMs(this.#components.memberCount());
+    const { clock, memberCount } = this.#components;
+    const members = memberCount();
+    return this.#demand.expectsLive(clock.monotonic()) ? staleAfterMs(members) : batchStaleAfterMs(members);
   }
 
   /** Drops a node's data, for example after it was removed from the mesh. */
@@ -135,7 +149,9 @@ export class MetricsExchange implements Service {
   #isDue(nowMs: number): boolean {
     if (this.#told === undefined) return true;
     const { atMs, intervals } = this.#told;
-    return nowMs >= atMs + intervals * publishIntervalMs(this.#components.memberCount()) - EARLY_MS;
+    const shortestMs = publishIntervalMs(this.#components.memberCount());
+    const intervalMs = this.#demand.sendsLive(nowMs) ? shortestMs : Math.max(shortestMs, BATCH_INTERVAL_MS);
+    return nowMs >= atMs + intervals * intervalMs - EARLY_MS;
   }
 
   #publish(nowMs: number): void {
@@ -156,10 +172,13 @@ export class MetricsExchange implements Service {
   }
 
   #send(samples: readonly MetricsSample[]): void {
-    const { gossip } = this.#components;
-    gossip.publish(METRICS_TOPIC, encodeMetrics(samples.map(packSample))).catch((error: unknown) => {
-      this.#limitedLogger.warn({ error }, "Metrics were not sent; the next ones will be.");
-    });
+    const { clock, gossip } = this.#components;
+    const live = this.#demand.isWatched(clock.monotonic());
+    gossip
+      .publish(METRICS_TOPIC, encodeMetrics(samples.map(packSample), { live }))
+      .catch((error: unknown) => {
+        this.#limitedLogger.warn({ error }, "Metrics were not sent; the next ones will be.");
+      });
   }
 
   #receive({ from, payload }: GossipMessage): void {
@@ -170,7 +189,9 @@ export class MetricsExchange implements Service {
       return;
     }
     try {
-      this.#history.add(from, decodeMetrics(payload), clock.monotonic());
+      const { live, samples } = decodeMetrics(payload);
+      this.#history.add(from, samples, clock.monotonic());
+      if (live) this.#demand.request(clock.monotonic());
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
       this.#limitedLogger.warn({ from, reason: error.message }, "Skipped metrics of a peer.");

@@ -8,6 +8,7 @@ import {
   RecentMap,
   repeat,
   Subscriptions,
+  type Timer,
 } from "@pi-controller/runtime";
 import { MeshError, type MetricsSample, type NodeId } from "@pi-controller/schema";
 import { exchangeIntervalMs, MAX_NODES, MIN_INTERVAL_MS, spreadsByExchange } from "./metrics-budget.ts";
@@ -79,6 +80,8 @@ export class SampleSpread {
   readonly #subscriptions = new Subscriptions();
   #version: SampleVersion;
   #hasExchanged = false;
+  /** Undefined while the mesh is too small for exchanges. */
+  #exchanges: Timer | undefined;
   /** Defined while the service is running. */
   #running: AbortController | undefined;
 
@@ -98,17 +101,25 @@ export class SampleSpread {
   }
 
   start(): void {
-    const { clock, logger, network } = this.#components;
+    const { network } = this.#components;
     this.#running = new AbortController();
     this.#subscriptions.add(
       network.handle(EXCHANGE_METHOD, async (request) => this.#onAsked(request)),
       network.handle(GIFT_METHOD, async (request) => this.#onGift(request)),
-      repeat(
-        clock,
-        () => this.#waitMs(),
-        () => this.#exchange(),
-        (error) => logger.error({ error }, "An exchange of metrics has failed."),
-      ),
+      () => this.#pause(),
+    );
+    this.resume();
+  }
+
+  /** Starts the periodic exchanges if the mesh has grown large enough for them. They end when it shrinks. */
+  resume(): void {
+    const { clock, logger, memberCount } = this.#components;
+    if (this.#running === undefined || !spreadsByExchange(memberCount())) return;
+    this.#exchanges ??= repeat(
+      clock,
+      () => this.#waitMs(),
+      () => (spreadsByExchange(memberCount()) ? this.#exchange() : this.#pause()),
+      (error) => logger.error({ error }, "An exchange of metrics has failed."),
     );
   }
 
@@ -154,18 +165,21 @@ export class SampleSpread {
     this.#table.put(signSample(signer, network.self, this.#version, body), measuredAtMs);
   }
 
+  #pause(): void {
+    this.#exchanges?.cancel();
+    this.#exchanges = undefined;
+  }
+
   #waitMs(): number {
     const { memberCount, random } = this.#components;
-    const members = memberCount();
-    if (!spreadsByExchange(members)) return MIN_INTERVAL_MS;
     // A peer that has just started asks as soon as it has a connection.
-    const intervalMs = this.#hasExchanged ? exchangeIntervalMs(members) : MIN_INTERVAL_MS;
+    const intervalMs = this.#hasExchanged ? exchangeIntervalMs(memberCount()) : MIN_INTERVAL_MS;
     return jitter(random, intervalMs, JITTER_FRACTION);
   }
 
   async #exchange(): Promise<void> {
-    const { clock, memberCount, network } = this.#components;
-    const partner = spreadsByExchange(memberCount()) ? this.#partner() : undefined;
+    const { clock, network } = this.#components;
+    const partner = this.#partner();
     const signal = this.#running?.signal;
     if (partner === undefined || signal === undefined) return;
     const options = { timeoutMs: TIMEOUT_MS, signal };

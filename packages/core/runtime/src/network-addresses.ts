@@ -68,8 +68,8 @@ const PASSING_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
  * This machine's addresses that should not be advertised: temporary, deprecated and tentative IPv6 addresses, and virtual
  * addresses, which can move to another machine at any time.
  */
-export function passingAddresses(): ReadonlySet<string> {
-  const virtual = virtualAddressesIn(networkInterfaces());
+export function passingAddresses(interfaces = networkInterfaces()): ReadonlySet<string> {
+  const virtual = virtualAddressesIn(interfaces);
   try {
     return new Set([...virtual, ...passingAddressesIn(readFileSync(IPV6_ADDRESSES, "latin1"))]);
   } catch {
@@ -100,8 +100,9 @@ export function passingAddressesIn(list: string): ReadonlySet<string> {
 
 /** The result of `os.networkInterfaces`, without `passingAddresses`. */
 export function lastingInterfaces(): NodeJS.Dict<NetworkInterfaceInfo[]> {
-  const passing = passingAddresses();
-  const all = Object.entries(networkInterfaces());
+  const interfaces = networkInterfaces();
+  const passing = passingAddresses(interfaces);
+  const all = Object.entries(interfaces);
   return Object.fromEntries(
     all.map(([name, infos]) => [name, infos?.filter(({ address }) => !passing.has(address))]),
   );

@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from "node:fs";
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
@@ -20,9 +21,20 @@ export class FileTree {
    * @throws Error if the file exists but cannot be read
    */
   async text(path: string): Promise<string | undefined> {
-    return orAbsent(async () =>
-      (await readFile(join(this.root, path), "utf8")).replaceAll("\0", "").trimEnd(),
-    );
+    return orAbsent(async () => stripped(await readFile(join(this.root, path), "utf8")));
+  }
+
+  /**
+   * Like `text`, for files that the kernel produces without waiting for a device. Reading them on the main thread
+   * takes a fraction of the CPU time, because it needs no round trips through the thread pool.
+   */
+  quickText(path: string): Promise<string | undefined> {
+    return orAbsent(async () => stripped(readFileSync(join(this.root, path), "utf8")));
+  }
+
+  /** Whether a file or folder exists. Blocks, so it is only for /proc and /sys. */
+  has(path: string): boolean {
+    return existsSync(join(this.root, path));
   }
 
   /** A decimal number in a file; undefined when there is no file, or no number in it. */
@@ -49,6 +61,10 @@ export class FileTree {
       return root === "/" ? target : target.slice(root.length);
     });
   }
+}
+
+function stripped(text: string): string {
+  return text.replaceAll("\0", "").trimEnd();
 }
 
 async function orAbsent<T>(read: () => Promise<T>): Promise<T | undefined> {

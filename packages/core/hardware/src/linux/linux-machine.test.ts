@@ -222,7 +222,7 @@ describe("linuxMachine", () => {
         });
       }
       expect(asked()).toHaveLength(1);
-      monotonicMs += 10_000;
+      monotonicMs += 60_000;
       await machine.sample();
       expect(asked()).toHaveLength(2);
     });

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Board, MetricsSample, Throttling } from "@pi-controller/schema";
 import type { DiskCounters, Machine } from "../machine.ts";
+import { atMostEvery } from "./at-most-every.ts";
 import { askSystemInformation, detectBoard } from "./board.ts";
 import { readDiskCounters } from "./disks.ts";
 import { FileTree } from "./file-tree.ts";
@@ -33,6 +34,8 @@ export interface LinuxMachineOptions {
 const MAX_INTERFACES = 32;
 /** OVERLAYFS_SUPER_MAGIC in statfs(2). */
 const OVERLAY = 0x794c7630;
+/** Disk usage changes slowly, and reading it takes a round trip through the thread pool. */
+const DISK_INTERVAL_MS = 10_000;
 
 /** Creates a `Machine` that reads /proc, /sys and the Pi's firmware. */
 export function linuxMachine(
@@ -50,6 +53,7 @@ class LinuxMachine implements Machine {
   readonly #vcgencmd: string | undefined;
   /** Sensors whose failure has been logged. */
   readonly #failing = new Set<string>();
+  readonly #diskUsage: () => Promise<DiskUsage>;
   #cpuTimes: CpuTimes | undefined;
   #sensors: Promise<Sensors> | undefined;
 
@@ -58,6 +62,8 @@ class LinuxMachine implements Machine {
     this.#files = new FileTree(options.root);
     this.#isLocal = this.#files.root === "/";
     this.#vcgencmd = options.vcgencmd ?? (this.#isLocal ? "vcgencmd" : undefined);
+    const monotonicMs = () => components.clock.monotonic();
+    this.#diskUsage = atMostEvery(DISK_INTERVAL_MS, monotonicMs, () => this.#readDisk());
   }
 
   detect(): Promise<Board> {
@@ -77,7 +83,7 @@ class LinuxMachine implements Machine {
         this.#attempt("CPU usage", () => this.#readCpuUsage(), null),
         this.#attempt("load", async () => parseLoad(await this.#readProc("loadavg")), NO_LOAD),
         this.#attempt("memory", async () => parseMemory(await this.#readProc("meminfo")), NO_MEMORY),
-        this.#attempt("disk", () => this.#readDisk(), NO_DISK),
+        this.#attempt("disk", this.#diskUsage, NO_DISK),
         this.#attempt("temperature", () => this.#readTemperature(sensors), null),
         this.#attempt("under-voltage", async () => (await sensors.firmware.underVoltage?.()) ?? null, null),
         this.#attempt("throttling", async () => (await sensors.firmware.throttling?.()) ?? null, null),
@@ -128,7 +134,7 @@ class LinuxMachine implements Machine {
     return before === undefined ? null : cpuUsage(before, after);
   }
 
-  async #readDisk(): Promise<{ usedBytes: number | null; totalBytes: number | null }> {
+  async #readDisk(): Promise<DiskUsage> {
     const { root } = this.#files;
     const system = await statfs(root);
     // With a read-only root, `/` is an overlay in memory, and /var is on the disk.
@@ -145,13 +151,12 @@ class LinuxMachine implements Machine {
   /** Prefers physical interfaces, because the traffic of bridges and pods' links would be counted twice. */
   async #readNetwork(): Promise<MetricsSample["network"]> {
     const all = parseNetworkCounters(await this.#readProc("net/dev")).filter(({ name }) => name !== "lo");
-    const links = await Promise.all(all.map(({ name }) => this.#files.list(`sys/class/net/${name}/device`)));
-    const physical = all.filter((_, index) => (links[index] ?? []).length > 0);
+    const physical = all.filter(({ name }) => this.#files.has(`sys/class/net/${name}/device`));
     return (physical.length > 0 ? physical : all).slice(0, MAX_INTERFACES);
   }
 
   async #readProc(name: string): Promise<string> {
-    const text = await this.#files.text(`proc/${name}`);
+    const text = await this.#files.quickText(`proc/${name}`);
     if (text === undefined) throw new Error(`/proc/${name} is missing`);
     return text;
   }
@@ -171,6 +176,11 @@ class LinuxMachine implements Machine {
       return otherwise;
     }
   }
+}
+
+interface DiskUsage {
+  readonly usedBytes: number | null;
+  readonly totalBytes: number | null;
 }
 
 interface Sensors {

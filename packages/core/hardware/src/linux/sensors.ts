@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Throttling } from "@pi-controller/schema";
+import { atMostEvery } from "./at-most-every.ts";
 import type { FileTree } from "./file-tree.ts";
 
 /** Names of sensors that measure the processor: thermal zones first, then hwmon drivers. */
@@ -33,7 +34,7 @@ const DRIVER = "sys/bus/platform/drivers/raspberrypi-firmware";
 const ALARM_NAME = "rpi_volt";
 const VCGENCMD_TIMEOUT_MS = 1_000;
 /** `vcgencmd` spawns a process, so its flags are cached this long if the kernel reports under-voltage itself. */
-const COMMAND_INTERVAL_MS = 10_000;
+const COMMAND_INTERVAL_MS = 60_000;
 
 /** Readers for the power status; each is undefined if this machine does not support it. */
 export interface FirmwareSensors {
@@ -64,7 +65,7 @@ export async function findFirmwareSensors(
     return { underVoltage: undefined, throttling: async () => decoded(await files.text(path)) };
   }
   const alarm = await findAlarm(files);
-  const underVoltage = alarm === undefined ? undefined : async () => alarmOf(await files.text(alarm));
+  const underVoltage = alarm === undefined ? undefined : async () => alarmOf(await files.quickText(alarm));
   const hasFirmware = (await files.list("dev")).includes("vcio");
   if (vcgencmd === undefined || !hasFirmware) return { underVoltage, throttling: undefined };
   const intervalMs = alarm === undefined ? 0 : COMMAND_INTERVAL_MS;
@@ -99,20 +100,6 @@ async function askFirmware(vcgencmd: string): Promise<Throttling | null> {
   } catch (error) {
     throw new Error("vcgencmd does not tell; the peer's user has to be in the group video", { cause: error });
   }
-}
-
-/** Caches the last result or failure for `intervalMs`. */
-function atMostEvery<T>(
-  intervalMs: number,
-  monotonicMs: () => number,
-  ask: () => Promise<T>,
-): () => Promise<T> {
-  let last: { readonly askedMs: number; readonly answer: Promise<T> } | undefined;
-  return () => {
-    const nowMs = monotonicMs();
-    if (last === undefined || nowMs - last.askedMs >= intervalMs) last = { askedMs: nowMs, answer: ask() };
-    return last.answer;
-  };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { hostname } from "node:os";
@@ -62,8 +63,9 @@ export async function readMachineNames(): Promise<MachineNames> {
   const interfaces = lastingInterfaces();
   const known = { hostName: hostname(), searchDomains: await readSearchDomains(), interfaces };
   const { addresses } = machineNames({ ...known, mdnsName: undefined });
+  const questions = existsSync(AVAHI_SOCKET) ? addresses.slice(0, MAX_QUESTIONS) : [];
   // Query in parallel: Avahi does not serve every interface, and is slow to report that.
-  const answers = await Promise.all(addresses.slice(0, MAX_QUESTIONS).map(askAvahi));
+  const answers = await Promise.all(questions.map(askAvahi));
   return machineNames({ ...known, mdnsName: answers.find((answer) => answer !== undefined) });
 }
 

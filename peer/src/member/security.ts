@@ -36,7 +36,7 @@ import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolme
 import { createMemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
 import { callAudit, userEvidence } from "./user-evidence.ts";
-import { witnessesOf } from "./witnesses.ts";
+import { observeWitnesses, witnessesOf } from "./witnesses.ts";
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -191,6 +191,7 @@ function createRevocationInquiry(
     ...context.component("enrolment"),
     trust,
     nodeKey,
+    observeWitnesses: (listener) => observeWitnesses({ membership, network, trust }, listener),
     witnesses: () =>
       witnessesOf({
         self: nodeKey.node,

@@ -1,3 +1,4 @@
+import type { Unsubscribe } from "@pi-controller/runtime";
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 import type { Witness } from "@pi-controller/trust";
 
@@ -29,4 +30,19 @@ export function witnessesOf(facts: WitnessFacts): readonly Witness[] {
   // Their addresses may have changed while this node was off, so it also tries the configured join addresses.
   if (!isAlone || lost.length === 0) return witnesses;
   return [...witnesses, ...joinOrigins.map((origin) => ({ id: origin, origins: [origin] }))];
+}
+
+interface Observable {
+  observe(listener: () => void): Unsubscribe;
+}
+
+/** Subscribes to everything that can make a member a witness. */
+export function observeWitnesses(
+  { membership, network, trust }: Readonly<Record<"membership" | "network" | "trust", Observable>>,
+  listener: () => void,
+): Unsubscribe {
+  const subscriptions = [membership, network, trust].map((source) => source.observe(listener));
+  return () => {
+    for (const unsubscribe of subscriptions) unsubscribe();
+  };
 }

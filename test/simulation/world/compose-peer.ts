@@ -27,7 +27,7 @@ import { type CoreParts, createMemberCore, type FeatureParts } from "../../../pe
 import { createMemberEnrolment } from "../../../peer/src/member/enrolment.ts";
 import type { MeshStateComponents } from "../../../peer/src/member/mesh-state.ts";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
-import { witnessesOf } from "../../../peer/src/member/witnesses.ts";
+import { observeWitnesses, witnessesOf } from "../../../peer/src/member/witnesses.ts";
 import { type PinCall, watchedPins } from "../gpio/watched-pins.ts";
 import type { MachineThings } from "../operations/machine-things.ts";
 import type { UnclaimedContext } from "./compose-unclaimed.ts";
@@ -222,6 +222,7 @@ function composeSecurity<Machine extends MemberMachine>(
   const inquiry = revocationInquiry({
     ...parts,
     nodeKey: node.key,
+    observeWitnesses: (listener) => observeWitnesses(parts, listener),
     witnesses: () =>
       witnessesOf({
         self: id,

@@ -1,9 +1,8 @@
 import type { Documents } from "@pi-controller/document";
+import type { MeshNodes } from "@pi-controller/procedures";
 import {
   backgroundService,
   type Clock,
-  type Logger,
-  repeat,
   type Service,
   SingleTimer,
   Subscriptions,
@@ -16,19 +15,24 @@ import { backupsCollection } from "./records.ts";
 
 /** Changes within this time share one notification. */
 const GATHER_MS = 500;
-const NEW_NODES_EVERY_MS = 5_000;
 
 export interface BackupWatchComponents {
   readonly documents: Pick<Documents, "mesh" | "node">;
   readonly nodes: Pick<BackupNodes, "all">;
+  readonly membership: Pick<MeshNodes, "observe">;
   readonly clock: Clock;
-  readonly logger: Logger;
   /** Called soon after any node has created, adopted or deleted a backup. */
   readonly onChange: () => void;
 }
 
 /** Watches all nodes' backups, so that copying and deleting need not wait for the next periodic check. */
-export function backupWatch({ clock, documents, logger, nodes, onChange }: BackupWatchComponents): Service {
+export function backupWatch({
+  clock,
+  documents,
+  membership,
+  nodes,
+  onChange,
+}: BackupWatchComponents): Service {
   const followed = new Map<NodeId, Subscriptions>();
   const news = new SingleTimer(clock, onChange);
   const notify = () => news.ensure(GATHER_MS);
@@ -53,10 +57,9 @@ export function backupWatch({ clock, documents, logger, nodes, onChange }: Backu
   };
   const followAll = () => follow(new Set(nodes.all()));
   const followNone = () => follow(new Set());
-  const onError = (error: unknown) => logger.warn({ error }, "Could not follow the backups of other nodes");
   return backgroundService("news of backups", (subscriptions) => {
     subscriptions.add(documents.mesh.collection(deletionsCollection).observe(notify), news, followNone);
     followAll();
-    subscriptions.add(repeat(clock, NEW_NODES_EVERY_MS, followAll, onError));
+    subscriptions.add(membership.observe(followAll));
   });
 }

@@ -74,7 +74,10 @@ export class OwnFirewall implements Service {
   async try(settings: FirewallSettings, withinMs: number): Promise<FirewallResult["state"]> {
     const { clock, newId, root } = this.#components;
     await this.#follower.listeners();
-    await root.tryFirewall({ id: newId(), rules: this.#rules(settings), withinMs });
+    // Even after an error, because the trial may have begun all the same.
+    await root
+      .tryFirewall({ id: newId(), rules: this.#rules(settings), withinMs })
+      .finally(() => this.#follower.resume());
     this.triedMs = clock.monotonic();
     return "trying";
   }

@@ -6,6 +6,8 @@ import type { FirewallClient } from "./root/index.ts";
 export interface RulesFollowerComponents {
   readonly host: Pick<Host, "listeners">;
   readonly root: Pick<FirewallClient, "changeFirewall" | "firewall">;
+  /** Whether the root helper is available. */
+  readonly hasRoot: () => boolean;
   /** Derives the rules that should apply now. */
   readonly rules: (kept: FirewallRules, sshPorts: readonly number[]) => FirewallRules;
   /** Called after every successful check. */
@@ -31,7 +33,10 @@ export class RulesFollower implements Service {
   #appliedMs = 0;
   /** Keeps a lasting failure, such as a full disk, from being logged repeatedly. */
   #isFailing = false;
+  /** The pending or running check; undefined while the firewall is off. */
   #timer: Timer | undefined;
+  /** Whether a trial has begun since the last check started. */
+  #isResumed = false;
   #isStopped = false;
 
   constructor(components: RulesFollowerComponents) {
@@ -61,6 +66,12 @@ export class RulesFollower implements Service {
     return listeners;
   }
 
+  /** Call this after a trial has begun. */
+  resume(): void {
+    this.#isResumed = true;
+    if (this.#timer === undefined) this.#schedule(FOLLOW_MS);
+  }
+
   /** Call this after the rules have been removed. */
   forget(): void {
     this.#applied = undefined;
@@ -73,19 +84,24 @@ export class RulesFollower implements Service {
 
   /** Never rejects. */
   async #follow(): Promise<void> {
-    const { root, logger, onChecked } = this.#components;
-    let nextMs = FOLLOW_MS;
+    const { hasRoot, root, logger, onChecked } = this.#components;
+    let nextMs: number | undefined;
+    this.#isResumed = false;
     try {
       const { kept, trying } = await root.firewall();
       if (kept !== null && trying === null) await this.#apply(kept);
       await onChecked();
       this.#isFailing = false;
+      if (kept !== null || trying !== null || this.#isResumed) nextMs = FOLLOW_MS;
+      // The mesh is told that the helper is missing, so it must also be told when it appears.
+      else if (!hasRoot()) nextMs = RETRY_MS;
     } catch (error) {
       if (!this.#isFailing) logger.warn({ error }, "The firewall does not follow what this node uses");
       this.#isFailing = true;
       nextMs = RETRY_MS;
     }
-    this.#schedule(nextMs);
+    this.#timer = undefined;
+    if (nextMs !== undefined) this.#schedule(nextMs);
   }
 
   async #apply(kept: FirewallRules): Promise<void> {

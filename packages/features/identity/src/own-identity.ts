@@ -79,18 +79,14 @@ export class OwnIdentity implements Service {
   }
 
   async start(): Promise<void> {
-    const { clock, duplicates, logger, run } = this.#components;
+    const { duplicates, run } = this.#components;
     const contest = readContest(this.#contestPath);
     if (contest !== undefined) {
       await writeContest(this.#contestPath, { ...contest, runs: [...this.#runs] });
       duplicates.report(run.node, contest.signs);
     }
-    const onError = (error: unknown) =>
-      logger.warn({ error }, "Could not ask the other machine with this identity");
-    this.#subscriptions.add(
-      duplicates.observe(() => this.#update()),
-      repeat(clock, ASK_INTERVAL_MS, () => this.#askOthers(), onError),
-    );
+    this.#subscriptions.add(duplicates.observe(() => this.#update()));
+    if (this.#isContested) this.#keepAsking();
     this.#update();
   }
 
@@ -130,8 +126,14 @@ export class OwnIdentity implements Service {
     }
   }
 
+  #keepAsking(): void {
+    const { clock, logger } = this.#components;
+    const onError = (error: unknown) =>
+      logger.warn({ error }, "Could not ask the other machine with this identity");
+    this.#subscriptions.add(repeat(clock, ASK_INTERVAL_MS, () => this.#askOthers(), onError));
+  }
+
   async #askOthers(): Promise<void> {
-    if (!this.#isContested) return;
     const urls = this.#otherMachines().flatMap((machine) => machine.urls);
     await this.meet(urls.slice(0, 8));
   }
@@ -163,6 +165,7 @@ export class OwnIdentity implements Service {
     const { logger, onContested } = this.#components;
     if (this.#isContested) return;
     this.#isContested = true;
+    this.#keepAsking();
     const others = this.#otherMachines();
     onContested(others);
     logger.error(

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { Documents } from "@pi-controller/document";
-import type { Clock, Logger, Service, Timer } from "@pi-controller/runtime";
+import type { Clock, Logger, Service, Timer, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { networkWith, ownNetworks, routerIdOf } from "./networks.ts";
 import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
@@ -41,7 +41,9 @@ export class OwnAddress implements Service {
   #problem: string | null = null;
   /** Logs a failure once rather than on every poll. */
   #isFailing = false;
+  /** The pending or running check; undefined while the mesh has no address and there is nothing to undo. */
   #timer: Timer | undefined;
+  #unsubscribe: Unsubscribe | undefined;
   #isStopped = false;
 
   constructor(components: OwnAddressComponents) {
@@ -52,11 +54,15 @@ export class OwnAddress implements Service {
     this.#isStopped = false;
     await this.#read();
     this.#later(0);
+    this.#unsubscribe = this.#components.documents.mesh.collection(meshAddressesCollection).observe(() => {
+      if (this.#timer === undefined) this.#later(0);
+    });
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#unsubscribe?.();
   }
 
   /** The address that the nodes share; null if there is none. */
@@ -94,9 +100,17 @@ export class OwnAddress implements Service {
     if (this.#isStopped) return;
     const follow = async () => {
       await this.#follow();
-      this.#later(FOLLOW_MS);
+      this.#timer = undefined;
+      if (!this.#isUnused()) this.#later(FOLLOW_MS);
     };
     this.#timer = this.#components.clock.setTimer(() => void follow(), delayMs);
+  }
+
+  #isUnused(): boolean {
+    const record = this.#components.documents.mesh.collection(meshAddressesCollection).get(MESH);
+    const isUndone = this.#applied === JSON.stringify(null) && this.#problem === null && !this.#isFailing;
+    const isPublished = this.#components.documents.own.collection(addressNodesCollection).all().length > 0;
+    return record === undefined && this.#address === null && isUndone && !isPublished;
   }
 
   async #read(): Promise<void> {

@@ -1,4 +1,4 @@
-import { repeat, type Service, Subscriptions } from "@pi-controller/runtime";
+import { repeat, type Service, Subscriptions, type Timer } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
@@ -16,7 +16,7 @@ export type CoordinatorsOptions = Omit<DriveOptions, "leastTerm">;
 const START_DELAY_MS = 5_000;
 /** The pause after a failure, or after a node turned out to follow another coordinator, which may become known here soon. */
 const RETRY_MS = 3_000;
-/** Changes in other nodes' documents raise no event, so they are polled. */
+/** Changes in other nodes' documents raise no event, so they are polled while there are operations. */
 const POLL_INTERVAL_MS = 15_000;
 const TIDY_INTERVAL_MS = 3_600_000;
 const RETENTION_MS = 30 * 24 * 3_600_000;
@@ -31,6 +31,7 @@ export class Coordinators implements Service {
   readonly #drives = new Map<string, { drive: Drive; abort: AbortController; ended: Promise<void> }>();
   readonly #leastTerms = new Map<string, number>();
   readonly #subscriptions = new Subscriptions();
+  #poll: Timer | undefined;
   #isRunning = false;
 
   constructor(components: CoordinatorsComponents, options: CoordinatorsOptions) {
@@ -56,16 +57,11 @@ export class Coordinators implements Service {
       );
       this.#reconcile();
     };
-    const warn = (message: string) => (error: unknown) => logger.warn({ error }, message);
+    const onError = (error: unknown) => logger.warn({ error }, "Old operations could not be forgotten");
     this.#subscriptions.add(
       clock.setTimer(begin, START_DELAY_MS),
-      repeat(
-        clock,
-        POLL_INTERVAL_MS,
-        async () => this.#reconcile(),
-        warn("Operations could not be looked at"),
-      ),
-      repeat(clock, TIDY_INTERVAL_MS, () => this.#removeOld(), warn("Old operations could not be forgotten")),
+      () => this.#setPolling(false),
+      repeat(clock, TIDY_INTERVAL_MS, () => this.#removeOld(), onError),
     );
   }
 
@@ -84,12 +80,25 @@ export class Coordinators implements Service {
     // This runs on every change of membership, so the members are listed only if an operation depends on them.
     let listed: readonly NodeId[] | undefined;
     const alive = () => (listed ??= this.#components.alive());
-    for (const operation of store.all()) {
+    const operations = store.all();
+    this.#setPolling(operations.length > 0);
+    for (const operation of operations) {
       const driven = this.#drives.get(operation.id);
       if (driven === undefined && !this.#needsWork(operation, alive)) continue;
       const isMine = this.#isElected(operation, alive());
       if (isMine && driven === undefined) this.#takeOver(operation);
       if (!isMine) driven?.abort.abort(new MeshError("CANCELLED", "Another peer coordinates the operation"));
+    }
+  }
+
+  #setPolling(isWanted: boolean): void {
+    const { clock, logger } = this.#components;
+    const onError = (error: unknown) => logger.warn({ error }, "Operations could not be looked at");
+    if (isWanted) {
+      this.#poll ??= repeat(clock, POLL_INTERVAL_MS, () => this.#reconcile(), onError);
+    } else {
+      this.#poll?.cancel();
+      this.#poll = undefined;
     }
   }
 

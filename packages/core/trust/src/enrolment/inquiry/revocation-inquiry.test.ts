@@ -1,4 +1,4 @@
-import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { Emitter, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type RevocationQuestion } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -109,6 +109,7 @@ describe("revocationAnswers", () => {
 
 describe("RevocationInquiry", () => {
   const asked: string[] = [];
+  const changes = new Emitter<void>((error) => expect.unreachable(String(error)));
   let inquiry: RevocationInquiry | undefined;
   afterEach(async () => {
     await inquiry?.stop();
@@ -126,6 +127,7 @@ describe("RevocationInquiry", () => {
       trust,
       nodeKey: lost.key,
       witnesses: () => witnesses,
+      observeWitnesses: (listener) => changes.on(listener),
       clock,
       random: seededRandom(1),
       logger: silentLogger,
@@ -183,6 +185,18 @@ describe("RevocationInquiry", () => {
     await start([]);
     await clock.advance(3_600_000);
     expect(asked).toEqual([]);
+  });
+
+  it("rests while everybody is in reach, and asks as soon as a member is not", async () => {
+    const witnesses: Witness[] = [];
+    await start(witnesses);
+    const { timersSet } = clock;
+    await clock.advance(60_000);
+    expect(clock.timersSet - timersSet).toBe(1);
+    witnesses.push(member);
+    changes.emit();
+    await clock.advance(5_000);
+    expect(asked).toEqual(["https://other"]);
   });
 
   it("asks again, and wherever else a member may answer, when nobody does", async () => {

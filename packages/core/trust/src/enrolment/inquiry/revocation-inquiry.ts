@@ -6,6 +6,8 @@ import {
   type Random,
   type Service,
   sleep,
+  sleepUntilWoken,
+  type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, parseInput, type RevocationQuestion } from "@pi-controller/schema";
 import * as z from "zod";
@@ -29,6 +31,8 @@ export interface RevocationInquiryComponents {
   readonly nodeKey: NodeKey;
   /** Members that this node cannot reach; usually none. */
   readonly witnesses: () => readonly Witness[];
+  /** Calls back whenever there may be new witnesses. */
+  readonly observeWitnesses: (listener: () => void) => Unsubscribe;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -37,6 +41,8 @@ export interface RevocationInquiryComponents {
 }
 
 const LOOK_INTERVAL_MS = 1_000;
+/** While all members are reachable. Only a safety net, since every change ends the wait. */
+const IDLE_INTERVAL_MS = 10 * 60_000;
 /** The number of addresses to try per witness in one round. */
 const MAX_ORIGINS = 3;
 
@@ -93,6 +99,9 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
       try {
         await sleep(clock, LOOK_INTERVAL_MS, signal);
         await look(signal);
+        if (schedule.size === 0 && components.witnesses().length === 0) {
+          await sleepUntilWoken(clock, IDLE_INTERVAL_MS, components.observeWitnesses, signal);
+        }
       } catch (error) {
         if (!signal.aborted) logger.error({ error }, "Whether this node was revoked could not be found out");
       }

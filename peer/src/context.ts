@@ -1,6 +1,7 @@
 import type { Clock, KeyCipher, Logger, Random } from "@pi-controller/runtime";
 import type { LogComponent } from "./config/log-levels.ts";
 import type { Log } from "./log.ts";
+import type { MemoryProfile } from "./machine/memory-profile.ts";
 
 /** What the process passes to the peer that it runs. */
 export interface PeerEnvironment {
@@ -21,6 +22,7 @@ export interface PeerContext extends PeerEnvironment {
   readonly clock: Clock;
   readonly random: Random;
   readonly component: Component;
+  readonly memory: MemoryProfile;
 }
 
 /** Dependencies of one stage of a peer's life. */

@@ -4,6 +4,7 @@ import { protectKeys, TrustStore } from "@pi-controller/trust";
 import type { Config } from "./config/config.ts";
 import type { LogComponent } from "./config/log-levels.ts";
 import type { PeerContext, PeerEnvironment, StageContext } from "./context.ts";
+import { memoryProfile } from "./machine/memory-profile.ts";
 import { systemdNotifier } from "./machine/systemd.ts";
 import type { MemberStage } from "./member/stage.ts";
 import type { Stage, StageEnd } from "./stage.ts";
@@ -129,5 +130,5 @@ function contextOf(environment: PeerEnvironment): PeerContext {
   const clock = systemClock();
   const random = systemRandom();
   const component = (name: LogComponent) => ({ clock, random, logger: environment.log.component(name) });
-  return { ...environment, clock, random, component };
+  return { ...environment, clock, random, component, memory: memoryProfile() };
 }

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { freemem } from "node:os";
 import type { BackupList, BackupSummary, RestoreTrial, TrialRequest } from "@pi-controller/backups";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { newSetupCode } from "@pi-controller/trust";
+import { spareMemoryBytes } from "../machine/memory-profile.ts";
 import { isTrial, ThrowAwayPeer } from "./throw-away-peer.ts";
 
 /** The memory for a second peer, and for hashing one password. */
@@ -31,7 +31,7 @@ export class PeerTrial implements RestoreTrial {
 
   refusal(): string | undefined {
     if (isTrial()) return "This peer is there for a trial itself";
-    const free = freemem();
+    const free = spareMemoryBytes();
     if (free >= NEEDED_BYTES) return undefined;
     const megabytes = (bytes: number) => `${Math.round(bytes / 1024 ** 2)} MB`;
     return `This node had ${megabytes(free)} of free memory, and a trial takes ${megabytes(NEEDED_BYTES)}`;

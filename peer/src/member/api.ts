@@ -26,7 +26,7 @@ export interface MemberApiComponents {
 /** Creates a member's HTTP edge, which serves the API and the web UI. Opens no sockets. */
 export function createMemberApi(config: Config, components: MemberApiComponents): Api {
   const { core, disk, eventLog, gateway, host, peerProtocols, phase } = components;
-  const { component, env, log, version } = components.context;
+  const { component, env, log, memory, version } = components.context;
   const { documents, features, security, trust } = core;
   const health = { documents, trust, host, disk, features };
   const shared = {
@@ -65,6 +65,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
     },
     {
       ...apiOptions(config, { version, hostNames: () => security.hostNames() }),
+      limits: memory.apiLimits,
       userSocket: userSocketOf(config, env["RUNTIME_DIRECTORY"], log.component("api")),
     },
   );

@@ -23,7 +23,12 @@ import {
 } from "@pi-controller/roster";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { type EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
+import {
+  type EventLog,
+  Events,
+  MetricsExchange,
+  type MetricsExchangeOptions,
+} from "@pi-controller/telemetry";
 import {
   createTrustNews,
   type MeshSecrets,
@@ -66,6 +71,8 @@ export interface MeshStateOptions {
   readonly join: readonly string[];
   /** See `DocumentsOptions`. */
   readonly recover: boolean;
+  /** See `MetricsExchangeOptions`. */
+  readonly metricsHistoryPoints?: number | undefined;
 }
 
 /** The state that members exchange with each other. */
@@ -141,7 +148,7 @@ export function createMeshState(components: MeshStateComponents, options: MeshSt
 /** @param isNeeded whether the connector wants to keep the connection to a peer */
 function createReplication(
   components: MeshStateComponents,
-  { bootEpoch, recover }: MeshStateOptions,
+  { bootEpoch, metricsHistoryPoints, recover }: MeshStateOptions,
   isNeeded: (peer: NodeId) => boolean,
 ): Replication {
   const { component, eventLog, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
@@ -182,14 +189,17 @@ function createReplication(
     },
     { self: network.self, manifests: Object.values(manifests) },
   );
-  const metrics = createMetricsExchange(components, membership, bootEpoch);
+  const metrics = createMetricsExchange(components, membership, {
+    bootEpoch,
+    historyPoints: metricsHistoryPoints,
+  });
   return { membership, documents, carrier, news, rollover, events, metrics };
 }
 
 function createMetricsExchange(
   { component, gossip, network, signer, trust }: MeshStateComponents,
   membership: Membership,
-  bootEpoch: number,
+  options: MetricsExchangeOptions,
 ): MetricsExchange {
   const isMember = (id: NodeId) => trust.view.members.has(id);
   const alive = () =>
@@ -203,7 +213,7 @@ function createMetricsExchange(
       memberCount: () => membership.size,
       isMember,
     },
-    { bootEpoch },
+    options,
   );
   // Samples carry their sender's time, which shows whether this node's clock agrees with the others.
   trust.clock.compareWith(() => new Map([...metrics.clocks()].filter(([node]) => isMember(node))));

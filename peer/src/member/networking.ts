@@ -18,11 +18,10 @@ import { createMulticast } from "../network/multicast.ts";
 import { meshHosts } from "../network/reachable-names.ts";
 import type { LocalNode } from "./local-node.ts";
 
-/** Limit on inbound connections; a full mesh needs 31. */
-const MAX_CONNECTIONS = 200;
-
 export interface NetworkingComponents {
   readonly component: Component;
+  /** Limit on inbound connections. */
+  readonly maxConnections: number;
   readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self">;
   /** Called only after the member is assembled. */
   readonly identity: () => Pick<IdentityCheck, "introduction" | "meet">;
@@ -65,7 +64,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
     {
       listen: meshHosts(config).map((address) => multiaddrOf(address, config.meshPort)),
       meshName: "mesh",
-      maxConnections: MAX_CONNECTIONS,
+      maxConnections: components.maxConnections,
     },
   );
   const multicast = createMulticast(config, component);

@@ -79,6 +79,7 @@ export class MemberStage implements Stage {
     this.#hardware = hardware;
     this.#networking = createNetworking(config, {
       component,
+      maxConnections: context.memory.maxPeerConnections,
       node,
       identity: () => this.#identity(),
       apiUrls: () => this.#expectedApiUrls(),
@@ -103,11 +104,12 @@ export class MemberStage implements Stage {
   }
 
   async start(signal: AbortSignal): Promise<void> {
-    const { log, version } = this.#context;
+    const { log, memory, version } = this.#context;
     const { bootEpoch, secrets, self } = this.#node;
     const { discovery, network } = this.#networking;
     const logger = log.component("peer");
-    logger.info({ peer: self, version, bootEpoch, dataDirectory: this.#config.dataDir }, "Starting");
+    const dataDirectory = this.#config.dataDir;
+    logger.info({ peer: self, version, bootEpoch, dataDirectory, memoryProfile: memory.name }, "Starting");
     // They are still there if the node was interrupted right after its enrolment.
     await wipeEnrolmentSecrets(enrolmentSecretsOptions(this.#config), log.component("enrolment"));
     await startAll(this.#services, signal);
@@ -185,7 +187,7 @@ export class MemberStage implements Stage {
   }
 
   #createCore(storage: MemberStorage): MemberCore<MemberSecurity, MemberFeature> {
-    const { component, keys, version } = this.#context;
+    const { component, keys, memory, version } = this.#context;
     const { bootEpoch, gater, nodeKey, privateKey, secrets, signer, startedAtMs, trust } = this.#node;
     const { addressBook, discovery, gossip, network } = this.#networking;
     const { join, name, recover } = this.#config;
@@ -213,7 +215,16 @@ export class MemberStage implements Stage {
         machinesOf: (node) => this.#identity().machinesOf(node),
         apiUrls: () => this.#apiUrls(),
       },
-      { name, version, bootEpoch, startedAtMs, join, recover, keysInTpm: keys.isBound },
+      {
+        name,
+        version,
+        bootEpoch,
+        startedAtMs,
+        join,
+        recover,
+        keysInTpm: keys.isBound,
+        metricsHistoryPoints: memory.metricsHistoryPoints,
+      },
     );
   }
 

@@ -4,4 +4,4 @@ export { defaultRetention, EventLog } from "./event-log.ts";
 export type { LoggedEvent } from "./event-store.ts";
 export { Events } from "./events.ts";
 export { publishIntervalMs } from "./metrics/metrics-budget.ts";
-export { MetricsExchange } from "./metrics/metrics-exchange.ts";
+export { MetricsExchange, type MetricsExchangeOptions } from "./metrics/metrics-exchange.ts";

@@ -55,7 +55,8 @@ describe("the budget for metrics", () => {
   });
 
   it("remembers less of each node the more there are, and 12,000 points of all", () => {
-    expect([1, 5, 100, 1_000].map(pointsPerNode)).toEqual([720, 720, 120, 12]);
+    expect([1, 5, 100, 1_000].map((nodes) => pointsPerNode(nodes))).toEqual([720, 720, 120, 12]);
+    expect([1, 20, 1_000].map((nodes) => pointsPerNode(nodes, 3_000))).toEqual([720, 150, 6]);
     const history = new MetricsHistory();
     const packed = packSample(largeSample);
     const nodes = Array.from({ length: MAX_NODES + 50 }, (_, index) => `node-${index}`);

@@ -119,13 +119,13 @@ export function batchStaleAfterMs(memberCount: number): number {
 }
 
 /** History points across all nodes. At about 300 bytes each, they take 4 MB of memory. */
-const TOTAL_POINTS = 12_000;
+export const TOTAL_POINTS = 12_000;
 const MAX_POINTS_PER_NODE = 720;
 const MIN_POINTS_PER_NODE = 6;
 
 /** Each node's share of the history, which shrinks as the mesh grows. */
-export function pointsPerNode(nodeCount: number): number {
-  const share = Math.floor(TOTAL_POINTS / Math.max(nodeCount, 1));
+export function pointsPerNode(nodeCount: number, totalPoints: number = TOTAL_POINTS): number {
+  const share = Math.floor(totalPoints / Math.max(nodeCount, 1));
   return Math.min(Math.max(share, MIN_POINTS_PER_NODE), MAX_POINTS_PER_NODE);
 }
 

@@ -27,6 +27,11 @@ export interface MetricsExchangeComponents extends Omit<SampleSpreadComponents, 
   readonly gossip: Gossip;
 }
 
+export interface MetricsExchangeOptions extends SampleSpreadOptions {
+  /** How many samples of all nodes to keep in memory, if not the default. */
+  readonly historyPoints?: number | undefined;
+}
+
 const METRICS_TOPIC = "metrics";
 const JITTER_FRACTION = 0.1;
 /** Sample timing jitters, so one that is at most this early is sent rather than held back. */
@@ -46,7 +51,7 @@ export class MetricsExchange implements Service {
   readonly name = "metrics";
   readonly #components: MetricsExchangeComponents;
   readonly #self: NodeId;
-  readonly #history = new MetricsHistory();
+  readonly #history: MetricsHistory;
   readonly #demand = new MetricsDemand();
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #limitedLogger: Logger;
@@ -58,7 +63,8 @@ export class MetricsExchange implements Service {
   #told: { readonly atMs: number; readonly intervals: number } | undefined;
   #unsubscribe: Unsubscribe | undefined;
 
-  constructor(components: MetricsExchangeComponents, options: SampleSpreadOptions) {
+  constructor(components: MetricsExchangeComponents, options: MetricsExchangeOptions) {
+    this.#history = new MetricsHistory(options.historyPoints);
     this.#components = components;
     this.#self = components.network.self;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);

@@ -1,6 +1,6 @@
 import { RecentMap } from "@pi-controller/runtime";
 import type { MetricsSample, NodeId } from "@pi-controller/schema";
-import { MAX_NODES, pointsPerNode } from "./metrics-budget.ts";
+import { MAX_NODES, pointsPerNode, TOTAL_POINTS } from "./metrics-budget.ts";
 import { type PackedSample, unpackSample } from "./metrics-codec.ts";
 
 /** A sample with the time it was received. */
@@ -24,6 +24,11 @@ export class MetricsHistory {
   readonly #points = new RecentMap<NodeId, Point[]>(MAX_NODES);
   /** The current limit on points per node. */
   #share = Number.POSITIVE_INFINITY;
+  readonly #totalPoints: number;
+
+  constructor(totalPoints: number = TOTAL_POINTS) {
+    this.#totalPoints = totalPoints;
+  }
 
   /**
    * Adds samples of one message.
@@ -45,7 +50,7 @@ export class MetricsHistory {
     }
     this.#points.set(node, points);
     // Each new node shrinks the share of all nodes, including silent ones.
-    const share = pointsPerNode(this.#points.size);
+    const share = pointsPerNode(this.#points.size, this.#totalPoints);
     const hasShrunk = share < this.#share;
     this.#share = share;
     for (const list of hasShrunk ? this.#points.values() : [points]) {

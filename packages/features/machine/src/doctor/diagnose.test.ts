@@ -80,6 +80,7 @@ beforeEach(() => {
     peer: {
       ...{ version: "1.2.3", buildDateMs: BUILD_DATE_MS, user: "pi-controller", isRunning: true },
       ...{ dataDirectory: "/var/lib/pi-controller", ports: [8080, 4101], isCopied: false },
+      memory: { name: "small", limitBytes: 436e6 },
     },
     countMulticastNeighbours: async () => 2,
   };
@@ -88,6 +89,12 @@ beforeEach(() => {
 describe("diagnose", () => {
   it("finds nothing wrong with a healthy Pi", async () => {
     expect(await notOk()).toEqual([]);
+  });
+
+  it("says which settings the peer has chosen for its memory", async () => {
+    expect((await diagnose(machine)).checks.find(({ name }) => name === "Memory")?.detail).toBe(
+      "The peer may use 436 MB, and has the settings for a small machine.",
+    );
   });
 
   it.each<[name: string, status: string, fix: string, arrange: () => unknown]>([
@@ -102,6 +109,12 @@ describe("diagnose", () => {
       "warning",
       "Restart",
       () => change({ interfaces: [{ name: "pwm", active: false, afterRestart: true }] }),
+    ],
+    [
+      "Memory",
+      "warning",
+      "200 MB",
+      () => change({ peer: { ...machine.peer, memory: { name: "small", limitBytes: 128e6 } } }),
     ],
     ["Power supply", "failed", "power supply", () => voltage({ underVoltage: true })],
     ["Power supply", "warning", "power supply", () => voltage({ underVoltageOccurred: true })],

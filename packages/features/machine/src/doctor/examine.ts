@@ -7,7 +7,7 @@ import { countMulticastNeighbours } from "./multicast-probe.ts";
 
 /** How the peer on this machine is built and configured. */
 export interface PeerSetup
-  extends Pick<ExaminedMachine["peer"], "buildDateMs" | "dataDirectory" | "version"> {
+  extends Pick<ExaminedMachine["peer"], "buildDateMs" | "dataDirectory" | "memory" | "version"> {
   readonly listen: readonly string[];
   readonly mdns: boolean;
 }

@@ -8,6 +8,8 @@ const HOT_CELSIUS = 80;
 const FULL_DISK_BYTES = 100e6;
 /** An upgrade needs about this much. */
 const LOW_DISK_BYTES = 1e9;
+/** A little under the 200 MB that a peer is tested with, because the kernel rounds limits down. */
+const LOW_MEMORY_BYTES = 199e6;
 
 export function checkPowerSupply({ sample }: ExaminedMachine): Finding {
   const isLow = sample?.throttling?.underVoltage ?? sample?.underVoltage;
@@ -66,6 +68,14 @@ export async function checkDisk({ access, peer }: ExaminedMachine): Promise<Find
   const fix = "Free some space, for example with `sudo apt clean`, or use a larger card.";
   if (freeBytes < FULL_DISK_BYTES) return failed(detail, fix);
   return freeBytes < LOW_DISK_BYTES ? warning(detail, fix) : ok(detail);
+}
+
+export function checkMemory({ peer }: ExaminedMachine): Finding {
+  const { limitBytes, name } = peer.memory;
+  const settings = name === "small" ? "the settings for a small machine" : "the normal settings";
+  const detail = `The peer may use ${Math.round(limitBytes / 1e6)} MB, and has ${settings}.`;
+  if (limitBytes >= LOW_MEMORY_BYTES) return ok(detail);
+  return warning(detail, "Raise the memory limit of its service or container to 200 MB or more.");
 }
 
 export async function checkCgroups({ access }: ExaminedMachine): Promise<Finding> {

@@ -102,6 +102,14 @@ function mountsMissing(): string | undefined {
   return programMissing("mount", "mount");
 }
 
+function cgroupsMissing(): string | undefined {
+  if (process.getuid?.() !== 0) return "needs root, to create a control group";
+  // The first file is that of cgroups v2.
+  const files = ["cgroup.controllers", "memory/memory.limit_in_bytes"];
+  const isMounted = files.some((file) => existsSync(`/sys/fs/cgroup/${file}`));
+  return isMounted ? undefined : "needs the kernel's memory and cpu cgroups";
+}
+
 function loopDisksMissing(): string | undefined {
   const missing =
     mountsMissing() ?? programMissing("mkfs.ext4", "e2fsprogs") ?? programMissing("fsfreeze", "util-linux");
@@ -158,6 +166,7 @@ export const capabilities = {
   otherProcessor: { name: "the other processor", missing: emulatorMissing() },
   history: { name: "the repository's history", missing: historyMissing() },
   mounts: { name: "mounts", missing: mountsMissing() },
+  cgroups: { name: "control groups", missing: cgroupsMissing() },
   loopDisks: { name: "disks of its own", missing: loopDisksMissing() },
   sshServer: { name: "an SSH server", missing: sshServerMissing() },
   networkManager: {

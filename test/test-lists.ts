@@ -51,5 +51,6 @@ export const latencyTests: readonly string[] = [
 export const soloTests: readonly string[] = [
   "test/e2e/nemesis-detection.test.ts",
   "test/e2e/package.test.ts",
+  "test/e2e/small-machine.test.ts",
   "test/integration/revocation-latency.test.ts",
 ];

@@ -1,0 +1,63 @@
+// The timers that fire in an idle minute of virtual time, against a recorded budget.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { beDeterministic } from "../world/determinism.ts";
+import { World } from "../world/world.ts";
+import { HOW_TO_UPDATE, overBudget } from "./timer-budget.ts";
+import { TimerCensus } from "./timer-census.ts";
+import { filesSettled, wholeMember } from "./whole-member.ts";
+
+const MINUTE_MS = 60_000;
+/** Work that follows the start is over by then. Off the full minute, so that no regular timer is due at the boundary. */
+const WARM_UP_MS = 100_250;
+const PEERS = 5;
+
+let census: TimerCensus;
+beforeEach(() => {
+  census = new TimerCensus();
+  census.install();
+});
+afterEach(() => void vi.restoreAllMocks());
+
+function expectWithinBudget(scenario: string, fired: ReadonlyMap<string, number>): void {
+  // A census that recognised no source would be within any budget.
+  expect([...fired.keys()]).toContain("packages/core/hardware/src/hardware-monitor.ts");
+  expect(overBudget(scenario, fired), HOW_TO_UPDATE).toEqual([]);
+}
+
+it("a whole peer with all features unused stays within its budget", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "pi-controller-idle-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  // Ahead of the real clock, by which the mesh is founded.
+  const clock = new VirtualClock({ startMs: Date.now() + 10 * MINUTE_MS, settle: filesSettled });
+  const member = await wholeMember(directory, clock);
+  await member.start(new AbortController().signal);
+  try {
+    await clock.advance(WARM_UP_MS);
+    const fired = await census.count(clock, MINUTE_MS);
+    expectWithinBudget("alone, with all features", fired);
+  } finally {
+    const stopped = member.stop();
+    await clock.advance(MINUTE_MS);
+    await stopped;
+  }
+});
+
+it("a member of a simulated mesh of five stays within its budget", async () => {
+  const determinism = beDeterministic();
+  onTestFinished(() => determinism.restore());
+  const options = { seed: 1, members: PEERS, strangers: 0, conditions: {} };
+  const { clock, machines } = await World.create(options, determinism);
+  for (const machine of machines) machine.start();
+  await clock.advance(WARM_UP_MS);
+  const fired = await census.count(clock, MINUTE_MS);
+  for (const machine of machines) {
+    expect(machine.peer?.core.nodes.mesh().counts.alive).toBe(PEERS);
+    machine.powerOff();
+  }
+  const perPeer = new Map([...fired].map(([file, count]) => [file, count / PEERS]));
+  expectWithinBudget("in a mesh of five", perPeer);
+});

@@ -84,6 +84,8 @@ export class Connector implements Service {
   readonly #unstable = new Map<NodeId, Redial>();
   /** When each discovered peer was last seen. */
   readonly #discovered = new Map<NodeId, number>();
+  /** The roster at the last pass; undefined if the gater has changed since. */
+  #roster: readonly NodeId[] | undefined;
   /** The roster members that the gater allows. */
   #members: readonly NodeId[] = [];
   #memberSet: ReadonlySet<NodeId> = new Set();
@@ -132,6 +134,7 @@ export class Connector implements Service {
     this.#redials.clear();
     this.#dialErrors.clear();
     this.#discovered.clear();
+    this.#roster = undefined;
   }
 
   /**
@@ -196,6 +199,7 @@ export class Connector implements Service {
   /** Forgets the peers that the gater no longer allows. */
   #onGaterChanged(): void {
     const { addressBook, gater } = this.#components;
+    this.#roster = undefined;
     for (const peer of [...this.#members, ...this.#discovered.keys(), ...this.#connected.keys()]) {
       if (gater.allows(peer)) continue;
       addressBook.remove(peer);
@@ -230,11 +234,11 @@ export class Connector implements Service {
 
   #readMembers(): void {
     const { gater } = this.#components;
-    const members = this.#components.members().filter((peer) => gater.allows(peer));
-    const isSame =
-      members.length === this.#members.length &&
-      members.every((member, index) => member === this.#members[index]);
-    if (isSame) return;
+    const roster = this.#components.members();
+    const before = this.#roster;
+    if (roster.length === before?.length && roster.every((peer, index) => peer === before[index])) return;
+    this.#roster = [...roster];
+    const members = roster.filter((peer) => gater.allows(peer));
     this.#members = members;
     this.#memberSet = new Set(members);
     this.#neighbours = neighbours(this.#self, members);

@@ -205,11 +205,11 @@ export const AGREEMENT_MS = 60_000;
 export function agreedTime(clocks: readonly number[]): number | undefined {
   const sorted = clocks.toSorted((one, other) => one - other);
   const needed = Math.floor(sorted.length / 2) + 1;
-  let best: readonly number[] = [];
+  let best = { start: 0, length: 0 };
   let start = 0;
   for (const [end, time] of sorted.entries()) {
     while (time - (sorted[start] ?? time) > AGREEMENT_MS) start++;
-    if (end - start + 1 > best.length) best = sorted.slice(start, end + 1);
+    if (end - start + 1 > best.length) best = { start, length: end - start + 1 };
   }
-  return best.length >= needed ? best[Math.floor(best.length / 2)] : undefined;
+  return best.length >= needed ? sorted[best.start + Math.floor(best.length / 2)] : undefined;
 }

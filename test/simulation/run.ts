@@ -169,14 +169,15 @@ class Run {
   }
 
   async through(): Promise<void> {
-    const { durationMs } = this.#plan;
+    const { durationMs, lingerMs = 0 } = this.#plan;
     this.#parts.install?.(this.#world);
     for (const invariant of this.#parts.invariants) invariant.begin?.(this.#world);
     this.#switchOn();
     this.#schedule();
     for (const workload of this.#parts.workloads) workload.begin(this.#world);
-    while (this.#world.clock.monotonic() < durationMs && !this.#isOver) await this.#pass();
+    await this.#passUntil(durationMs);
     for (const workload of this.#parts.workloads) workload.end();
+    await this.#passUntil(durationMs + lingerMs);
     const stopping = this.#world.machines.filter(({ state }) => state === "stopping");
     this.#heal();
     const endMs = this.#world.clock.monotonic() + SETTLE_WITHIN_MS;
@@ -193,6 +194,10 @@ class Run {
 
   get #isOver(): boolean {
     return this.#options.stopEarly === true && this.#world.violations.length > 0;
+  }
+
+  async #passUntil(endMs: number): Promise<void> {
+    while (this.#world.clock.monotonic() < endMs && !this.#isOver) await this.#pass();
   }
 
   async #pass(): Promise<void> {

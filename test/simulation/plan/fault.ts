@@ -52,5 +52,7 @@ export interface Plan {
   readonly startMs?: number | undefined;
   /** How long things go wrong; then everything heals, and has to be right within a bound. */
   readonly durationMs: number;
+  /** How much longer faults that are under way may last, after the workloads have ended. Defaults to 0. */
+  readonly lingerMs?: number | undefined;
   readonly faults: readonly Fault[];
 }

@@ -14,6 +14,7 @@ export interface PlanOptions {
   /** Caps the longest duration of each kind of fault. */
   readonly maxFaultMs?: number;
   readonly startMs?: Plan["startMs"];
+  readonly lingerMs?: Plan["lingerMs"];
   /** Defaults to `founded` for small meshes, and mostly to `grown` for large ones. */
   readonly beginning?: Plan["beginning"];
 }
@@ -67,7 +68,8 @@ export function planOf(seed: number, options: PlanOptions): Plan {
   const count = Math.ceil((perMinute * durationMs) / 60_000);
   const faults = Array.from({ length: count }, () => faultOf(random, options));
   faults.sort((one, other) => one.atMs - other.atMs);
-  return { seed, peers, strangers, beginning, startMs: options.startMs, durationMs, faults };
+  const { startMs, lingerMs } = options;
+  return { seed, peers, strangers, beginning, startMs, durationMs, lingerMs, faults };
 }
 
 /** To begin from nothing costs as the square of a mesh's size: large ones do so now and then. */

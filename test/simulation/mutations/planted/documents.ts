@@ -1,13 +1,14 @@
 import type { HuntScale, Mutation } from "../mutation.ts";
 
 const folder = "packages/core/document/src";
-/** The link is cut for the last seconds: the connection survives, and no later broadcast reveals what was lost. */
+/** A cut from just before the last writes until gossip stops offering them. The connection survives it. */
 const lastBroadcastsLost: HuntScale = {
   peers: 2,
   strangers: 0,
   scenario: "documents",
   minutes: 0.25,
   quietMs: 13_000,
+  lingerMs: 3_000,
   faultsPerPeerMinute: 4,
   weights: { partition: 1 },
 };

@@ -1,10 +1,11 @@
 // What a peer costs in meshes of 10, 100 and 1,000: `npm run bench -- scale [--peers 10,100,500] [--heap-mb 7500]`.
-// 500 peers take 6.5 GB of memory and 11 minutes of a core's time; 1,000 more than twice and four times as much.
+// Memory and time grow with the square of the size, because every peer keeps the records of all others.
 //
 // Whole peers run in one process on a virtual clock; what is below them, sockets and disks, is simulated (see
 // test/simulation). Each mesh is a process of its own. It begins with disks on which everybody has everything: a thousand
 // machines that meet for the first time are no steady state. Bytes are those of messages, with what libp2p was measured
-// to add. CPU time is of this machine, and without the verification of signatures, which are counted instead.
+// to add. CPU time is of this machine, and without the verification of signatures, which are counted instead. Peers
+// share equal records in memory; the memory of one peer includes a copy of them.
 //
 // Writes what it measured into test/bench/scale/results.md and results.svg.
 import { spawnSync } from "node:child_process";
@@ -19,6 +20,8 @@ import { bytesOf, tableOf } from "./scale/table.ts";
 const directory = join(import.meta.dirname, "scale");
 /** Peers allocate much that is soon garbage. */
 const YOUNG_MB = 64;
+/** Different peers write, are killed and lose power. */
+const MIN_PEERS = 4;
 
 const { values: flags } = parseArgs({
   options: {
@@ -26,27 +29,44 @@ const { values: flags } = parseArgs({
     "heap-mb": { type: "string", default: "18000" },
   },
 });
-const measured = flags.peers.split(",").map((peers) => measure(peers));
-const table = tableOf(measured);
-console.log(table);
+const sizes = flags.peers.split(",").map(Number);
+if (sizes.length < 2 || !sizes.every((size) => Number.isInteger(size) && size >= MIN_PEERS)) {
+  throw new RangeError(
+    `--peers ${flags.peers}: expected two or more sizes of at least ${MIN_PEERS}, such as 10,100`,
+  );
+}
+const measured: Measurements[] = [];
+for (const size of sizes) {
+  measured.push(measure(size));
+  // The largest mesh takes long, so show what is known so far.
+  console.log(`${tableOf(measured)}\n`);
+}
 writeFileSync(join(directory, "results.md"), resultsOf(measured));
 writeFileSync(join(directory, "results.svg"), plotOf(measured, lines()));
-const [small, large] = [measured.at(-2), measured.at(-1)];
-if (small === undefined || large === undefined) throw new RangeError("Growth is of two meshes at least");
-const growth = large.rates.membership.bytes / small.rates.membership.bytes;
-const ratio = growth / (Math.log(large.peers) / Math.log(small.peers));
-const { peers } = large;
-console.log(
-  `scale membership_ratio=${ratio.toFixed(3)} metrics_kbps_${peers}=${(large.rates.metrics.bytes / 1_000).toFixed(2)} memory_mb_${peers}=${large.memoryMb.toFixed(2)}`,
-);
+console.log(summaryOf(...(measured.slice(-2) as [Measurements, Measurements])));
 
-function measure(size: string): Measurements {
+/** Each ratio is a cost's growth divided by that of log N, so at most 1 means logarithmic or better. */
+function summaryOf(small: Measurements, large: Measurements): string {
+  const { peers } = large;
+  const ratio = (costOf: (one: Measurements) => number) =>
+    (costOf(large) / costOf(small) / (Math.log(peers) / Math.log(small.peers))).toFixed(3);
+  return [
+    "scale",
+    `membership_ratio=${ratio(({ rates }) => rates.membership.bytes)}`,
+    `metrics_kbps_${peers}=${(large.rates.metrics.bytes / 1_000).toFixed(2)}`,
+    `memory_mb_${peers}=${large.memoryMb.toFixed(2)}`,
+    `traffic_ratio=${ratio(bytesOf)}`,
+    `cpu_ratio=${ratio(({ cpuMsPerNodeSecond }) => cpuMsPerNodeSecond)}`,
+  ].join(" ");
+}
+
+function measure(size: number): Measurements {
   const options = [
     "--expose-gc",
     `--max-old-space-size=${flags["heap-mb"]}`,
     `--max-semi-space-size=${YOUNG_MB}`,
   ];
-  const child = spawnSync(process.execPath, [...options, join(directory, "measure.ts"), size], {
+  const child = spawnSync(process.execPath, [...options, join(directory, "measure.ts"), String(size)], {
     stdio: ["ignore", "pipe", "inherit"],
     encoding: "utf8",
   });

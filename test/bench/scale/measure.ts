@@ -1,23 +1,25 @@
 // Simulates one mesh and prints what it measured as one line of JSON: `measure.ts PEERS`, with --expose-gc.
+import { shareRecords } from "@pi-controller/document/simulated";
 import { announcementsCollection } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { beDeterministic } from "../../simulation/world/determinism.ts";
 import type { SimulatedMachine } from "../../simulation/world/simulated-machine.ts";
 import { World } from "../../simulation/world/world.ts";
 import { countSignatures } from "./count-signatures.ts";
-import { type Measurements, plans } from "./measurements.ts";
+import { type Measurements, planFor } from "./measurements.ts";
 import { measureMulticast } from "./multicast.ts";
 import { trustMb } from "./own-trust.ts";
 import { prepareDisks } from "./prepared-disks.ts";
+import { bytesOf } from "./table.ts";
 import { trafficOf } from "./traffic.ts";
 
 const SEED = 1;
 const STEP_MS = 100;
 const PATIENCE_MS = 120_000;
+const PROGRESS_INTERVAL_MS = 10_000;
 
 const peers = Number(process.argv[2]);
-const plan = plans.get(peers);
-if (plan === undefined) throw new Error(`Not measured: ${process.argv[2]}`);
+const plan = planFor(peers);
 const determinism = beDeterministic();
 const signatures = countSignatures();
 // One more, which is off at first, and has nothing.
@@ -31,16 +33,17 @@ say(`disks are prepared: the mesh document has ${documents.meshBytes} bytes`);
 // Until nothing waits for anything that made the disks.
 await world.clock.advance(120_000);
 const ownTrustMb = trustMb(world, heapMb);
+const sharedValues = shareRecords();
 const emptyMb = heapMb();
 const startCpu = cpuSeconds();
 const silenced = machines.map((machine, index) => start(machine, index));
 await Promise.resolve();
 const startMs = await timeUntil("all know all", () => machines.every((one) => knowsAll(one, peers)));
 for (const restore of silenced) restore();
-await world.clock.advance(plan.settleMs);
+await settle();
 const startCpuSeconds = cpuSeconds() - startCpu;
 say(`started; connections ${connections().slice(0, 5).join(" ")}`);
-const memoryMb = ownTrustMb + (heapMb() - emptyMb) / peers;
+const memoryMb = ownTrustMb + memoryOfOnePeerMb();
 say(`memory a peer ${memoryMb.toFixed(2)} MB`);
 
 const before = trafficOf(world, machines);
@@ -99,6 +102,7 @@ function start(machine: SimulatedMachine, index: number): () => void {
   let restore = () => {};
   world.clock.setTimer(
     () => {
+      if (index % 100 === 0) say(`starting ${machine.name}`);
       machine.start();
       const gossip = machine.peer?.gossip;
       if (gossip === undefined) throw new Error(`${machine.name} does not start`);
@@ -113,6 +117,26 @@ function start(machine: SimulatedMachine, index: number): () => void {
     (3_000 * index) / peers,
   );
   return () => restore();
+}
+
+async function settle(): Promise<void> {
+  for (let passedMs = 0; passedMs < plan.settleMs; passedMs += PROGRESS_INTERVAL_MS) {
+    const earlier = trafficOf(world, machines);
+    await world.clock.advance(PROGRESS_INTERVAL_MS);
+    const rates = trafficOf(world, machines).since(earlier, (peers * PROGRESS_INTERVAL_MS) / 1_000);
+    say(`settling; ${(bytesOf(rates) / 1_000).toFixed(1)} kB/s a peer`);
+  }
+}
+
+/** Its part of the heap, plus a copy of the records that simulated peers share. */
+function memoryOfOnePeerMb(): number {
+  const allMb = heapMb();
+  const copies = [structuredClone(sharedValues())];
+  const sharedMb = heapMb() - allMb;
+  // Using the copy here keeps it alive while it is measured.
+  copies.pop();
+  say(`heap ${allMb.toFixed(0)} MB, of which ${sharedMb.toFixed(2)} MB are shared records`);
+  return (allMb - emptyMb - sharedMb) / peers + sharedMb;
 }
 
 function membersSeenBy({ peer }: SimulatedMachine): (id: NodeId) => string | undefined {

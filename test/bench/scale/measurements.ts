@@ -28,12 +28,9 @@ export interface Measurements extends TrafficRates {
 }
 
 /**
- * How long each mesh is left alone after its start, while news of all members go round, and then watched, ms: the larger
- * it is, the less time says as much.
+ * How long a mesh is left alone after its start, until the connections of that time have been trimmed, and how long it
+ * is then watched. A larger mesh gives as many samples in less time.
  */
-export const plans: ReadonlyMap<number, { readonly settleMs: number; readonly steadyMs: number }> = new Map([
-  [10, { settleMs: 70_000, steadyMs: 60_000 }],
-  [100, { settleMs: 70_000, steadyMs: 30_000 }],
-  [500, { settleMs: 60_000, steadyMs: 10_000 }],
-  [1_000, { settleMs: 150_000, steadyMs: 10_000 }],
-]);
+export function planFor(peers: number): { readonly settleMs: number; readonly steadyMs: number } {
+  return { settleMs: 70_000, steadyMs: Math.min(Math.max(3_000_000 / peers, 10_000), 60_000) };
+}

@@ -1,11 +1,14 @@
 import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
-import { simulatedMachine } from "@pi-controller/hardware";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
+import { OperationStore } from "@pi-controller/operations";
+import { ObeyedSettings } from "@pi-controller/pins/testing";
 import { selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
 import { MeshSecrets, secretRollover, Trust, TrustCarrier } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
+import { sealOf } from "../../../peer/src/member/own-seal.ts";
+import { simulatedPi } from "../../simulation/world/compose-peer.ts";
 import type { SimulatedMachine } from "../../simulation/world/simulated-machine.ts";
 import type { World } from "../../simulation/world/world.ts";
 
@@ -83,6 +86,7 @@ async function commonOf(world: World, { node, trustDisk }: SimulatedMachine): Pr
 /** As a machine does that starts for the first time, under a name of its own. */
 async function register(world: World, machine: SimulatedMachine, { secrets, trust }: Common): Promise<void> {
   const { clock } = world;
+  machine.boardSeed = machine.index;
   const random = world.random(`registration ${machine.index}`);
   const common = { clock, random, logger: silentLogger };
   const { network, gossip } = world.hub.createPeer(machine.id, { ...common, addressBook: new AddressBook() });
@@ -97,7 +101,7 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
       documents,
       // The last that it does is to tell that it has started.
       events: { emit: (type: string) => type === "cluster.node.started" && done.resolve() } as never,
-      board: () => simulatedMachine(common, { board: "pi-4", hostname: "raspberrypi" }).detect(),
+      board: () => simulatedPi(common, machine.boardSeed).detect(),
     },
     {
       name: `raspberrypi-${machine.index}`,
@@ -113,6 +117,9 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
   const { signal } = new AbortController();
   for (const service of [documents, network, registration]) await service.start(signal);
   await done.promise;
+  // What features write at their first start. Otherwise all peers would write it at once, and send it to all others.
+  await new OperationStore(documents).takePart(machine.id);
+  await new ObeyedSettings({ own: documents.own, seal: sealOf(machine.node.privateKey) }).mark();
   await rollover.start(new AbortController().signal);
   // It enters all that is missing, though it waits a little before it does.
   if (machine.index === 0) await carrier.start();

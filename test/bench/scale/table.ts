@@ -28,7 +28,7 @@ const row = (label: string, digits: number, valueOf: Row["valueOf"], grows = tru
 });
 
 /** Bytes a peer and second of all protocols, sent and received. */
-export function bytesOf({ rates }: Measurements): number {
+export function bytesOf({ rates }: Pick<Measurements, "rates">): number {
   return protocols.reduce((sum, protocol) => sum + rates[protocol].bytes, 0);
 }
 

@@ -12,7 +12,7 @@ import {
 import { type PinMachine, pinsFeature } from "@pi-controller/pins";
 import { evidence } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
-import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Random, type Service, seededRandom } from "@pi-controller/runtime";
 import { accessModelOf } from "@pi-controller/schema";
 import { EventLog, publishIntervalMs } from "@pi-controller/telemetry";
 import {
@@ -44,6 +44,7 @@ interface MemberMachine extends MachineParts {
   readonly things: MachineThings;
   readonly isRogue: boolean;
   readonly recovers: boolean;
+  readonly boardSeed: number | undefined;
   readonly moreFeatures: PeerFeatures;
   nextBootEpoch(): number;
   worldMs(): number;
@@ -180,9 +181,19 @@ function openProcess<Machine extends MemberMachine>(
   return { common, process, trust, gater, secrets, addressBook };
 }
 
+/** @param seed determines its serial number; without one, the number is random */
+export function simulatedPi(common: Common, seed: number | undefined) {
+  const random = seed === undefined ? common.random : seededRandom(seed);
+  return simulatedMachine({ ...common, random }, { board: "pi-4", hostname: NAME });
+}
+
 /** A simulated Pi 4 whose pin drivers report every call. */
-function simulatedBoard(common: Common, { clock, disk }: MachineParts, onPinCall: (call: PinCall) => void) {
-  const machine = simulatedMachine(common, { board: "pi-4", hostname: NAME });
+function simulatedBoard(
+  common: Common,
+  { boardSeed, clock, disk }: MemberMachine,
+  onPinCall: (call: PinCall) => void,
+) {
+  const machine = simulatedPi(common, boardSeed);
   let hardware: ReturnType<typeof openPinHardware> | undefined;
   const pinMachine: PinMachine = {
     openHardware(board) {

@@ -80,6 +80,8 @@ export class SimulatedMachine {
   onPowerOff: () => void = () => {};
   /** Whether the next start sets a damaged store aside, as an operator would have it. */
   recovers = false;
+  /** Set to keep the same board. Otherwise each start finds another serial number, and so writes to its document at once. */
+  boardSeed: number | undefined;
   /**
    * Why it belongs to the mesh no more: as soon as that is on anybody's disk, whether it has heard of it or not.
    * Nothing is expected of it then. An orphan was admitted on the word of somebody who was revoked, or by one who was

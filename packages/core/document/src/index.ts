@@ -2,6 +2,7 @@ export {
   type Collection,
   type CollectionDefinition,
   defineCollection,
+  type ReadonlyCollection,
   type Transaction,
 } from "./collection.ts";
 export { canonicalJson } from "./content/canonical-json.ts";

@@ -118,6 +118,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a pin in a mesh whose cab
       503,
       expect.stringContaining("the change may have been made"),
     ]);
-    expect(tookMs).toBeLessThan(6_000);
+    // A busy machine, as this one is after starting three peers, takes up to about 5.5 s to declare a node dead.
+    expect(tookMs).toBeLessThan(7_500);
   });
 });

@@ -1,23 +1,31 @@
 // How soon all peers know that one is gone, beside Serf: `npm run bench -- detect`.
+// With `--busy`: how often living members are declared dead while a build loads the machine.
 //
 // Both clusters run at the same time, on loopback, each member a process; they are tested in turns. Every
 // member says on its output what it believes, and is timed when that arrives here: see MemberProcess.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { seededRandom } from "@pi-controller/runtime";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { median, quantile } from "../support/statistics.ts";
+import { underBuildLoad } from "./detect/build-load.ts";
 import type { Cluster } from "./detect/cluster.ts";
 import { PeerCluster } from "./detect/peer-cluster.ts";
-import { countFalseDeaths, timeKill, timeStop } from "./detect/rounds.ts";
+import { stallOneOfEach, timeKill, timeStop } from "./detect/rounds.ts";
 import { SerfCluster } from "./detect/serf-cluster.ts";
+
+/** Starting the clusters loads the machine, and a peer counts as busy for up to this long afterwards. */
+const SETTLE_MS = 30_000;
 
 const { values: flags } = parseArgs({
   options: {
     nodes: { type: "string", default: "20" },
-    rounds: { type: "string", default: "10" },
+    /** Defaults to 10, or to 2 with `--busy`. */
+    rounds: { type: "string" },
+    busy: { type: "boolean", default: false },
     stalls: { type: "string", default: "10" },
     /** What a peer is; takes the peer's flags. */
     program: { type: "string", default: join(repositoryRoot, "peer", "src", "main.ts") },
@@ -25,6 +33,7 @@ const { values: flags } = parseArgs({
     seed: { type: "string", default: String(Date.now() % 2 ** 31) },
   },
 });
+const rounds = Number(flags.rounds ?? (flags.busy ? 2 : 10));
 const random = seededRandom(Number(flags.seed));
 const directory = mkdtempSync(join(tmpdir(), "pi-controller-detect-"));
 const peers = new PeerCluster(flags.program, directory);
@@ -42,28 +51,39 @@ try {
     await cluster.start(Number(flags.nodes));
     console.log(`${cluster.name}: all see each other after ${Math.round(performance.now() - startedMs)} ms`);
   }
-  for (let round = 1; round <= Number(flags.rounds); round++) {
-    for (const cluster of clusters) {
-      const killMs = await timeKill(cluster, random);
-      kills.get(cluster)?.push(killMs);
-      const stopMs = await timeStop(cluster, random);
-      stops.get(cluster)?.push(stopMs);
-      console.log(
-        `round ${round}, ${cluster.name}: SIGKILL ${killMs.toFixed(0)} ms, SIGSTOP ${stopMs.toFixed(0)} ms`,
-      );
-    }
-  }
-  for (let stall = 1; stall <= Number(flags.stalls); stall++) {
-    for (const cluster of clusters) {
-      const deaths = await countFalseDeaths(cluster, random);
-      falseDeaths.set(cluster, (falseDeaths.get(cluster) ?? 0) + deaths);
-      if (deaths > 0) console.log(`stall ${stall}, ${cluster.name}: ${deaths} false verdicts`);
-    }
-  }
+  await sleep(SETTLE_MS);
+  await (flags.busy ? underBuildLoad(directory, random, measure) : measure());
   report();
 } finally {
   await Promise.all(clusters.map((cluster) => cluster.stop()));
   rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+}
+
+/** Under load, the first stall coincides with the load's start. Kills come last, because restarts are a load too. */
+async function measure(): Promise<void> {
+  const startMs = performance.now();
+  for (let stall = 1; stall <= Number(flags.stalls); stall++) {
+    await stallOneOfEach(clusters);
+    for (const cluster of clusters) falseDeaths.set(cluster, cluster.verdictsSince(startMs));
+    const counts = clusters.map((cluster) => `${cluster.name} ${falseDeaths.get(cluster)}`);
+    console.log(`stall ${stall}, false verdicts so far: ${counts.join(", ")}`);
+  }
+  await timeRounds("SIGSTOP", timeStop, stops);
+  await timeRounds("SIGKILL", timeKill, kills);
+}
+
+async function timeRounds(
+  signal: string,
+  time: typeof timeStop,
+  times: Map<Cluster, number[]>,
+): Promise<void> {
+  for (let round = 1; round <= rounds; round++) {
+    for (const cluster of clusters) {
+      const tookMs = await time(cluster, random);
+      times.get(cluster)?.push(tookMs);
+      console.log(`round ${round}, ${cluster.name}: ${signal} ${tookMs.toFixed(0)} ms`);
+    }
+  }
 }
 
 function report(): void {

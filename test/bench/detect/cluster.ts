@@ -7,6 +7,7 @@ const CONVERGE_WITHIN_MS = 120_000;
 export abstract class Cluster {
   abstract readonly name: string;
   readonly members = new Map<string, MemberProcess>();
+  #turns = 0;
 
   /** Starts all; resolves when all see all. */
   async start(count: number): Promise<void> {
@@ -34,6 +35,19 @@ export abstract class Cluster {
       },
       { withinMs: CONVERGE_WITHIN_MS },
     );
+  }
+
+  /** The members take turns, because a peer that has just stalled is granted a longer silence for a while. */
+  nextVictim(): MemberProcess {
+    const victim = [...this.members.values()].at(-1 - (this.#turns++ % this.members.size));
+    if (victim === undefined) throw new Error(`${this.name} has no members`);
+    return victim;
+  }
+
+  /** How many times any member has declared another one dead since this moment (`performance.now()`). */
+  verdictsSince(startMs: number): number {
+    const sightings = [...this.members.values()].flatMap((member) => member.sightings);
+    return sightings.filter(({ state, atMs }) => state === "dead" && atMs >= startMs).length;
   }
 
   othersThan(member: MemberProcess): MemberProcess[] {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { pick, type Random } from "@pi-controller/runtime";
+import type { Random } from "@pi-controller/runtime";
 import { waitFor } from "../../support/wait.ts";
 import type { Cluster } from "./cluster.ts";
 import type { MemberProcess } from "./member-process.ts";
@@ -11,7 +11,7 @@ const AFTER_STALL_MS = 3_000;
 
 /** SIGKILL until all others know. @returns ms; the member runs again afterwards */
 export async function timeKill(cluster: Cluster, random: Random): Promise<number> {
-  const victim = pickVictim(cluster, random);
+  const victim = cluster.nextVictim();
   const tookMs = await timeSignal(cluster, victim, "SIGKILL", random);
   await cluster.restart(victim);
   await cluster.converged();
@@ -20,24 +20,18 @@ export async function timeKill(cluster: Cluster, random: Random): Promise<number
 
 /** SIGSTOP until all others hold it dead. @returns ms; the member goes on afterwards */
 export async function timeStop(cluster: Cluster, random: Random): Promise<number> {
-  const victim = pickVictim(cluster, random);
+  const victim = cluster.nextVictim();
   const tookMs = await timeSignal(cluster, victim, "SIGSTOP", random);
   victim.signal("SIGCONT");
   await cluster.converged();
   return tookMs;
 }
 
-/** Stops a process for two seconds. @returns how many verdicts of death there were anywhere, all of them false */
-export async function countFalseDeaths(cluster: Cluster, random: Random): Promise<number> {
-  const victim = pickVictim(cluster, random);
-  const startMs = performance.now();
-  await victim.stall(STALL_SECONDS);
+/** Stops one member of each cluster for two seconds, all at the same moment, and waits for any verdicts. */
+export async function stallOneOfEach(clusters: readonly Cluster[]): Promise<void> {
+  await Promise.all(clusters.map((cluster) => cluster.nextVictim().stall(STALL_SECONDS)));
   await sleep(AFTER_STALL_MS);
-  const deaths = [...cluster.members.values()].flatMap(({ sightings }) =>
-    sightings.filter(({ state, atMs }) => state === "dead" && atMs >= startMs),
-  );
-  await cluster.converged();
-  return deaths.length;
+  for (const cluster of clusters) await cluster.converged();
 }
 
 async function timeSignal(
@@ -58,10 +52,4 @@ async function timeSignal(
     { withinMs: DETECT_WITHIN_MS, everyMs: 20 },
   );
   return Math.max(...times().map((atMs) => (atMs ?? Number.NaN) - startMs));
-}
-
-function pickVictim(cluster: Cluster, random: Random): MemberProcess {
-  const victim = pick(random, [...cluster.members.values()]);
-  if (victim === undefined) throw new Error(`${cluster.name} has no members`);
-  return victim;
 }

@@ -67,13 +67,13 @@ describe.skipIf(skipWithout(capabilities.namespaces))("the simulated network", (
       for (let seed = SEED; seed < SEED + SIMULATIONS; seed++) {
         simulated.push(await detectSimulated({ members: MEMBERS, seed, link, waits }, loss));
       }
-      for (const what of ["suspectMs", "deadMs"] as const) {
+      for (const what of ["suspectMs", "deadMs", "silenceMs"] as const) {
         const times = (rounds: readonly Detection[][]) => rounds.flat().map((detection) => detection[what]);
         const [measured, predicted] = [times(real.get(loss) ?? []), times(simulated)];
         const difference = Math.abs(median(predicted) - median(measured)) / median(measured);
-        // Observers of one loss agree: it is the rounds that are independent, and suspicion varies much between them.
+        // Observers of one loss agree: it is the rounds that are independent, and the probes' phase varies between them.
         const chance =
-          what === "deadMs" ? 0 : standardError(simulated.map((round) => median(times([round]))));
+          what === "silenceMs" ? 0 : standardError(simulated.map((round) => median(times([round]))));
         const said = [
           `Seed ${SEED}, ${loss}, ${what}: real ${figures(measured)}, simulated ${figures(predicted)}`,
           `${(100 * difference).toFixed(1)} % apart, of which ${(100 * CHANCES * chance).toFixed(1)} % may be chance`,

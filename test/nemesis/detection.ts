@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { SimulatedMesh, stateOf } from "../../packages/core/mesh/src/testing/simulated-mesh.ts";
 import type { Host } from "../support/namespaces.ts";
 import { allConnected, allSee, type PeerProcess } from "../support/peer-process.ts";
-import { readChange } from "../support/sightings.ts";
+import { type LoggedChange, readChange } from "../support/sightings.ts";
 import { median } from "../support/statistics.ts";
 import { waitFor } from "../support/wait.ts";
 import type { Waits } from "./lateness.ts";
@@ -12,11 +12,21 @@ import type { Waits } from "./lateness.ts";
 /** `stop`: its process stands still. `cut`: nothing comes from its machine any more, as without power. */
 export type Loss = "stop" | "cut";
 
-/** After how many ms one observer suspected who was lost, and held it dead. */
+/**
+ * One observer's view of a loss. The extra silence granted on a busy machine is left out, because it depends on
+ * what else the machine is running, not on the network.
+ */
 export interface Detection {
+  /** From the loss until the member was suspect. */
   readonly suspectMs: number;
+  /** From the loss until it was dead. */
   readonly deadMs: number;
+  /** From the first unanswered probe until the first verdict, which does not depend on the probes' phase. */
+  readonly silenceMs: number;
 }
+
+/** An observer's state changes, of the lost member only. */
+type Changes = readonly Omit<LoggedChange, "node">[];
 
 export interface RealMember {
   readonly peer: PeerProcess;
@@ -28,6 +38,8 @@ const DETECT_WITHIN_MS = 20_000;
 const BACK_WITHIN_MS = 30_000;
 /** Probes go on at their own times: a loss comes at none of them. */
 const PHASE_MS = 1_000;
+/** Until the news of the last loss has spread, and probing has slowed down again. */
+const CALM_MS = 1_000;
 /** Until the members of a simulated mesh know how long round trips take. */
 const SETTLE_MS = 5_000;
 const POLL_MS = 500;
@@ -45,7 +57,7 @@ export async function detectReal(
   loss: Loss,
   delayShare: number,
 ): Promise<Detection[]> {
-  await new Promise((wake) => setTimeout(wake, delayShare * PHASE_MS));
+  await new Promise((wake) => setTimeout(wake, CALM_MS + delayShare * PHASE_MS));
   const observers = members.filter((member) => member !== victim);
   const logged = observers.map(({ peer }) => peer.log.length);
   const lostAtMs = Date.now();
@@ -53,12 +65,11 @@ export async function detectReal(
   else victim.host.cut();
   const detections = await waitFor(
     `all know that ${victim.peer.name} is lost`,
-    () => {
-      const all = observers.map(({ peer }, index) =>
-        detectionIn(peer.log.slice(logged[index] ?? 0), victim.id, lostAtMs),
-      );
-      return all.every((detection) => detection !== undefined) ? all : undefined;
-    },
+    () =>
+      detectionsIn(
+        observers.map(({ peer }, index) => changesIn(peer.log.slice(logged[index] ?? 0), victim.id)),
+        lostAtMs,
+      ),
     { withinMs: DETECT_WITHIN_MS, everyMs: 100 },
   );
   if (loss === "stop") victim.peer.signal("SIGCONT");
@@ -74,15 +85,29 @@ export async function detectReal(
   return detections;
 }
 
-function detectionIn(log: string, id: NodeId, lostAtMs: number): Detection | undefined {
+function changesIn(log: string, id: NodeId): Changes {
   const changes = log.split("\n").flatMap((line) => readChange(line) ?? []);
-  const after = (state: string) => {
-    const change = changes.find((each) => each.node === id && each.state === state);
-    return change === undefined ? undefined : change.atMs - lostAtMs;
-  };
-  const [suspectMs, deadMs] = [after("suspect"), after("dead")];
-  // Who is told of the death first has suspected nothing.
-  return deadMs === undefined ? undefined : { suspectMs: suspectMs ?? deadMs, deadMs };
+  return changes.filter(({ node }) => node === id);
+}
+
+/** @returns undefined until all observers hold the member dead */
+function detectionsIn(observed: readonly Changes[], lostAtMs: number): Detection[] | undefined {
+  const first = (changes: Changes, state: string) =>
+    changes.find((change) => change.state === state && change.atMs >= lostAtMs);
+  const deaths = observed.flatMap((changes) => first(changes, "dead") ?? []);
+  if (deaths.length < observed.length) return undefined;
+  const [, silentMs, graceMs = 0] =
+    deaths
+      .toSorted((a, b) => a.atMs - b.atMs)
+      .map(({ reason }) => /^no response for (\d+) ms(?: \((\d+) ms extra)?/.exec(reason))
+      .find((verdict) => verdict !== null) ?? [];
+  return deaths.map(({ atMs }, index) => {
+    const deadMs = atMs - lostAtMs - Number(graceMs);
+    // An observer that is told of the death first has suspected nothing.
+    const suspectedAtMs = first(observed[index] ?? [], "suspect")?.atMs;
+    const suspectMs = suspectedAtMs === undefined ? deadMs : suspectedAtMs - lostAtMs;
+    return { suspectMs, deadMs, silenceMs: Number(silentMs) - Number(graceMs) };
+  });
 }
 
 /**
@@ -150,13 +175,12 @@ export async function detectSimulated(options: SimulationOptions, loss: Loss): P
     () => observers.every((observer) => stateOf(observer, victim.id) === "dead"),
     DETECT_WITHIN_MS,
   );
-  return observers.map(({ changes }) => {
-    const after = (state: string) =>
-      changes.find(({ id, member, atMs }) => id === victim.id && member.state === state && atMs >= lostAtMs);
-    const deadMs = (after("dead")?.atMs ?? Number.NaN) - lostAtMs;
-    const suspectedMs = after("suspect")?.atMs;
-    return { suspectMs: suspectedMs === undefined ? deadMs : suspectedMs - lostAtMs, deadMs };
-  });
+  const observed = observers.map(({ changes }) =>
+    changes
+      .filter(({ id }) => id === victim.id)
+      .map(({ member, reason, atMs }) => ({ state: member.state, reason, atMs })),
+  );
+  return detectionsIn(observed, lostAtMs) ?? [];
 }
 
 /** Has a simulated process stand still as often, and for as long, as a real one waits for a processor. */

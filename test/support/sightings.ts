@@ -3,6 +3,7 @@ export interface LoggedChange {
   /** Who was seen. */
   readonly node: string;
   readonly state: string;
+  readonly reason: string;
   /** By the wall clock of the one who saw it, in ms; not a number in a line without time. */
   readonly atMs: number;
 }
@@ -12,5 +13,6 @@ export function readChange(line: string): LoggedChange | undefined {
   const change = /"node":"([^"]+)","previous":"\w+","state":"(\w+)"/.exec(line);
   if (change === null) return undefined;
   const time = /"time":"([^"]+)"/.exec(line)?.[1] ?? "";
-  return { node: change[1] ?? "", state: change[2] ?? "", atMs: Date.parse(time) };
+  const reason = /"reason":"([^"]*)"/.exec(line)?.[1] ?? "";
+  return { node: change[1] ?? "", state: change[2] ?? "", reason, atMs: Date.parse(time) };
 }

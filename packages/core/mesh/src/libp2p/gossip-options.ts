@@ -4,6 +4,9 @@ import { MAX_GOSSIP_BYTES } from "../network.ts";
 /** Maximum gossip frame size. One frame may carry several messages that a peer missed. */
 const MAX_FRAME_BYTES = 4 * MAX_GOSSIP_BYTES + 64 * 1024;
 
+/** The heartbeats for which a message can still be requested. One more than the default, as slow beats count too. */
+export const MESSAGE_CACHE_BEATS = 6;
+
 /** Overrides of gossipsub's defaults, each with its reason. */
 export const gossipOptions: Partial<GossipsubOpts> = {
   globalSignaturePolicy: "StrictSign",
@@ -12,8 +15,12 @@ export const gossipOptions: Partial<GossipsubOpts> = {
   allowPublishToZeroTopicPeers: true,
   // Publish to all connected peers at once. In a mesh of up to 32, that reaches every peer in one hop.
   floodPublish: true,
-  // Missed messages are advertised at each heartbeat, so this bounds their delay.
-  heartbeatInterval: 700,
+  // Recognises further copies of a message without verifying their signatures. gossipsub records this id only once
+  // a signature has been verified, so a forgery cannot displace the real message.
+  fastMsgIdFn: ({ from, seqno }) => `${textOf(seqno)} ${textOf(from)}`,
+  // The pace of an idle peer. `GossipHeartbeat` adds beats while there is work for them.
+  heartbeatInterval: 5_000,
+  mcacheLength: MESSAGE_CACHE_BEATS,
   // The author sends to all its connections, so fewer peers need to forward. Each copy costs a small machine
   // a decryption and a write. Heartbeats advertise whatever is missed.
   D: 4,
@@ -39,5 +46,11 @@ export const gossipOptions: Partial<GossipsubOpts> = {
     IPColocationFactorWeight: 0,
     // A busy Pi that does not keep a promise to send in time is not an attacker.
     behaviourPenaltyWeight: 0,
+    // No score is left to decay, so this timer only frees old records.
+    decayInterval: 60_000,
   },
 };
+
+function textOf(bytes: Uint8Array | undefined): string {
+  return bytes === undefined ? "" : Buffer.from(bytes).toString("base64");
+}

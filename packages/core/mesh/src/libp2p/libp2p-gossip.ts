@@ -1,10 +1,11 @@
 import type { GossipSub, Message, TopicValidatorResult } from "@libp2p/gossipsub";
-import type { PeerId } from "@libp2p/interface";
-import { Emitter, type Logger } from "@pi-controller/runtime";
+import type { Libp2p, PeerId } from "@libp2p/interface";
+import { type Clock, Emitter, type Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ConnectionGater } from "../gating/ports.ts";
 import { type Gossip, type GossipMessage, MAX_GOSSIP_BYTES } from "../network.ts";
 import { protocolPrefix } from "./create-node.ts";
+import { GossipHeartbeat } from "./gossip-heartbeat.ts";
 
 /** Passed in, because importing the enum would load all of gossipsub; see gossip-services.ts. */
 type Verdicts = typeof TopicValidatorResult;
@@ -12,28 +13,35 @@ type Verdicts = typeof TopicValidatorResult;
 export interface Libp2pGossip extends Gossip {
   topics(): readonly string[];
   /** Attaches to the gossipsub service of a started node. */
-  attach(gossipsub: GossipSub, verdicts: Verdicts): void;
+  attach(node: Libp2p, gossipsub: GossipSub, verdicts: Verdicts): void;
   detach(): void;
 }
 
 /** Gossip over gossipsub, on topics that belong to this mesh alone. */
 export function libp2pGossip(
-  { gater, logger }: { readonly gater: ConnectionGater; readonly logger: Logger },
+  {
+    clock,
+    gater,
+    logger,
+  }: { readonly clock: Clock; readonly gater: ConnectionGater; readonly logger: Logger },
   self: NodeId,
   meshName: string,
 ): Libp2pGossip {
   const prefix = `/${protocolPrefix(meshName)}/`;
   const topics = new Map<string, Emitter<GossipMessage>>();
+  const heartbeat = new GossipHeartbeat({ clock, logger });
   let attached: { readonly gossipsub: GossipSub; readonly verdicts: Verdicts } | undefined;
   return {
     topics: () => [...topics.keys()].sort(),
-    attach(gossipsub, verdicts) {
+    attach(node, gossipsub, verdicts) {
       attached = { gossipsub, verdicts };
+      heartbeat.start(gossipsub, node);
       gossipsub.addEventListener("message", ({ detail }) => onMessage(detail));
       for (const topic of topics.keys()) listenTo(topic);
     },
     detach() {
       attached = undefined;
+      heartbeat.stop();
     },
     async publish(topic, payload) {
       if (payload.byteLength > MAX_GOSSIP_BYTES) {
@@ -43,6 +51,7 @@ export function libp2pGossip(
         );
       }
       const result = await attached?.gossipsub.publish(prefix + topic, payload);
+      heartbeat.advertise();
       return result?.recipients.map((peer) => peer.toString()) ?? [];
     },
     subscribe: (topic, listener) => (topics.get(topic) ?? join(topic)).on(listener),

@@ -135,7 +135,7 @@ class Libp2pNetwork implements Network {
     const dial = dialler({ ...this.#components, links, node, own: () => this.#addresses });
     this.#subscriptions.add(gater.observe(() => this.#cutDisallowed()));
     this.#running = { node, links, overlay, dial };
-    if (node.services.gossipsub && verdicts) this.#gossip?.attach(node.services.gossipsub, verdicts);
+    if (node.services.gossipsub && verdicts) this.#gossip?.attach(node, node.services.gossipsub, verdicts);
     this.#cutDisallowed();
     this.#noticeAddresses();
   }

@@ -18,6 +18,8 @@ export const gossipOptions: Partial<GossipsubOpts> = {
   // Recognises further copies of a message without verifying their signatures. gossipsub records this id only once
   // a signature has been verified, so a forgery cannot displace the real message.
   fastMsgIdFn: ({ from, seqno }) => `${textOf(seqno)} ${textOf(from)}`,
+  // Messages are forwarded by `libp2pGossip`, which leaves out the peers that have sent a copy.
+  asyncValidation: true,
   // The pace of an idle peer. `GossipHeartbeat` adds beats while there is work for them.
   heartbeatInterval: 5_000,
   mcacheLength: MESSAGE_CACHE_BEATS,

@@ -1,4 +1,4 @@
-import type { GossipSub, Message, TopicValidatorResult } from "@libp2p/gossipsub";
+import type { GossipSub, GossipsubMessage, Message, TopicValidatorResult } from "@libp2p/gossipsub";
 import type { Libp2p, PeerId } from "@libp2p/interface";
 import { type Clock, Emitter, type Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -37,6 +37,7 @@ export function libp2pGossip(
       attached = { gossipsub, verdicts };
       heartbeat.start(gossipsub, node);
       gossipsub.addEventListener("message", ({ detail }) => onMessage(detail));
+      gossipsub.addEventListener("gossipsub:message", ({ detail }) => setImmediate(forward, detail));
       for (const topic of topics.keys()) listenTo(topic);
     },
     detach() {
@@ -83,6 +84,18 @@ export function libp2pGossip(
   function isAllowed(source: PeerId, message: Message): boolean {
     return (
       message.type === "signed" && gater.allows(source.toString()) && gater.allows(message.from.toString())
+    );
+  }
+
+  /**
+   * Runs after all waiting input has been read. A busy peer has often received further copies by then, and gossipsub
+   * skips their senders. An idle peer loses no time.
+   */
+  function forward({ msgId, propagationSource }: GossipsubMessage): void {
+    attached?.gossipsub.reportMessageValidationResult(
+      msgId,
+      propagationSource.toString(),
+      attached.verdicts.Accept,
     );
   }
 

@@ -56,9 +56,11 @@ if (ours.length > 0 && stock.length > 0) {
 const everywhereMs = (turns: readonly TurnResult[]) => turns.flatMap((result) => result.everywhereMs);
 const lost = ours.reduce((sum, result) => sum + result.lost, 0);
 // Quantiles of the time until the last peer has each event, which is stricter than per-delivery quantiles.
+const p99Ms = quantile(everywhereMs(ours), 0.99);
+const stockP99Ms = quantile(everywhereMs(stock), 0.99);
 console.log(
-  `gossip p99_ms=${ms(quantile(everywhereMs(ours), 0.99))} max_ms=${ms(quantile(everywhereMs(ours), 1))} ` +
-    `stock_p99_ms=${ms(quantile(everywhereMs(stock), 0.99))} lost=${lost}`,
+  `gossip p99_ms=${ms(p99Ms)} max_ms=${ms(quantile(everywhereMs(ours), 1))} ` +
+    `stock_p99_ms=${ms(stockP99Ms)} lost=${lost} p99_ratio=${(p99Ms / stockP99Ms).toFixed(2)}`,
 );
 
 function runTurn(side: string): Promise<TurnResult> {

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { AddressBook, type Gossip, type Network, neighbours, openGater } from "@pi-controller/mesh";
 import { libp2pNetwork } from "@pi-controller/mesh/libp2p";
@@ -10,12 +11,13 @@ interface Peer {
   readonly addressBook: AddressBook;
 }
 
-/** The network adapter of this project, as a peer uses it. */
+/** The network adapter of this project, as a member uses it: with the network cipher. */
 export class OurMesh implements GossipMesh {
   readonly name = "ours";
   readonly #peers: Peer[] = [];
 
   async start(count: number): Promise<void> {
+    const networkKey = randomBytes(32);
     for (let index = 0; index < count; index++) {
       const addressBook = new AddressBook();
       const ports = libp2pNetwork(
@@ -24,6 +26,7 @@ export class OurMesh implements GossipMesh {
           addressBook,
           clock: systemClock(),
           gater: openGater,
+          networkKeys: { dialling: () => networkKey, accepted: () => [networkKey] },
           logger: silentLogger,
         },
         { listen: ["/ip4/127.0.0.1/tcp/0"], meshName: "bench", maxConnections: 100 },

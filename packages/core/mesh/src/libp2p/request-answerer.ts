@@ -107,7 +107,10 @@ class RequestAnswerer {
       method: request.method,
       payload: assembly.payload(),
       timeoutMs: request.timeoutMs,
-      signal: cancel.signal,
+      // Node creates the signal on first use, and most handlers never look at it.
+      get signal() {
+        return cancel.signal;
+      },
     });
     // Send nothing if the request was cancelled or the stream has closed.
     if (this.#forget(id)) this.#send(id, answer);

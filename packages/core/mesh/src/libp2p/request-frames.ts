@@ -35,7 +35,9 @@ export const FRAME_PAYLOAD_BYTES = 32 * 1024;
 const MAX_FRAME_BYTES = FRAME_PAYLOAD_BYTES + 1024;
 const PREFIX_BYTES = 4;
 const HEADER_BYTES = 5;
+const BODY_OFFSET = PREFIX_BYTES + HEADER_BYTES;
 const MAX_METHOD_BYTES = 255;
+const NOTHING = new Uint8Array();
 
 const KINDS = ["request", "answer", "more", "error", "cancel", "ping", "pong"] as const;
 
@@ -50,53 +52,52 @@ const errorBodySchema = z.object({
     .default({}),
 });
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** @returns the length-prefixed frame: u32 length, u8 kind, u32 id, then the body for that kind */
 export function encodeFrame(frame: Frame): Uint8Array {
-  const body = bodyOf(frame);
-  const bytes = new Uint8Array(PREFIX_BYTES + HEADER_BYTES + body.byteLength);
-  const view = new DataView(bytes.buffer);
-  view.setUint32(0, HEADER_BYTES + body.byteLength);
-  view.setUint8(PREFIX_BYTES, KINDS.indexOf(frame.kind));
-  view.setUint32(PREFIX_BYTES + 1, frame.id);
-  bytes.set(body, PREFIX_BYTES + HEADER_BYTES);
-  return bytes;
-}
-
-function bodyOf(frame: Frame): Uint8Array {
   switch (frame.kind) {
     case "request": {
-      const method = encoder.encode(frame.method);
-      if (method.byteLength > MAX_METHOD_BYTES) {
+      const methodBytes = Buffer.byteLength(frame.method);
+      if (methodBytes > MAX_METHOD_BYTES) {
         throw new MeshError("INVALID_ARGUMENT", "The name of a method is too long");
       }
-      const head = new Uint8Array(9 + method.byteLength + frame.part.byteLength);
-      const view = new DataView(head.buffer);
-      view.setUint32(0, Math.min(Math.max(0, Math.ceil(frame.timeoutMs)), 2 ** 31 - 1));
-      view.setUint32(4, frame.totalBytes);
-      view.setUint8(8, method.byteLength);
-      head.set(method, 9);
-      head.set(frame.part, 9 + method.byteLength);
-      return head;
+      const bytes = allocateFrame(frame, 9 + methodBytes, frame.part);
+      bytes.writeUInt32BE(Math.min(Math.max(0, Math.ceil(frame.timeoutMs)), 2 ** 31 - 1), BODY_OFFSET);
+      bytes.writeUInt32BE(frame.totalBytes, BODY_OFFSET + 4);
+      bytes.writeUInt8(methodBytes, BODY_OFFSET + 8);
+      bytes.write(frame.method, BODY_OFFSET + 9, methodBytes);
+      return bytes;
     }
     case "answer": {
-      const head = new Uint8Array(4 + frame.part.byteLength);
-      new DataView(head.buffer).setUint32(0, frame.totalBytes);
-      head.set(frame.part, 4);
-      return head;
+      const bytes = allocateFrame(frame, 4, frame.part);
+      bytes.writeUInt32BE(frame.totalBytes, BODY_OFFSET);
+      return bytes;
     }
     case "more":
-      return frame.part;
+      return allocateFrame(frame, 0, frame.part);
     case "error":
-      return encodeError(frame.error);
+      return allocateFrame(frame, 0, encodeError(frame.error));
     case "cancel":
     case "ping":
     case "pong":
     default:
-      return new Uint8Array();
+      return allocateFrame(frame, 0, NOTHING);
   }
+}
+
+/**
+ * Writes a frame into Node's buffer pool, which spares a small one its own allocation.
+ *
+ * @param headBytes the gap between the header and `rest`. It is uninitialised, so the caller must fill all of it
+ */
+function allocateFrame({ kind, id }: Frame, headBytes: number, rest: Uint8Array): Buffer {
+  const bytes = Buffer.allocUnsafe(BODY_OFFSET + headBytes + rest.byteLength);
+  bytes.writeUInt32BE(bytes.byteLength - PREFIX_BYTES, 0);
+  bytes.writeUInt8(KINDS.indexOf(kind), PREFIX_BYTES);
+  bytes.writeUInt32BE(id, PREFIX_BYTES + 1);
+  bytes.set(rest, BODY_OFFSET + headBytes);
+  return bytes;
 }
 
 function encodeError({ code, message, details }: Answer & { ok: false }): Uint8Array {

@@ -64,7 +64,8 @@ export class PeerLink {
 
   /** Whether the answer to a keep-alive ping is overdue by half an interval. */
   get isSilent(): boolean {
-    return this.#components.clock.monotonic() - this.heardMs > 1.5 * KEEP_ALIVE_INTERVAL_MS;
+    const sinceMs = this.#caller?.unansweredSinceMs ?? Number.POSITIVE_INFINITY;
+    return this.#components.clock.monotonic() - sinceMs > KEEP_ALIVE_INTERVAL_MS / 2;
   }
 
   /**
@@ -99,12 +100,12 @@ export class PeerLink {
   }
 
   /**
-   * Call at every keep-alive interval. Sends a ping, and reports whether the peer has been silent too long.
+   * Call at every keep-alive interval. Pings if necessary, and reports whether the peer has been silent too long.
    */
   tick(): "alive" | "dead" {
     this.#silentIntervals = silentIntervals(this.#silentIntervals, this.heardMs, this.#tickedMs);
     this.#tickedMs = this.#components.clock.monotonic();
-    this.ping();
+    this.#caller?.keepAlive();
     return isDead(this.#silentIntervals) ? "dead" : "alive";
   }
 
@@ -122,7 +123,7 @@ export async function closeConnection(connection: Connection): Promise<void> {
   }
 }
 
-/** Time between pings on a connection. */
+/** A connection carries one ping in each interval of this length. */
 export const KEEP_ALIVE_INTERVAL_MS = 5_000;
 /** A connection is closed after this many silent intervals. */
 const MAX_SILENT_INTERVALS = 3;

@@ -21,6 +21,8 @@ export class RequestCaller {
   readonly #answers = new Map<number, RequestAssembly>();
   #ping: { readonly id: number; readonly sentMs: number } | undefined;
   #lastPingId = 0;
+  #pingWithNextRequest = false;
+  #unansweredSinceMs: number | undefined;
   #roundTripMs: number | null = null;
   #heardMs: number;
   #open = true;
@@ -62,11 +64,20 @@ export class RequestCaller {
     return this.#heardMs;
   }
 
+  /** When the first ping since the last frame was sent, in monotonic ms; undefined if there was none. */
+  get unansweredSinceMs(): number | undefined {
+    return this.#unansweredSinceMs;
+  }
+
   /** @throws MeshError as `Network.request` */
   async request(method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     if (!this.#open) throw new MeshError("UNAVAILABLE", "The connection was lost");
     if (this.#calls.size >= MAX_REQUESTS || !this.#outbox.accepts(payload.byteLength)) {
       throw new MeshError("RESOURCE_EXHAUSTED", `Too many requests wait for the peer to send ${method}`);
+    }
+    if (this.#pingWithNextRequest) {
+      this.#pingWithNextRequest = false;
+      this.#outbox.queueFrame(this.#nextPing());
     }
     return this.#calls.run(method, options, {
       send: (id) =>
@@ -88,14 +99,29 @@ export class RequestCaller {
 
   /** Sends a ping. The pong updates `heardMs` and `roundTripMs`. */
   ping(): void {
-    if (!this.#open || !this.#outbox.accepts(0)) return;
+    if (this.#open && this.#outbox.accepts(0)) this.#outbox.sendFrame(this.#nextPing());
+  }
+
+  /**
+   * Call at the end of every keep-alive interval. Each interval has one ping: in the packet of its first request, where
+   * it wakes neither peer, or else now.
+   */
+  keepAlive(): void {
+    if (this.#pingWithNextRequest) this.ping();
+    this.#pingWithNextRequest = true;
+  }
+
+  #nextPing(): Frame {
+    const sentMs = this.#clock.monotonic();
     this.#lastPingId = (this.#lastPingId + 1) >>> 0;
-    this.#ping = { id: this.#lastPingId, sentMs: this.#clock.monotonic() };
-    this.#outbox.sendFrame({ kind: "ping", id: this.#lastPingId });
+    this.#ping = { id: this.#lastPingId, sentMs };
+    this.#unansweredSinceMs ??= sentMs;
+    return { kind: "ping", id: this.#lastPingId };
   }
 
   #onFrame(frame: Frame): void {
     this.#heardMs = this.#clock.monotonic();
+    this.#unansweredSinceMs = undefined;
     switch (frame.kind) {
       case "answer":
         if (!this.#calls.has(frame.id)) break;

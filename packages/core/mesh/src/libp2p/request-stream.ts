@@ -100,10 +100,15 @@ export class RequestOutbox {
   }
 
   sendFrame(frame: Frame): void {
+    this.queueFrame(frame);
+    this.#pump();
+  }
+
+  /** Queues a frame to share a packet with the next one, which the caller must send at once. */
+  queueFrame(frame: Frame): void {
     const bytes = encodeFrame(frame);
     this.#small.push(bytes);
     this.#queuedBytes += bytes.byteLength;
-    this.#pump();
   }
 
   /** Stops sending an abandoned payload. */
@@ -140,11 +145,7 @@ export class RequestOutbox {
   }
 
   #next(): Uint8Array | undefined {
-    const small = this.#small.shift();
-    if (small !== undefined) {
-      this.#queuedBytes -= small.byteLength;
-      return small;
-    }
+    if (this.#small.length > 0) return this.#nextSmall();
     while (this.#bulk.length > 0) {
       const bulk = this.#bulk[0] as Bulk;
       const next = bulk.frames.next();
@@ -157,6 +158,21 @@ export class RequestOutbox {
       this.#finish(0);
     }
     return undefined;
+  }
+
+  /** Joins the waiting small frames, up to about the size of a large one. Each write costs more than the copy. */
+  #nextSmall(): Uint8Array {
+    let count = 0;
+    let bytes = 0;
+    for (const frame of this.#small) {
+      if (count > 0 && bytes + frame.byteLength > FRAME_PAYLOAD_BYTES) break;
+      count++;
+      bytes += frame.byteLength;
+    }
+    this.#queuedBytes -= bytes;
+    return count === 1
+      ? (this.#small.shift() as Uint8Array)
+      : Buffer.concat(this.#small.splice(0, count), bytes);
   }
 
   #finish(index: number): void {

@@ -118,16 +118,6 @@ export const sha256OfNode: Plugin = {
   },
 };
 
-/** Noise ends every read by decoding an empty buffer and catching the error. Stopping earlier spares each packet an exception. */
-export const readsWithoutThrowing: Plugin = {
-  name: "reads-without-throwing",
-  setup(build) {
-    build.onLoad({ filter: /@libp2p\/utils\/dist\/src\/length-prefixed-decoder\.js$/ }, ({ path }) => {
-      return { contents: patched(path, "while (true)", "while (this.buffer.byteLength > 0)"), loader: "js" };
-    });
-  },
-};
-
 /** libp2p sorts each peer's tags only to compare two records. `localeCompare` would load ICU's collation for that. */
 export const tagsSortedWithoutLocale: Plugin = {
   name: "tags-sorted-without-locale",

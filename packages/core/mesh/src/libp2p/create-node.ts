@@ -9,7 +9,6 @@ import type {
   PrivateKey,
   StreamHandler,
 } from "@libp2p/interface";
-import { noise } from "@libp2p/noise";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
@@ -20,6 +19,7 @@ import type { NetworkKeys } from "../gating/ports.ts";
 import { machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
 import { networkProtector } from "./network-protector.ts";
+import { noiseWithCheapReads } from "./noise-reads.ts";
 import { frameLimitedYamux } from "./yamux-frame-limit.ts";
 
 export interface NodeOptions {
@@ -110,7 +110,7 @@ export async function createNode(
         lasting(listeners?.getAddrs() ?? [], listen).map((own) => own.encapsulate(`/p2p/${peer}`)),
     },
     transports: [tcp({ maxConnections: options.maxConnections + MAX_PENDING_INBOUND })],
-    connectionEncrypters: [noise()],
+    connectionEncrypters: [noiseWithCheapReads],
     streamMuxers: [
       frameLimitedYamux(STREAM_WINDOW_BYTES, {
         // The request protocol has its own keep-alive, which also closes dead connections.

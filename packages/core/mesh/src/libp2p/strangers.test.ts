@@ -226,6 +226,9 @@ describe("libp2pRequests", () => {
   it("speaks neither gossip nor anything that libp2p has for finding out about others", async () => {
     const pending = await startPending();
     const stranger = await startStranger();
+    const requests = "/pi-controller/pending/request/1";
+    // Otherwise the peer would close the connection, at some point during the attempts below.
+    await stranger.handle(requests, () => undefined);
     const others = [
       "/meshsub/1.2.0",
       "/meshsub/1.1.0",
@@ -239,6 +242,6 @@ describe("libp2pRequests", () => {
     for (const protocol of others) {
       expect(await speak(stranger, addressOf(pending), protocol), protocol).toBe("refused");
     }
-    expect(await speak(stranger, addressOf(pending), "/pi-controller/pending/request/1")).toBe("spoken");
+    expect(await speak(stranger, addressOf(pending), requests)).toBe("spoken");
   });
 });

@@ -134,12 +134,15 @@ describe("a peer that belongs to no mesh", () => {
     const unclaimed = await startUnclaimed("pi-v");
     const { protocols } = await startStranger(cleanup);
     const bare = await startBareNode(cleanup);
+    const requests = "/pi-controller/pending/request/1";
+    // Otherwise the peer would close each connection, perhaps before it has answered.
+    await bare.handle(requests, () => undefined);
     const address = multiaddr(unclaimed.meshAddress);
     expect(protocols.length).toBeGreaterThanOrEqual(3);
     for (const protocol of [...protocols, "/ipfs/id/1.0.0", "/ipfs/ping/1.0.0"]) {
       expect(await speakPatiently(bare, address, protocol), protocol).toBe("unknown protocol");
     }
-    expect(await speakPatiently(bare, address, "/pi-controller/pending/request/1")).toBe("spoken");
+    expect(await speakPatiently(bare, address, requests)).toBe("spoken");
 
     const asker = await startStranger(cleanup, { meshName: "pending" });
     const node = await nodeOf(unclaimed);

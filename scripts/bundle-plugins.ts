@@ -153,7 +153,10 @@ export const locksOfOneProcess: Plugin = {
   },
 };
 
-/** Has zod initialize a schema when it is first used; see deferred-schemas.ts. */
+/** zod generates a parser for each object schema. That pays only for those that are used often, and most are used once. */
+const PARSES_BEFORE_COMPILING = 32;
+
+/** Has zod initialize a schema when it is first used (see deferred-schemas.ts), and compile it when it is used often. */
 export const schemasWhenUsed: Plugin = {
   name: "schemas-when-used",
   setup(build) {
@@ -163,6 +166,14 @@ export const schemasWhenUsed: Plugin = {
         import { deferredClass } from ${JSON.stringify(join(import.meta.dirname, "deferred-schemas.ts"))};
         function createClass(`;
       return { contents: patched(path, declaration, wrapper), loader: "js" };
+    });
+    build.onLoad({ filter: /\/zod\/v4\/core\/schemas\.js$/ }, ({ path }) => {
+      const condition = "jit && fastEnabled && ctx?.async === false";
+      const isFrequent = `(inst._zod.parses = (inst._zod.parses ?? 0) + 1) > ${PARSES_BEFORE_COMPILING}`;
+      return {
+        contents: patched(path, condition, `${condition} && (fastpass || ${isFrequent})`),
+        loader: "js",
+      };
     });
   },
 };

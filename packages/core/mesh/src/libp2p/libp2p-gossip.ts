@@ -10,6 +10,11 @@ import { GossipHeartbeat } from "./gossip-heartbeat.ts";
 /** Passed in, because importing the enum would load all of gossipsub; see gossip-services.ts. */
 type Verdicts = typeof TopicValidatorResult;
 
+/** The method is public in gossipsub's class, but missing from its interface. */
+type Router = GossipSub & {
+  reportMessageValidationResult(messageId: string, source: string, verdict: TopicValidatorResult): void;
+};
+
 export interface Libp2pGossip extends Gossip {
   topics(): readonly string[];
   /** Attaches to the gossipsub service of a started node. */
@@ -30,11 +35,11 @@ export function libp2pGossip(
   const prefix = `/${protocolPrefix(meshName)}/`;
   const topics = new Map<string, Emitter<GossipMessage>>();
   const heartbeat = new GossipHeartbeat({ clock, logger });
-  let attached: { readonly gossipsub: GossipSub; readonly verdicts: Verdicts } | undefined;
+  let attached: { readonly gossipsub: Router; readonly verdicts: Verdicts } | undefined;
   return {
     topics: () => [...topics.keys()].sort(),
     attach(node, gossipsub, verdicts) {
-      attached = { gossipsub, verdicts };
+      attached = { gossipsub: gossipsub as Router, verdicts };
       heartbeat.start(gossipsub, node);
       gossipsub.addEventListener("message", ({ detail }) => onMessage(detail));
       gossipsub.addEventListener("gossipsub:message", ({ detail }) => setImmediate(forward, detail));

@@ -201,6 +201,15 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
     expect(Math.min(...times), `${times.map(Math.round).join(", ")} ms`).toBeLessThan(2_000);
   });
 
+  it("runs in a slice of its own, ahead of other services", async () => {
+    const show = (unit: string, property: string) =>
+      one.run(["systemctl", "show", `--property=${property}`, unit]);
+    expect(await show("pi-controller", "ControlGroup")).toContain(
+      "/pi_controller.slice/pi-controller.service",
+    );
+    expect(await show("pi_controller.slice", "CPUWeight")).toContain("CPUWeight=1000");
+  });
+
   it("measures, drives pins and opens devices in spite of its unit's limits", async () => {
     const command = commandOver(askOver(laptop, one), access);
     const { items } = await command<NodePage>("GET", "nodes?name=pi-a");

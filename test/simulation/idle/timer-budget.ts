@@ -7,13 +7,13 @@ const TOLERANCE = 0.1;
 
 export const HOW_TO_UPDATE =
   "Make the new timers wait for an event, or start them only when their feature is used. If they are needed, " +
-  "record them with: UPDATE_TIMER_BUDGET=1 npm test -- simulation idle-timers";
+  "record them with: UPDATE_BUDGET=1 npm test -- simulation idle-timers";
 
 /** By scenario, then by folder: the timers that fire in a minute at one peer. */
 type Budgets = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
 /**
- * Compares counts with the recorded budget. With `UPDATE_TIMER_BUDGET=1`, it records them first.
+ * Compares counts with the recorded budget. With `UPDATE_BUDGET=1`, it records them first.
  *
  * @param fired timers per minute and peer, by file
  * @returns a line for each folder that exceeds its budget
@@ -27,7 +27,7 @@ export function overBudget(scenario: string, fired: ReadonlyMap<string, number>)
     }))
     .filter(({ count }) => count > 0)
     .toSorted((one, other) => (one.folder < other.folder ? -1 : 1));
-  if (process.env["UPDATE_TIMER_BUDGET"] === "1") {
+  if (process.env["UPDATE_BUDGET"] === "1") {
     const counts = Object.fromEntries(folders.map(({ folder, count }) => [folder, count]));
     writeFileSync(RECORD, `${JSON.stringify({ ...readBudgets(), [scenario]: counts }, null, 2)}\n`);
   }

@@ -60,7 +60,7 @@ export class DesiredValues {
    *
    * @returns the owner's record of the reservation
    * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED (stale token), FAILED_PRECONDITION (nothing to drive),
-   *   RESOURCE_EXHAUSTED (rate limit), and as `CallContext.signIntent`
+   *   RESOURCE_EXHAUSTED (rate limit), DEADLINE_EXCEEDED (it expired before it was stored), and as `CallContext.signIntent`
    */
   async leave(
     id: ReservationId,
@@ -108,6 +108,13 @@ export class DesiredValues {
       }
       transaction.put(desiredCollection, id, { ...unsigned, signature });
     });
+    // An expired write is not shown as pending, so a success would look as if the pin had been driven.
+    if (now(node) >= nowMs + applyWithinMs) {
+      throw new MeshError(
+        "DEADLINE_EXCEEDED",
+        "The node is unreachable, and the value expired while it was being saved",
+      );
+    }
     return record;
   }
 }

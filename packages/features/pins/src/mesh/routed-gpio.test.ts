@@ -360,6 +360,14 @@ describe("a value for a node that is away", () => {
     expect(peer(1).simulation.pins.level(18)).toBe("low");
   });
 
+  it("is refused when it has expired by the time it is saved", async () => {
+    const { write, finish, stallDisk } = await away();
+    stallDisk(0, 2_000);
+    expect(await finish(refusalOf(write({ applyWithinMs: 1_000 })))).toContain(
+      "expired while it was being saved",
+    );
+  });
+
   it("is not written when a member has put it there that nobody signed for", async () => {
     const { granted, peer, begin, connectAll, until, finish, write } = await away();
     await finish(write({ value: low }));
@@ -426,6 +434,7 @@ function bound(of: GpioMesh) {
     peer: (index: number) => of.peer(index),
     begin: (index: number) => of.begin(index),
     kill: (index: number) => of.kill(index),
+    stallDisk: (index: number, durationMs: number) => of.stallDisk(index, durationMs),
     run: (durationMs: number) => of.run(durationMs),
     finish: <T>(work: Promise<T>) => of.finish(work),
     until: (holds: () => boolean) => of.until(holds),

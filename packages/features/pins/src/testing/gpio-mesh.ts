@@ -120,6 +120,11 @@ export class GpioMesh {
     this.#machines.get(id)?.disk.kill();
   }
 
+  /** Makes a machine's disk finish no write for a while. */
+  stallDisk(index: number, durationMs: number): void {
+    this.#machines.get(nodeIdOf(index))?.disk.stall(durationMs);
+  }
+
   /** Wipes the documents of a machine whose peer was killed. */
   loseDocuments(index: number): void {
     this.#machines.get(nodeIdOf(index))?.disk.wipe();

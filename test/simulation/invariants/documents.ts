@@ -1,6 +1,6 @@
 import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
-import { countersCollection, type DocumentWrites } from "../workload/document-writes.ts";
+import { type Counter, countersCollection, type DocumentWrites } from "../workload/document-writes.ts";
 import type { RunningPeer } from "../world/compose-peer.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
@@ -12,6 +12,15 @@ export class DocumentsAgree implements Invariant {
 
   constructor(components: { readonly writes: DocumentWrites }) {
     this.#writes = components.writes;
+  }
+
+  /** Looks at the writers all the time, because their next write would hide the loss of one. */
+  check(world: World): void {
+    for (const counter of this.#writes.counters.values()) {
+      const { isRunning, name, peer } = counter.machine;
+      const loss = isRunning && peer !== undefined ? lossOf(world, counter, peer) : undefined;
+      if (loss !== undefined) world.violation(this.name, `${name} ${loss}`);
+    }
   }
 
   *settled(world: World): Iterable<string> {
@@ -33,16 +42,22 @@ export class DocumentsAgree implements Invariant {
     }
   }
 
-  *#missingAt(world: World, { core }: RunningPeer, name: string): Iterable<string> {
-    for (const { machine, kind, id, acknowledged } of this.#writes.counters.values()) {
-      if (world.forgetful.has(machine) || machine.gone !== undefined) continue;
-      const document = kind === "mesh" ? core.documents.mesh : core.documents.node(machine.id);
-      const count = document.collection(countersCollection).get(id)?.count ?? 0;
-      if (count < acknowledged) {
-        yield `${name} has ${kind} ${machine.name}-${id.at(-1)} at ${count}, of which ${acknowledged} were acknowledged`;
-      }
+  *#missingAt(world: World, peer: RunningPeer, name: string): Iterable<string> {
+    for (const counter of this.#writes.counters.values()) {
+      const loss = lossOf(world, counter, peer);
+      if (loss !== undefined) yield `${name} ${loss}`;
     }
   }
+}
+
+/** Describes the acknowledged writes of a counter that a peer lacks; undefined if there are none. */
+function lossOf(world: World, counter: Counter, { core }: RunningPeer): string | undefined {
+  const { machine, kind, id, acknowledged } = counter;
+  if (world.forgetful.has(machine) || machine.gone !== undefined) return undefined;
+  const document = kind === "mesh" ? core.documents.mesh : core.documents.node(machine.id);
+  const count = document.collection(countersCollection).get(id)?.count ?? 0;
+  if (count >= acknowledged) return undefined;
+  return `has ${kind} ${machine.name}-${id.at(-1)} at ${count}, of which ${acknowledged} were acknowledged`;
 }
 
 function* badRoster({ core }: RunningPeer, name: string, ids: readonly NodeId[]): Iterable<string> {

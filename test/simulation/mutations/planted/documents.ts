@@ -133,8 +133,9 @@ export const documentMutations: readonly Mutation[] = [
     hunt: {
       peers: 2,
       strangers: 0,
-      minutes: 3,
-      faultsPerPeerMinute: 3,
+      minutes: 2,
+      scenario: "documents",
+      faultsPerPeerMinute: 4,
       weights: { "disk-slow": 1 },
     },
   },

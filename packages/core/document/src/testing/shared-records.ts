@@ -27,7 +27,7 @@ function shareTexts(): ReadonlyMap<string, string> {
   SharedDocument.prototype.apply = function (...updates) {
     isApplying = true;
     try {
-      return apply.apply(this, updates);
+      return apply.call(this, ...updates);
     } finally {
       isApplying = false;
     }

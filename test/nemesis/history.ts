@@ -31,25 +31,21 @@ export function contradictions(history: PinHistory): string[] {
 }
 
 function twoHolders({ grants }: PinHistory): string[] {
-  return pairsAtOneOwner(grants)
-    .filter(([one, other]) => one.resource === other.resource)
-    .filter(
-      ([one, other]) => one.acknowledgedMs < other.standsUntilMs && other.acknowledgedMs < one.standsUntilMs,
-    )
-    .map(([one, other]) => `two hold a pin: ${describe(one)} and ${describe(other)}`)
-    .toArray();
+  return checkPairsAtOneOwner(grants, (one, other) => {
+    const overlap = one.acknowledgedMs < other.standsUntilMs && other.acknowledgedMs < one.standsUntilMs;
+    if (one.resource !== other.resource || !overlap) return [];
+    return [`two hold a pin: ${describe(one)} and ${describe(other)}`];
+  });
 }
 
 function tokensOutOfOrder({ grants }: PinHistory): string[] {
-  return pairsAtOneOwner(grants)
-    .flatMap(([one, other]) => {
-      const order = compareTokens(one.token, other.token);
-      if (order === 0) return [`a token was given out twice: ${describe(one)} and ${describe(other)}`];
-      const [lower, higher] = order < 0 ? [one, other] : [other, one];
-      if (higher.acknowledgedMs >= lower.sentMs) return [];
-      return [`a later grant has a lower token: ${describe(higher)}, then ${describe(lower)}`];
-    })
-    .toArray();
+  return checkPairsAtOneOwner(grants, (one, other) => {
+    const order = compareTokens(one.token, other.token);
+    if (order === 0) return [`a token was given out twice: ${describe(one)} and ${describe(other)}`];
+    const [lower, higher] = order < 0 ? [one, other] : [other, one];
+    if (higher.acknowledgedMs >= lower.sentMs) return [];
+    return [`a later grant has a lower token: ${describe(higher)}, then ${describe(lower)}`];
+  });
 }
 
 function staleWrites({ grants, writes }: PinHistory): string[] {
@@ -81,11 +77,12 @@ function describe(grant: Grant): string {
   return `${resource} of ${owner}, ${id} with token ${token} (asked, granted, stands until, over from: ${times})`;
 }
 
-/** Lazy, because an hour's grants make millions of pairs. */
-function* pairsAtOneOwner(grants: readonly Grant[]): Generator<[Grant, Grant]> {
-  for (const atOwner of Map.groupBy(grants, ({ owner }) => owner).values()) {
-    for (const [index, one] of atOwner.entries()) {
-      for (const other of atOwner.slice(index + 1)) yield [one, other];
-    }
-  }
+/** Keeps only the findings, because an hour's grants make millions of pairs. */
+function checkPairsAtOneOwner(
+  grants: readonly Grant[],
+  check: (one: Grant, other: Grant) => string[],
+): string[] {
+  return [...Map.groupBy(grants, ({ owner }) => owner).values()].flatMap((atOwner) =>
+    atOwner.flatMap((one, index) => atOwner.slice(index + 1).flatMap((other) => check(one, other))),
+  );
 }

@@ -32,7 +32,9 @@ export async function startSoakMesh(cleanup: Cleanup, logDirectory: string): Pro
   const start = (group: BundledPeers, place: Place, node = process.execPath): Promise<BundledPeer> => {
     const log = openSync(join(logDirectory, `${place.name}.log`), "a");
     const env = { PI_CONTROLLER_BOARD: "simulated-pi-4" };
-    return group.start(place, { command: [node], env, log, logLevel: "info" }).finally(() => closeSync(log));
+    return group
+      .start(place, { launchedNode: node, env, log, logLevel: "info" })
+      .finally(() => closeSync(log));
   };
 
   const places: Place[] = [];

@@ -24,9 +24,11 @@ export class TokensAreCounted implements Invariant {
         const before = known?.get(token);
         const uses = joinTokens.get(token)?.uses;
         if (sponsor !== peer.id || uses === undefined || before === undefined) continue;
-        if (before.has(node) || before.size < uses) continue;
+        // A node that has left since the last look has freed its use.
+        const used = [...before].filter((other) => members.has(other)).length;
+        if (before.has(node) || used < uses) continue;
         const problem = `admitted ${world.machine(node)?.name} with the token ${token}, which had admitted`;
-        world.violation(this.name, `${name} ${problem} ${before.size} of ${uses}`);
+        world.violation(this.name, `${name} ${problem} ${used} of ${uses}`);
       }
       this.#known.set(peer, admitted);
     }

@@ -95,6 +95,11 @@ describe("a log that cannot be indexed", () => {
   source.apply(second);
   const third = write([put("b")]);
   const deletion = write([{ collection: "boards", id: "a", record: undefined }]);
+  /** 65,536 in LEB128. */
+  const manyClocks = [0x80, 0x80, 0x04];
+  /** One struct by author 7 at clock 0: that many deleted writes to `b` in collection `a`. */
+  const longHistory = Uint8Array.of(1, 1, 7, 0, 0x21, 1, 1, 0x61, 1, 0x62, ...manyClocks, 0);
+  const deletionOfHistory = Uint8Array.of(0, 1, 7, 1, 0, ...manyClocks);
 
   test.each([
     ["a gap", [first, third]],
@@ -106,6 +111,10 @@ describe("a log that cannot be indexed", () => {
     [
       "overlapping deletions",
       [encodeWrites(new SharedDocument(), 7, [put("a")]), Uint8Array.of(0, 1, 7, 2, 0, 1, 0, 1)],
+    ],
+    [
+      "a long deletion that is repeated often",
+      [longHistory, ...Array.from({ length: 20 }, () => deletionOfHistory)],
     ],
     ["a second author", [first, ofOtherAuthor]],
     [

@@ -30,13 +30,16 @@ const TOP_LEVEL_PARENT = 1;
 const STRING_VALUE = 119;
 /** The index has an entry for every clock, so longer histories are left to Yjs. */
 const MAX_CLOCK = 100_000;
+/** Deletions are checked clock by clock, and every update from an exchange repeats all earlier ones. */
+const MAX_DELETED_CLOCKS = 1_000_000;
 
 /**
  * Finds the current records in a log without building a Y.Doc, which takes several times as long. This works
  * for a node's document because it has one author, whose every write follows the previous one under its id:
  * there are no conflicts to resolve. See `encodeWrites` for the layout.
  *
- * @returns undefined for any other log, such as one with a gap or a second author, which Yjs has to apply
+ * @param updates must have passed `inspectUpdate` or the store's checksums, because their text is not validated
+ * @returns undefined if Yjs has to apply the log, for example because it has a gap or a second author
  * @throws RangeError if an update ends early
  */
 export function indexLog(updates: readonly Uint8Array[]): LogIndex | undefined {
@@ -63,6 +66,8 @@ class Indexer {
   /** The slot that each clock wrote to. Its length is the author's next clock. */
   readonly #slots: Slot[] = [];
   #author: number | undefined;
+  /** The total length of the deletions so far, including repeated ones. */
+  #deletedClocks = 0;
 
   add(reader: UpdateReader): boolean {
     return this.#addStructs(reader) && this.#addDeletions(reader) && reader.offset === reader.bytes.length;
@@ -131,10 +136,11 @@ class Indexer {
     let end = 0;
     for (let ranges = reader.uint(); ranges > 0; ranges--) {
       const first = reader.uint();
-      // Overlapping ranges would let a small update keep this loop busy.
       if (first < end) return false;
       end = first + reader.uint();
-      if (!(end > first) || end > this.#slots.length) return false;
+      this.#deletedClocks += end - first;
+      if (!(end > first) || end > this.#slots.length || this.#deletedClocks > MAX_DELETED_CLOCKS)
+        return false;
       for (let clock = first; clock < end; clock++) {
         const slot = this.#slotLastWrittenAt(clock);
         if (slot !== undefined) slot.bytes = undefined;

@@ -1,7 +1,7 @@
 import { type CollectionDefinition, RecordReader } from "../collection.ts";
 import { SharedDocument } from "../content/shared-document.ts";
 
-/** The values that peers share, each of which a peer in a process of its own would keep for itself. */
+/** Lists the shared values. A real peer would keep its own copy of each. */
 export type SharedValues = () => unknown[];
 
 /**

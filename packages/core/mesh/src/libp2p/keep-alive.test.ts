@@ -83,6 +83,8 @@ describe("the keep-alive of a link", () => {
 
   it.each([0, 1])("gives up after three silent intervals with %i requests each", async (requests) => {
     const { endInterval, request } = await openLink();
+    // Without a request, the first ping is sent only at the end of this interval, which must not count.
+    if (requests === 0) await endInterval();
     const verdicts: string[] = [];
     while (verdicts.length < 3) {
       if (requests > 0) request();

@@ -103,9 +103,12 @@ export class PeerLink {
    * Call at every keep-alive interval. Pings if necessary, and reports whether the peer has been silent too long.
    */
   tick(): "alive" | "dead" {
+    const wasWaiting = this.#caller?.unansweredSinceMs !== undefined;
     this.#silentIntervals = silentIntervals(this.#silentIntervals, this.heardMs, this.#tickedMs);
     this.#tickedMs = this.#components.clock.monotonic();
     this.#caller?.keepAlive();
+    // A peer that has only just been pinged has not been silent yet.
+    if (this.#caller?.unansweredSinceMs !== undefined && !wasWaiting) this.#silentIntervals = 0;
     return isDead(this.#silentIntervals) ? "dead" : "alive";
   }
 

@@ -143,10 +143,7 @@ export async function buildPeer(): Promise<void> {
   }
   const result = await build({
     ...OPTIONS,
-    entryPoints: {
-      program: join(repositoryRoot, MAIN),
-      "switching-thread": join(repositoryRoot, "packages/core/hardware/src/gpio/gpiod/switching-thread.ts"),
-    },
+    entryPoints: { program: join(repositoryRoot, MAIN) },
     outdir: bundleDirectory,
     outExtension: { ".js": ".mjs" },
     splitting: true,
@@ -171,6 +168,7 @@ export async function buildPeer(): Promise<void> {
     metafile: true,
   });
   await mergeChunks(result.metafile.outputs, { main: MAIN, layers: LAYERS, options: OPTIONS });
+  await buildSwitchingThread();
   warnOfWideSources();
   refuseNamesOfCommonJs(result.metafile);
   writeFileSync(join(bundleDirectory, "meta.json"), JSON.stringify(result.metafile));
@@ -184,6 +182,16 @@ export async function buildPeer(): Promise<void> {
   await buildCli(bundleDirectory, version);
   writeFileSync(stamp, sources);
   console.log(`Built dist/peer.mjs (${secondsSince(startedMs)}).`);
+}
+
+/** Bundled by itself: a worker that shared the peer's merged chunks would evaluate all of their code a second time. */
+async function buildSwitchingThread(): Promise<void> {
+  await build({
+    ...OPTIONS,
+    entryPoints: [join(repositoryRoot, "packages/core/hardware/src/gpio/gpiod/switching-thread.ts")],
+    outfile: join(bundleDirectory, "switching-thread.mjs"),
+    plugins: [builtinsWhenUsed],
+  });
 }
 
 /**

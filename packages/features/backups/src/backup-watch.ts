@@ -1,5 +1,4 @@
 import type { Documents } from "@pi-controller/document";
-import type { MeshNodes } from "@pi-controller/procedures";
 import {
   backgroundService,
   type Clock,
@@ -8,6 +7,7 @@ import {
   Subscriptions,
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { Trust } from "@pi-controller/trust";
 import { clusterBackupsCollection } from "./clusters/records.ts";
 import { deletionsCollection } from "./deleted-backups.ts";
 import type { BackupNodes } from "./ports.ts";
@@ -19,20 +19,15 @@ const GATHER_MS = 500;
 export interface BackupWatchComponents {
   readonly documents: Pick<Documents, "mesh" | "node">;
   readonly nodes: Pick<BackupNodes, "all">;
-  readonly membership: Pick<MeshNodes, "observe">;
+  /** Its changes include those of `nodes`. */
+  readonly trust: Pick<Trust, "observe">;
   readonly clock: Clock;
   /** Called soon after any node has created, adopted or deleted a backup. */
   readonly onChange: () => void;
 }
 
 /** Watches all nodes' backups, so that copying and deleting need not wait for the next periodic check. */
-export function backupWatch({
-  clock,
-  documents,
-  membership,
-  nodes,
-  onChange,
-}: BackupWatchComponents): Service {
+export function backupWatch({ clock, documents, nodes, onChange, trust }: BackupWatchComponents): Service {
   const followed = new Map<NodeId, Subscriptions>();
   const news = new SingleTimer(clock, onChange);
   const notify = () => news.ensure(GATHER_MS);
@@ -60,6 +55,6 @@ export function backupWatch({
   return backgroundService("news of backups", (subscriptions) => {
     subscriptions.add(documents.mesh.collection(deletionsCollection).observe(notify), news, followNone);
     followAll();
-    subscriptions.add(membership.observe(followAll));
+    subscriptions.add(trust.observe(followAll));
   });
 }

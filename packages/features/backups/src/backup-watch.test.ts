@@ -1,0 +1,34 @@
+import { memoryCollection } from "@pi-controller/document/simulated";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { expect, it, vi } from "vitest";
+import { type BackupWatchComponents, backupWatch } from "./backup-watch.ts";
+
+it("follows a node's backups from its enrolment until its revocation, even if it is never seen alive", async () => {
+  const clock = new VirtualClock();
+  const backups = memoryCollection<object>();
+  const documents = { mesh: { collection: memoryCollection }, node: () => ({ collection: () => backups }) };
+  let members: readonly string[] = [];
+  const onChange = vi.fn<() => void>();
+  const observe = vi.fn<(listener: () => void) => () => void>(() => () => {});
+  const watch = backupWatch({
+    documents: documents as unknown as BackupWatchComponents["documents"],
+    nodes: { all: () => members },
+    trust: { observe: (listener) => observe(listener as () => void) },
+    clock,
+    onChange,
+  });
+  const isBackupNoticedWith = async (ids: readonly string[]) => {
+    members = ids;
+    for (const [listener] of observe.mock.calls) listener();
+    await clock.advance(1_000);
+    onChange.mockClear();
+    await backups.put("backup", {});
+    await clock.advance(1_000);
+    return onChange.mock.calls.length > 0;
+  };
+
+  await watch.start();
+  expect(await isBackupNoticedWith(["pi-b"])).toBe(true);
+  expect(await isBackupNoticedWith([])).toBe(false);
+  await watch.stop();
+});

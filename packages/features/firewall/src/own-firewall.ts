@@ -74,7 +74,7 @@ export class OwnFirewall implements Service {
   async try(settings: FirewallSettings, withinMs: number): Promise<FirewallResult["state"]> {
     const { clock, newId, root } = this.#components;
     await this.#follower.listeners();
-    // Even after an error, because the trial may have begun all the same.
+    // Resume even after an error, because the trial may have begun anyway.
     await root
       .tryFirewall({ id: newId(), rules: this.#rules(settings), withinMs })
       .finally(() => this.#follower.resume());

@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 const NOTABLE_LAG_MS = 100;
 /** Each ms of lag makes this peer count as busy for this many more. */
 const HOLD_PER_LAG = 20;
-/** Each second of overload does so for this long, which bridges the pauses of a build. */
+/** Each second of overload makes it count as busy for this long, which bridges the pauses of a build. */
 const HOLD_PER_OVERLOAD_MS = 5_000;
 const MAXIMUM_HOLD_MS = 30_000;
 /** How long a member counts as busy after it said so. Its predecessor on the ring asks far more often. */

@@ -138,9 +138,9 @@ class Indexer {
       const first = reader.uint();
       if (first < end) return false;
       end = first + reader.uint();
+      if (!(end > first) || end > this.#slots.length) return false;
       this.#deletedClocks += end - first;
-      if (!(end > first) || end > this.#slots.length || this.#deletedClocks > MAX_DELETED_CLOCKS)
-        return false;
+      if (this.#deletedClocks > MAX_DELETED_CLOCKS) return false;
       for (let clock = first; clock < end; clock++) {
         const slot = this.#slotLastWrittenAt(clock);
         if (slot !== undefined) slot.bytes = undefined;

@@ -64,7 +64,7 @@ export const builtinsWhenUsed: Plugin = {
       const isImported = kind === "import-statement" && namespace !== "builtin-exports";
       return { path: name, namespace: isImported ? "builtin-exports" : "builtin" };
     });
-    // esbuild makes a getter for each export of a CommonJS module, in every file that imports it. So only this one does.
+    // esbuild copies a CommonJS module's exports in every file that imports it. With this wrapper, it does so only once.
     build.onLoad({ filter: /.*/, namespace: "builtin-exports" }, ({ path }) => ({
       contents: `export * from "node:${path}"; export { default } from "node:${path}";`,
       loader: "js",
@@ -153,10 +153,10 @@ export const locksOfOneProcess: Plugin = {
   },
 };
 
-/** zod generates a parser for each object schema. That pays only for those that are used often, and most are used once. */
+/** zod generates a parser for each object schema. That pays off only with frequent use, and most are used once. */
 const PARSES_BEFORE_COMPILING = 32;
 
-/** Has zod initialize a schema when it is first used (see deferred-schemas.ts), and compile it when it is used often. */
+/** Makes zod initialize a schema on first use (see deferred-schemas.ts), and compile it only if it is used often. */
 export const schemasWhenUsed: Plugin = {
   name: "schemas-when-used",
   setup(build) {

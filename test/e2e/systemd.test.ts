@@ -38,7 +38,7 @@ describe.skipIf(skipWithout(capabilities.systemd))("a peer under systemd", () =>
       }),
     );
     await waitFor("ready", () => heard.includes("READY=1"), { withinMs: 30_000 });
-    await waitFor("the watchdog is fed", () => heard.split("WATCHDOG=1").length > 2, { withinMs: 30_000 });
+    await waitFor("the watchdog is fed", () => heard.split("WATCHDOG=1").length > 2, { withinMs: 5_000 });
     // systemd would kill it soon after it said that it stops.
     await peer.claim("garden");
     expect(heard).not.toContain("STOPPING=1");

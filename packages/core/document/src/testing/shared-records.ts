@@ -18,12 +18,12 @@ export function shareRecords(): SharedValues {
 function shareTexts(): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
   let isApplying = false;
-  const { decode } = TextDecoder.prototype;
+  const decode = Reflect.get(TextDecoder.prototype, "decode");
   TextDecoder.prototype.decode = function (...args) {
     const text = decode.apply(this, args);
     return isApplying ? shared(texts, text, () => text) : text;
   };
-  const { apply } = SharedDocument.prototype;
+  const apply = Reflect.get(SharedDocument.prototype, "apply");
   SharedDocument.prototype.apply = function (...updates) {
     isApplying = true;
     try {
@@ -37,7 +37,7 @@ function shareTexts(): ReadonlyMap<string, string> {
 
 function shareParsedRecords(): ReadonlyMap<object, ReadonlyMap<string, unknown>> {
   const parsed = new Map<object, Map<string, unknown>>();
-  const { parse } = RecordReader.prototype;
+  const parse = Reflect.get(RecordReader.prototype, "parse");
   RecordReader.prototype.parse = function <T extends object>(
     this: RecordReader,
     definition: CollectionDefinition<T>,

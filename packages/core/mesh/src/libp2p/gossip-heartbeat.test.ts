@@ -1,5 +1,4 @@
 import type { GossipSub } from "@libp2p/gossipsub";
-import type { Libp2p } from "@libp2p/interface";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
@@ -14,7 +13,7 @@ function startHeartbeat() {
   const router = Object.assign(new EventTarget(), { heartbeat: beat });
   const node = new EventTarget();
   const heartbeat = new GossipHeartbeat({ clock, logger: silentLogger });
-  heartbeat.start(router as unknown as GossipSub, node as unknown as Libp2p);
+  heartbeat.start(router as unknown as GossipSub, node);
   return { beat, clock, heartbeat, node, router };
 }
 

@@ -26,12 +26,12 @@ async function openLink() {
       void caller.request("test", new Uint8Array(), { timeoutMs: 60_000 }).catch(() => undefined),
     /** The kinds of frames in each packet since the last call. */
     takePackets: () => packets.splice(0).map((frames) => frames.map(({ kind }) => kind)),
-    answerPings() {
+    answerPings: () => {
       for (const { id } of packets.flat().filter(({ kind }) => kind === "ping")) {
         stream.dispatchEvent(new StreamMessageEvent(encodeFrame({ kind: "pong", id })));
       }
     },
-    async endInterval() {
+    endInterval: async () => {
       await clock.advance(KEEP_ALIVE_INTERVAL_MS);
       return link.tick();
     },

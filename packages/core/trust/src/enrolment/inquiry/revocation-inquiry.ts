@@ -134,7 +134,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     let envelopes: readonly Envelope[];
     let isUnknown: boolean | undefined;
     try {
-      const answer = await ask(origin, question(), signal);
+      const answer = await ask(origin, signedQuestion(trust.view.meshId, nodeKey), signal);
       ({ envelopes, isUnknown } = parseInput(answerSchema, answer, "answer about a revocation"));
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
@@ -161,11 +161,11 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     }
     isReported = members.length > 0;
   }
+}
 
-  function question(): RevocationQuestion {
-    const bytes = revocationQuestionBytes(trust.view.meshId, nodeKey.node);
-    return { node: nodeKey.node, signature: toBase64Url(nodeKey.sign(bytes)) };
-  }
+function signedQuestion(meshId: string, nodeKey: NodeKey): RevocationQuestion {
+  const bytes = revocationQuestionBytes(meshId, nodeKey.node);
+  return { node: nodeKey.node, signature: toBase64Url(nodeKey.sign(bytes)) };
 }
 
 /** When to ask an unreachable member next, in monotonic time. */

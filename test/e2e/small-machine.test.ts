@@ -4,11 +4,11 @@ import { join } from "node:path";
 import type { BackupList } from "@pi-controller/backups";
 import type { MeshEvent } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { bearer, createJoinToken } from "../../scripts/mesh-setup.ts";
+import { bearer, becomesMember, createJoinToken } from "../../scripts/mesh-setup.ts";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cgroup } from "../support/cgroup.ts";
-import { allSee, Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { allSee, Cleanup, fetchJson, PeerProcess, type PeerProcessOptions } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -17,31 +17,44 @@ const LIMITS = { memoryBytes: 200e6, cores: 0.25 };
 /** More at once would starve the peers that are already running. */
 const STARTED_AT_ONCE = 3;
 const WITHIN_MS = 120_000;
+const LOG_CHARACTERS = 8_000;
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-/** Starts a peer through its launcher, and has `founder` admit it. */
-async function addPeer(
-  founder: PeerProcess,
-  joinToken: string,
-  { name, wrapper = [] }: { readonly name: string; readonly wrapper?: readonly string[] },
-): Promise<PeerProcess> {
-  const directory = cleanup.temporaryDirectory();
-  const tokenFile = join(directory, "join-token");
+type StartOptions = Pick<PeerProcessOptions, "access" | "flags" | "name" | "wrapper">;
+
+/** Starts a peer through its launcher. Requests to it are patient, because twenty peers share this machine. */
+async function startPeer({ flags = [], ...options }: StartOptions): Promise<PeerProcess> {
+  const peer = await PeerProcess.start({
+    ...options,
+    program: [join(bundleDirectory, "pi-controller")],
+    env: { NODE: process.execPath },
+    dataDirectory: join(cleanup.temporaryDirectory(), "data"),
+    flags: ["--no-mdns", ...flags],
+    fetchJson: (url, init) => fetchJson(url, { timeoutMs: WITHIN_MS, ...init }),
+  });
+  return cleanup.peer(peer);
+}
+
+/** Starts a peer, and has `founder` admit it. */
+async function addPeer(founder: PeerProcess, joinToken: string, options: StartOptions): Promise<PeerProcess> {
+  const tokenFile = join(cleanup.temporaryDirectory(), "join-token");
   writeFileSync(tokenFile, joinToken, { mode: 0o600 });
-  const peer = cleanup.peer(
-    await PeerProcess.start({
-      name,
-      wrapper,
-      program: [join(bundleDirectory, "pi-controller")],
-      env: { NODE: process.execPath },
-      dataDirectory: join(directory, "data"),
-      flags: ["--no-mdns", "--join-token-file", tokenFile],
-      access: founder.access,
-    }),
-  );
-  await joinByToken(founder, peer);
+  const peer = await startPeer({
+    ...options,
+    flags: ["--join-token-file", tokenFile],
+    access: founder.access,
+  });
+  // Without multicast, nothing else would repeat a look-up that has timed out.
+  const isFound = async () =>
+    (await founder.send("POST", "/api/v1/pending-nodes", { address: peer.meshAddress })).status < 300 ||
+    (await peer.session()).state === "member";
+  await waitFor(`${peer.name} is found`, isFound, { withinMs: WITHIN_MS, everyMs: 1_000 });
+  await becomesMember((path, init) => peer.request(path, init)).catch((error: unknown) => {
+    const logs = [founder, peer].map(({ log }) => log.slice(-LOG_CHARACTERS)).join("\n");
+    throw new Error(`${peer.name} was not admitted:\n${logs}`, { cause: error });
+  });
   return peer;
 }
 
@@ -71,7 +84,8 @@ describe.skipIf(skipWithout(capabilities.cgroups))("a peer with 200 MB and a qua
     };
     cleanup.add(() => waitFor("the cgroup is removed", isRemoved, { withinMs: WITHIN_MS }));
     cgroup.create(LIMITS);
-    [founder] = (await startMesh(cleanup, 1, { meshName: "small" })) as [PeerProcess];
+    founder = await startPeer({ name: "pi-1" });
+    await founder.claim("small");
     const joinToken = await createJoinToken((path, init) => founder.request(path, init), founder.access);
     others = [founder];
     const waiting = Array.from({ length: PEERS - 2 }, (_, index) => `pi-${index + 2}`);

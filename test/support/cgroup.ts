@@ -3,6 +3,8 @@ import { join } from "node:path";
 
 const ROOT = "/sys/fs/cgroup";
 const PERIOD_US = 100_000;
+/** That of the installed peer's slice. Without it, busy neighbours would leave the group less than its limit. */
+const WEIGHT = 1_000;
 /** Moves itself into the groups that are named before `--`, then becomes the command after it. */
 const ENTER = 'while [ "$1" != -- ]; do echo $$ > "$1/cgroup.procs" || exit; shift; done; shift; exec "$@"';
 
@@ -42,11 +44,13 @@ export class Cgroup {
       // The kernel has this file only if it accounts for swap.
       if (existsSync(join(this.#memory, "memory.swap.max"))) write(this.#memory, "memory.swap.max", 0);
       write(this.#cpu, "cpu.max", `${quotaUs} ${PERIOD_US}`);
+      write(this.#cpu, "cpu.weight", WEIGHT);
     } else {
       write(this.#memory, "memory.limit_in_bytes", memoryBytes);
       write(this.#memory, "memory.swappiness", 0);
       write(this.#cpu, "cpu.cfs_period_us", PERIOD_US);
       write(this.#cpu, "cpu.cfs_quota_us", quotaUs);
+      write(this.#cpu, "cpu.shares", (WEIGHT * 1024) / 100);
     }
   }
 

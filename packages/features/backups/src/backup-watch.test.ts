@@ -27,7 +27,7 @@ it("follows a node's backups from its enrolment until its revocation, even if it
     return onChange.mock.calls.length > 0;
   };
 
-  await watch.start();
+  await watch.start(new AbortController().signal);
   expect(await isBackupNoticedWith(["pi-b"])).toBe(true);
   expect(await isBackupNoticedWith([])).toBe(false);
   await watch.stop();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ChangesOfReports } from "./changes-of-reports.ts";
-import { ticksBetween, timeOfTick } from "./wire.ts";
+import { anchorOf, ticksBetween, timeOfTick } from "./wire.ts";
 
 const timeOf = (tick: number) => BigInt(tick) * 1_000n;
 const watched = { edges: "both", activeLow: false, sinceNs: 0n, high: false, lost: 0 } as const;
@@ -53,6 +53,15 @@ describe("changes of reports", () => {
     ]);
   });
 
+  it("have rising timestamps when the time is set back", () => {
+    const changes = new ChangesOfReports();
+    changes.watch(4, { ...watched });
+    changes.edgesOf(report(0, 100, 4), timeOf);
+    const setBack = (tick: number) => timeOf(tick) - 50_000n;
+    expect(changes.edgesOf(report(1, 110), setBack)).toMatchObject([{ timestampNs: 100_001n }]);
+    expect(changes.edgesOf(report(2, 200, 4), setBack)).toMatchObject([{ timestampNs: 150_000n }]);
+  });
+
   it("are told of a line that was set up an hour before", () => {
     const changes = new ChangesOfReports();
     changes.watch(4, { ...watched });
@@ -66,5 +75,27 @@ describe("the daemon's time", () => {
     const anchor = { tick: 0xffff_fff0, ns: 5_000_000_000n };
     expect(timeOfTick(anchor, 0x10)).toBe(5_000_032_000n);
     expect(timeOfTick(anchor, 0xffff_ffe0)).toBe(4_999_984_000n);
+  });
+});
+
+describe("an anchor", () => {
+  const previous = { tick: 1_000, ns: 5_000_000n };
+
+  it("starts in the middle of the round trip", () => {
+    expect(anchorOf({ tick: 7, earliestNs: 100n, latestNs: 300n })).toEqual({ tick: 7, ns: 200n });
+  });
+
+  it("is not moved by a slow round trip", () => {
+    const reading = { tick: 2_000, earliestNs: 5_990_000n, latestNs: 86_000_000n };
+    expect(anchorOf(reading, previous).ns).toBe(6_000_000n);
+  });
+
+  it("follows drift in either direction", () => {
+    expect(anchorOf({ tick: 2_000, earliestNs: 6_010_000n, latestNs: 6_090_000n }, previous).ns).toBe(
+      6_010_000n,
+    );
+    expect(anchorOf({ tick: 2_000, earliestNs: 5_900_000n, latestNs: 5_980_000n }, previous).ns).toBe(
+      5_980_000n,
+    );
   });
 });

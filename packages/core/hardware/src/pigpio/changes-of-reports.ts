@@ -24,6 +24,7 @@ const SAMPLES_NS = 120_000_000n;
 export class ChangesOfReports {
   readonly #lines = new Map<number, WatchedLine>();
   #nextSequence: number | undefined;
+  #lastNs = 0n;
 
   /** Resets the state for a new connection, whose sequence numbers start over. */
   restart(): void {
@@ -51,7 +52,7 @@ export class ChangesOfReports {
     // A lost report could have affected any line, so count it for all of them.
     for (const watched of this.#lines.values()) watched.lost += missing;
     if (report.flags !== 0) return [];
-    const timestampNs = timeOf(report.tick);
+    const timestampNs = this.#afterLast(timeOf(report.tick));
     const edges: Edge[] = [];
     for (const [line, watched] of this.#lines) {
       const high = ((report.levels >>> line) & 1) === 1;
@@ -63,6 +64,12 @@ export class ChangesOfReports {
       watched.lost = 0;
     }
     return edges;
+  }
+
+  /** Keeps timestamps rising when a correction for clock drift sets the time back. */
+  #afterLast(timestampNs: bigint): bigint {
+    this.#lastNs = timestampNs > this.#lastNs ? timestampNs : this.#lastNs + 1n;
+    return this.#lastNs;
   }
 
   #missingBefore({ sequence }: Report): number {

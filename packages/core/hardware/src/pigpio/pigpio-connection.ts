@@ -10,7 +10,15 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { DaemonSocket } from "./daemon-socket.ts";
-import { BRIDGE_VERSION, type Command, command, type Report, type TickAnchor, timeOfTick } from "./wire.ts";
+import {
+  anchorOf,
+  BRIDGE_VERSION,
+  type Command,
+  command,
+  type Report,
+  type TickAnchor,
+  timeOfTick,
+} from "./wire.ts";
 
 export interface PigpioConnectionComponents {
   readonly clock: Clock;
@@ -167,12 +175,11 @@ export class PigpioConnection implements Service {
     }
   }
 
-  /** Assumes that the daemon read its tick halfway through the round trip. */
-  async #anchor(request: Request): Promise<TickAnchor> {
+  async #anchor(request: Request, previous?: TickAnchor): Promise<TickAnchor> {
     const { nowNs } = this.#components;
-    const before = nowNs();
+    const earliestNs = nowNs();
     const tick = await request(command.TICK);
-    return { tick, ns: (before + nowNs()) / 2n };
+    return anchorOf({ tick, earliestNs, latestNs: nowNs() }, previous);
   }
 
   #keepTime(session: Session, request: Request): void {
@@ -181,7 +188,7 @@ export class PigpioConnection implements Service {
       this.#components.clock,
       TICK_INTERVAL_MS,
       async () => {
-        session.anchor = await this.#anchor(request);
+        session.anchor = await this.#anchor(request, session.anchor);
       },
       // The sockets report lost connections.
       (error) => this.#components.logger.debug({ error }, "pigpiod did not tell its time"),

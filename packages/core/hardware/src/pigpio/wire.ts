@@ -270,3 +270,20 @@ export function ticksBetween(from: number, to: number): number {
 export function timeOfTick(anchor: TickAnchor, tick: number): bigint {
   return anchor.ns + BigInt(ticksBetween(anchor.tick, tick)) * 1_000n;
 }
+
+/** A tick that the daemon read at some time between two readings of the machine's monotonic clock. */
+export interface TickReading {
+  readonly tick: number;
+  readonly earliestNs: bigint;
+  readonly latestNs: bigint;
+}
+
+/**
+ * Derives an anchor from a reading. It departs from the previous anchor only as far as the reading proves necessary, because a
+ * slow round trip would otherwise shift all timestamps. Without one, it assumes the middle of the round trip.
+ */
+export function anchorOf({ tick, earliestNs, latestNs }: TickReading, previous?: TickAnchor): TickAnchor {
+  const expectedNs = previous === undefined ? (earliestNs + latestNs) / 2n : timeOfTick(previous, tick);
+  if (expectedNs < earliestNs) return { tick, ns: earliestNs };
+  return { tick, ns: expectedNs > latestNs ? latestNs : expectedNs };
+}

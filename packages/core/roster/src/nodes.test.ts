@@ -49,6 +49,17 @@ describe("a node", () => {
     }
   });
 
+  it("is never listed without its announcement", async () => {
+    const fixture = new Fixture();
+    const one = await fixture.add(IDS[0]);
+    const listedWith: (readonly string[])[] = [];
+    one.documents.mesh.collection(nodesCollection).observe(() => {
+      listedWith.push(one.nodes.get(one.id).value.apiUrls);
+    });
+    await fixture.run(ALONE_MS);
+    expect(listedWith).toEqual([["http://127.0.0.1:8080"]]);
+  });
+
   it("tells the first of its addresses where a machine with containers has hundreds", async () => {
     const fixture = new Fixture();
     const apiUrls = Array.from({ length: 100 }, (_, index) => `https://172.18.${index}.1:8080`);

@@ -137,7 +137,11 @@ class SelfRegistration implements Service {
 
   async #correct(): Promise<void> {
     const { documents, events, logger } = this.#components;
-    const change = await documents.mesh.transact((transaction) => this.#correctRecord(transaction));
+    // One transaction, so that no peer lists this node before it knows the addresses.
+    const change = await documents.mesh.transact((transaction) => {
+      this.#announce(transaction);
+      return this.#correctRecord(transaction);
+    });
     if (change?.kind === "added") {
       const { id, name, kind } = change.record;
       logger.info({ node: id, nodeName: name }, "Added this node to the list of nodes");
@@ -150,7 +154,6 @@ class SelfRegistration implements Service {
       );
       events.emit("cluster.node.updated", { node: id, data: { name, changed: ["name"] } });
     }
-    await this.#announce();
   }
 
   #correctRecord(transaction: Transaction): OwnChange | undefined {
@@ -198,9 +201,8 @@ class SelfRegistration implements Service {
     return { kind: "renamed", record, previous: own.name };
   }
 
-  async #announce(): Promise<void> {
-    const { documents, network } = this.#components;
-    const announcements = documents.mesh.collection(announcementsCollection);
+  #announce(transaction: Transaction): void {
+    const { network } = this.#components;
     const addresses = addressesForOthers(network.status().addresses);
     const isOnNetwork = addresses.some((address) => !isLoopbackHost(hostOf(address)));
     // The cable is out. Peers would receive loopback addresses once it is back, and forget the ones that work.
@@ -213,8 +215,8 @@ class SelfRegistration implements Service {
       apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
       ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),
     };
-    if (isDeepStrictEqual(announcements.get(network.self), announcement)) return;
-    await announcements.put(network.self, announcement);
+    if (isDeepStrictEqual(transaction.get(announcementsCollection, network.self), announcement)) return;
+    transaction.put(announcementsCollection, network.self, announcement);
   }
 
   async #publishBoard(): Promise<void> {

@@ -82,9 +82,13 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     await bySsh(`nodes/${id}/provision`, {});
     expect((await nodes()).toSorted((a, b) => a.name.localeCompare(b.name))).toMatchObject([
       { kind: "peer", name: "pi-a" },
-      { kind: "peer", name: "shed", displayName: "Garden shed" },
+      {
+        kind: "peer",
+        name: "shed",
+        displayName: "Garden shed",
+        addresses: expect.arrayContaining([expect.stringContaining(two.host.address)]),
+      },
     ]);
-    // A member joins the mesh before it opens its API, which `status` asks.
     await expect.poll(() => statusOf(two), { timeout: 30_000 }).toContain("a node of the mesh garden");
     const isKnown = async () =>
       (await command<FoundMachines>("POST", "machines/find", {})).items.length === 0;

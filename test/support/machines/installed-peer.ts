@@ -1,5 +1,6 @@
 // The packaged peer on test machines, used from another one as a person's laptop does.
 import type { OperationView } from "@pi-controller/operations";
+import type { NodeView } from "@pi-controller/schema";
 import { type AskApi, bearer, becomesMember, type MeshAccess } from "../../../scripts/mesh-setup.ts";
 import { askFrom } from "../from-host.ts";
 import { endOf } from "../operation-end.ts";
@@ -112,4 +113,10 @@ export async function approve(
   });
   if (status !== 200) throw new Error(`${machine.name} is not approved: ${JSON.stringify(body)}`);
   await becomesMember(askOver(from, machine));
+  // The node is listed from its admission on, before it has connected.
+  const hasJoined = async () => {
+    const node = (await ask(`/api/v1/nodes/${pending.id}`, { headers })).body as Partial<NodeView>;
+    return node.membership?.state === "alive" && node.addresses?.length !== 0;
+  };
+  await waitFor(`${machine.name} has announced itself`, hasJoined, { withinMs: 60_000 });
 }

@@ -49,7 +49,7 @@ describe("a node", () => {
     }
   });
 
-  it("is never listed without its announcement", async () => {
+  it("adds itself together with its announcement", async () => {
     const fixture = new Fixture();
     const one = await fixture.add(IDS[0]);
     const listedWith: (readonly string[])[] = [];

@@ -137,7 +137,7 @@ class SelfRegistration implements Service {
 
   async #correct(): Promise<void> {
     const { documents, events, logger } = this.#components;
-    // One transaction, so that no peer lists this node before it knows the addresses.
+    // One transaction, so that a node that adds itself is never listed without its addresses.
     const change = await documents.mesh.transact((transaction) => {
       this.#announce(transaction);
       return this.#correctRecord(transaction);

@@ -3,8 +3,9 @@ import type { RootAccess } from "@pi-controller/hosts";
 import type { OperationPlan, OperationView, StepContext } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { provisionInputSchema } from "./contract/index.ts";
 import { Logins } from "./logins.ts";
 import type { MachineView, MeshPort } from "./ports.ts";
@@ -24,6 +25,7 @@ const machine: MachineView = {
   kind: "manual",
   address: "192.168.1.50",
 };
+const newMember: MachineView = { ...machine, id: "node-00000002", kind: "peer" };
 const context: CallContext = {
   requester: { userName: "ada", userId: "ada", refusal: () => undefined },
   correlationId: "1",
@@ -35,10 +37,11 @@ const context: CallContext = {
 
 /** A mesh of one node and a Debian machine that keeps what is done to it. */
 function world({ status = "" } = {}) {
+  const clock = new VirtualClock();
   const plans: OperationPlan[] = [];
   const commands: string[] = [];
   let installed = status;
-  let member: string | undefined;
+  let member: MachineView | undefined;
   const access: RootAccess = {
     simulated: true,
     async run(program, args) {
@@ -65,14 +68,14 @@ function world({ status = "" } = {}) {
       return { id: "token-1", token: "join secret" };
     },
     isGoodToken: () => false,
-    joinedWith: () => member,
+    joinedWith: () => member?.id,
     lookFor: async () => {},
     revoke: async () => {},
   };
   const merged: string[] = [];
   const machines = {
     self: "node-00000001",
-    get: () => machine,
+    get: (id: string) => (id === member?.id ? member : machine),
     isKnown: () => false,
     async merge(registered: string, joined: string) {
       merged.push(`${registered} is ${joined}`);
@@ -105,7 +108,7 @@ function world({ status = "" } = {}) {
       machines,
       mesh,
       packages,
-      clock: systemClock(),
+      clock,
       withRoot: (_login, act) => act(access),
     });
     const step = (id: string) => {
@@ -125,7 +128,9 @@ function world({ status = "" } = {}) {
     plans,
     commands,
     merged,
-    join: () => (member = "node-00000002"),
+    clock,
+    admit: () => (member = { ...newMember, address: undefined }),
+    join: () => (member = newMember),
     isInstalled: () => installed,
   };
 }
@@ -200,6 +205,20 @@ describe("installing the peer from a node's page", () => {
     join();
     await step("join").run();
     expect(merged).toEqual(["manual-00000001 is node-00000002"]);
+  });
+
+  it("keeps waiting while an admitted node has not announced its address", async () => {
+    const { admit, clock, join, start } = world();
+    const { provisioning, step } = start();
+    await provision(provisioning, whole, context);
+    admit();
+    const finished = vi.fn();
+    void step("join").run().then(finished);
+    await clock.advance(30_000);
+    expect(finished).not.toHaveBeenCalled();
+    join();
+    await clock.advance(2_000);
+    expect(finished).toHaveBeenCalled();
   });
 
   it("says so when the asked node was restarted during the installation", async () => {

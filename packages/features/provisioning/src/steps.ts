@@ -79,7 +79,9 @@ function joinStep({ clock, logins, machines, mesh }: StepParts): StepAction {
       report("Waiting for the new node");
       for (;;) {
         const member = mesh.joinedWith(joinToken);
-        if (member !== undefined && (await machines.merge(node, member, operation))) break;
+        const isListed = member !== undefined && (await machines.merge(node, member, operation));
+        // A node is listed when it is admitted, but has an address only once it has started as a member.
+        if (isListed && machines.get(member).address !== undefined) break;
         const nowMs = clock.monotonic();
         if (nowMs - startMs > JOINED_WITHIN_MS) {
           const message = `Pi-Controller runs on ${name}, but the node has not joined within 10 minutes`;

@@ -146,6 +146,7 @@ export class PinClient {
       if (outcome.kind === "done") {
         story.maybes.delete(maybe);
         this.#got(story, outcome.value, { ...outcome.told, sentMs: firstSentMs });
+        if (preempt) story.preemptedMs = outcome.told.answeredMs;
         return;
       }
       if (outcome.kind === "refused") {

@@ -91,7 +91,8 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     for (const each of [watch, pins, locks]) each.begin();
     documents.begin(SECONDS * 1_000);
     const progress = setInterval(() => {
-      console.log([`${told.at(-1)}; ${watch.summary}`, ...watch.violations].join("\n"));
+      const grants = `${pins.grants.length} grants of pins, ${locks.grants.length} of locks`;
+      console.log([`${told.at(-1)}; ${grants}; ${watch.summary}`, ...watch.violations].join("\n"));
     }, PROGRESS_EVERY_MS);
     cleanup.add(() => clearInterval(progress));
     await nemesis.carryOut(plan);

@@ -58,6 +58,16 @@ async function addPeer(founder: PeerProcess, joinToken: string, options: StartOp
   return peer;
 }
 
+/** Waits until all peers are connected and alive. Asks one at a time, so that asking adds little load. */
+async function untilFormed(peers: readonly PeerProcess[]): Promise<void> {
+  for (const peer of peers) {
+    const hasAll = async () =>
+      (await peer.mesh()).connections.length >= peers.length - 1 &&
+      (await peer.nodes()).every(({ membership }) => membership.state === "alive");
+    await waitFor(`${peer.name} reaches all others`, hasAll, { withinMs: WITHIN_MS, everyMs: 1_000 });
+  }
+}
+
 describe.skipIf(skipWithout(capabilities.cgroups))("a peer with 200 MB and a quarter of a core", () => {
   const cgroup = new Cgroup(`pi-controller-small-${process.pid}`);
   let founder: PeerProcess;
@@ -92,6 +102,7 @@ describe.skipIf(skipWithout(capabilities.cgroups))("a peer with 200 MB and a qua
     while (waiting.length > 0) {
       const names = waiting.splice(0, STARTED_AT_ONCE);
       others.push(...(await Promise.all(names.map((name) => addPeer(founder, joinToken, { name })))));
+      await untilFormed(others);
     }
     small = await addPeer(founder, joinToken, { name: "small", wrapper: cgroup.wrapper });
     smallId = (await small.mesh()).node;
@@ -99,6 +110,7 @@ describe.skipIf(skipWithout(capabilities.cgroups))("a peer with 200 MB and a qua
 
   it("joins the mesh, with the settings for a small machine", async () => {
     const names = others.map(({ name }) => name);
+    await untilFormed([small, ...others]);
     await allSee([small], names, "alive", WITHIN_MS);
     await allSee(others, ["small"], "alive", WITHIN_MS);
     const hasAllMetrics = async () =>

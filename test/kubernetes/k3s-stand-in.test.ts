@@ -59,6 +59,8 @@ describe.skipIf(skipWithout(capabilities.kubernetes)).each([
   });
 
   it("removes a server whose node is annotated", async () => {
+    // A server that is removed while it registers ends with the error of that request.
+    await b.says("is registered");
     const annotations = { "etcd.k3s.cattle.io/remove": "true" };
     await a.cluster.client.patch("/api/v1/nodes/pi-b", { metadata: { annotations } });
     expect(await b.ended()).toBe(1);

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import { afterAll, describe, expect, it } from "vitest";
+import { runtimeEnvironment, runtimeFlags } from "../../scripts/build.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { startKubeMesh } from "../support/kube-mesh.ts";
 import { freePinsOf, GPIO_PINS, reserveAtOnce } from "../support/many-pins.ts";
@@ -31,7 +32,9 @@ function memoryOf({ pid }: PeerProcess): number {
 
 describe.skipIf(skipWithout(capabilities.kubernetes))("a hundred pins of Kubernetes at once", () => {
   it("are reserved with four requests each, and little memory", async () => {
-    const mesh = await startKubeMesh(cleanup, NODES, { servers: 1 });
+    // Without the launcher's settings, V8 may grow its young generation by tens of MB at any time.
+    const asLaunched = { ...runtimeEnvironment, NODE_OPTIONS: runtimeFlags.join(" ") };
+    const mesh = await startKubeMesh(cleanup, NODES, { servers: 1, env: [asLaunched] });
     const [leader] = mesh.peers as readonly [PeerProcess];
     const list = async () => JSON.parse(await mesh.kubectl(["get", "--raw", GPIO_PINS])) as PinList;
     await new PinObjects(mesh, leader).installed();

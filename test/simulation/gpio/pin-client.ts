@@ -146,7 +146,6 @@ export class PinClient {
       if (outcome.kind === "done") {
         story.maybes.delete(maybe);
         this.#got(story, outcome.value, { ...outcome.told, sentMs: firstSentMs });
-        if (preempt) story.preemptedMs = outcome.told.answeredMs;
         return;
       }
       if (outcome.kind === "refused") {

@@ -19,8 +19,6 @@ export interface PinStory {
   readonly maybes: Set<Maybe>;
   /** Before this there may have been a grant that nobody was told of. */
   doubtMs: number;
-  /** When a request that preempts was last answered with success. */
-  preemptedMs?: number;
 }
 
 /** Something that is seen at a pin when it comes there. */
@@ -114,11 +112,8 @@ export class PinHistory {
     if (known !== undefined) return known;
     const grant = new Grant(this.#world, story.owner, terms, told, isNew);
     this.#grants.set(key, { grant, story });
-    // A late or repeated response can tell of a grant that was preempted in the meantime.
-    const mayBePreempted =
-      (story.preemptedMs !== undefined && story.preemptedMs >= told.sentMs) ||
-      [...story.maybes].some(({ preempts }) => preempts === true);
-    if (terms.preemptible && mayBePreempted) grant.endAskedMs = 0;
+    const isAsked = terms.preemptible && [...story.maybes].some(({ preempts }) => preempts === true);
+    if (isAsked) grant.endAskedMs = 0;
     this.#forget(story);
     story.grants = [...story.grants, grant].sort((one, other) =>
       compareTokens(one.terms.token, other.terms.token),

@@ -1,4 +1,3 @@
-import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
@@ -19,7 +18,7 @@ export class MembershipIsTrue implements Invariant {
       for (const [id, { state }] of one.peer?.core.membership.members() ?? []) {
         if (state !== "dead") continue;
         const other = world.machine(id);
-        if (other === undefined || !world.reach(one, other) || !shareSecret(one, other)) continue;
+        if (other === undefined || !world.reach(one, other)) continue;
         const pair = `${one.name} (start ${one.peer?.bootEpoch}) takes ${other.name} (start ${other.peer?.bootEpoch}) for dead`;
         seen.add(pair);
         const sinceMs = this.#falselyDead.get(pair) ?? nowMs;
@@ -41,13 +40,4 @@ export class MembershipIsTrue implements Invariant {
       }
     }
   }
-}
-
-/**
- * A node that joins after a revocation gets only the new mesh secret. It cannot connect to members that missed the
- * revocation, until an older member has told them.
- */
-function shareSecret(one: SimulatedMachine, other: SimulatedMachine): boolean {
-  const tags = new Set(one.peer?.secrets.tags());
-  return other.peer?.secrets.tags().some((tag) => tags.has(tag)) ?? false;
 }

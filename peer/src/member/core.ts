@@ -219,6 +219,7 @@ function servicesInStartOrder(
     state.membership,
     network,
     state.rollover,
+    state.olderSecrets,
     state.roster,
     ...features.flatMap(({ safetyServices = [] }) => safetyServices),
     state.watch,

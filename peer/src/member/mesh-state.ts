@@ -33,6 +33,7 @@ import {
   createTrustNews,
   type MeshSecrets,
   type NodeKey,
+  OlderSecrets,
   secretRollover,
   type Trust,
   TrustCarrier,
@@ -82,6 +83,7 @@ interface Replication {
   readonly carrier: TrustCarrier;
   readonly news: TrustNews;
   readonly rollover: Service;
+  readonly olderSecrets: Service;
   readonly events: Events;
   readonly metrics: MetricsExchange;
 }
@@ -180,6 +182,7 @@ function createReplication(
   const carrier = new TrustCarrier({ ...component("trust"), trust, document });
   const news = createTrustNews({ trust, network });
   const rollover = secretRollover({ ...component("trust"), trust, secrets, node: nodeKey, document });
+  const olderSecrets = new OlderSecrets({ ...component("trust"), trust, secrets, node: nodeKey, network });
   const events = new Events(
     {
       ...component("events"),
@@ -193,7 +196,7 @@ function createReplication(
     bootEpoch,
     historyPoints: metricsHistoryPoints,
   });
-  return { membership, documents, carrier, news, rollover, events, metrics };
+  return { membership, documents, carrier, news, rollover, olderSecrets, events, metrics };
 }
 
 function createMetricsExchange(

@@ -59,6 +59,7 @@ export { trustIntroduction } from "./statements/introduction.ts";
 export { openAuthority, passwordKeyring, userByName } from "./statements/keyring.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { MeshSecrets } from "./statements/mesh-secrets.ts";
+export { OlderSecrets } from "./statements/older-secrets.ts";
 export { redater } from "./statements/redater.ts";
 export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, signStatement } from "./statements/signed-statement.ts";

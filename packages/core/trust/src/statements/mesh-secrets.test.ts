@@ -1,14 +1,16 @@
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { type Service, silentLogger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { publicKeyOfSeed } from "../crypto/ed25519.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { joinTokenSigningKey } from "../crypto/signing-keys.ts";
 import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { overdueStatements } from "./building/authority.ts";
-import { meshSecretStatements, nextMeshSecret } from "./building/mesh-secrets.ts";
+import { meshSecretStatements, newMeshSecret, nextMeshSecret } from "./building/mesh-secrets.ts";
 import { MeshSecrets } from "./mesh-secrets.ts";
+import { OlderSecrets } from "./older-secrets.ts";
 import { acknowledgementsCollection, secretRollover } from "./secret-rollover.ts";
 import type { StoredSecret } from "./trust-store.ts";
 
@@ -250,5 +252,71 @@ describe("a sponsor", () => {
     await fixture.until(() => trust.view.meshSecrets.get(joining.node)?.epoch === 2);
     const peer = await withSecrets(await fixture.start(joining));
     expect(peer.secrets.newest).toEqual(one.secrets.newest);
+  });
+});
+
+describe("OlderSecrets", () => {
+  async function shareOlderSecrets({ peer: { network, node, trust }, secrets }: SecretPeer) {
+    const service = new OlderSecrets({ network, node: node.key, trust, secrets, logger: silentLogger });
+    await service.start();
+    onTestFinished(() => service.stop());
+  }
+
+  /** `behind` has only the first secret, `newcomer` only the second, and `founder` both. */
+  async function meshWithTwoEpochs() {
+    fixture = await TrustFixture.create(3);
+    const [founder, behind] = [await withSecrets(fixture.peer(0)), await withSecrets(fixture.peer(1))];
+    await fixture.connectAll();
+    await changeSecret([testNode(0), testNode(2)]);
+    await fixture.until(() => fixture.peer(2).trust.view.meshSecrets.get(testNode(2).node)?.epoch === 2);
+    const newcomer = await withSecrets(fixture.peer(2));
+    await fixture.until(() => newest(founder) === 2 && newcomer.secrets.missing.length === 1);
+    return { founder, behind, newcomer };
+  }
+
+  it("fetches and stores the secret of a member that is behind, skipping a peer of an earlier release", async () => {
+    const { behind, newcomer } = await meshWithTwoEpochs();
+    await shareOlderSecrets(behind);
+    await shareOlderSecrets(newcomer);
+    await fixture.until(() => ring(newcomer) === 2);
+    expect(newcomer.secrets.dialling(behind.peer.node.node)).toEqual(behind.secrets.newest?.secret);
+    expect(newcomer.kept.stored.map(({ epoch }) => epoch)).toEqual([2, 1]);
+    expect(newcomer.secrets.missing).toEqual([]);
+  });
+
+  it("asks each peer once per connection", async () => {
+    const { founder, newcomer } = await meshWithTwoEpochs();
+    const request = vi.spyOn(newcomer.peer.network, "request");
+    await shareOlderSecrets(newcomer);
+    await fixture.run(30_000);
+    expect(request.mock.calls.filter(([, method]) => method === "trust.older-secrets")).toHaveLength(2);
+    await shareOlderSecrets(founder);
+    await fixture.finish(newcomer.peer.network.disconnect(founder.peer.node.node));
+    await fixture.connect(newcomer.peer, founder.peer);
+    await fixture.until(() => ring(newcomer) === 2);
+  });
+
+  it("hands out only secrets that are older than the caller's", async () => {
+    const { founder, behind, newcomer } = await meshWithTwoEpochs();
+    await shareOlderSecrets(founder);
+    const payload = encodeJson({ tags: founder.secrets.ring.map(({ tag }) => tag) });
+    const askAs = async ({ peer }: SecretPeer) => {
+      const asking = peer.network.request(testNode(0).node, "trust.older-secrets", payload, {
+        timeoutMs: 1e6,
+      });
+      const settled = vi.fn();
+      asking.then(settled, settled);
+      await fixture.until(() => settled.mock.calls.length > 0);
+      return decodeJson(await asking);
+    };
+    expect(await askAs(behind)).toEqual({ secrets: [] });
+    expect(await askAs(newcomer)).toMatchObject({ secrets: [{ epoch: 1 }] });
+  });
+
+  it("ignores a secret that no member has acknowledged", async () => {
+    const { newcomer } = await meshWithTwoEpochs();
+    newcomer.secrets.addMissing(newMeshSecret(1));
+    newcomer.secrets.addMissing({ ...fixture.mesh.founded.meshSecret, epoch: 3 });
+    expect(newcomer.secrets.ring.map(({ epoch }) => epoch)).toEqual([2]);
   });
 });

@@ -2,10 +2,11 @@ import type { NetworkKeys } from "@pi-controller/mesh";
 import { Emitter, type Logger, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { fromBase64Url, type NodeKey, seal, toBase64Url, unseal } from "../crypto/index.ts";
-import { MESH_SECRET_BYTES, meshSecretContext } from "./building/mesh-secrets.ts";
+import { MESH_SECRET_BYTES, type MeshSecret, meshSecretContext } from "./building/mesh-secrets.ts";
 import {
   diallingOrder,
   isContested,
+  missingFrom,
   type NamedSecret,
   named,
   ringOf,
@@ -42,7 +43,9 @@ export class MeshSecrets implements Service, NetworkKeys {
   readonly #components: MeshSecretsComponents;
   readonly #options: MeshSecretsOptions;
   readonly #changed: Emitter<void>;
+  readonly #missingChanged: Emitter<void>;
   #secrets: readonly NamedSecret[] = [];
+  #missing: readonly SecretName[] = [];
   #acknowledged: ReadonlyMap<NodeId, SecretName> = new Map();
   /**
    * The encapsulated key of each opened box, by the secret's tag. Stored with the secrets so that startup need not load
@@ -59,9 +62,10 @@ export class MeshSecrets implements Service, NetworkKeys {
   constructor(components: MeshSecretsComponents, options: MeshSecretsOptions) {
     this.#components = components;
     this.#options = options;
-    this.#changed = new Emitter((error) =>
-      components.logger.error({ error }, "A listener of the mesh secrets failed"),
-    );
+    const onError = (error: unknown) =>
+      components.logger.error({ error }, "A listener of the mesh secrets failed");
+    this.#changed = new Emitter(onError);
+    this.#missingChanged = new Emitter(onError);
   }
 
   /**
@@ -90,6 +94,16 @@ export class MeshSecrets implements Service, NetworkKeys {
     return this.#secrets[0];
   }
 
+  /** The secrets that are still in use, newest first. */
+  get ring(): readonly NamedSecret[] {
+    return this.#secrets;
+  }
+
+  /** The older secrets that some member still uses, and that this node lacks. */
+  get missing(): readonly SecretName[] {
+    return this.#missing;
+  }
+
   /**
    * Whether both sides of a partition started the newest epoch. A new epoch resolves this the next time the authority
    * is unsealed.
@@ -103,9 +117,23 @@ export class MeshSecrets implements Service, NetworkKeys {
     return this.#opening;
   }
 
-  /** Calls back when there is a newer secret, or fewer old ones. */
+  /** Calls back when the ring changes. */
   observe(listener: () => void): Unsubscribe {
     return this.#changed.on(listener);
+  }
+
+  /** Calls back when `missing` changes. */
+  observeMissing(listener: () => void): Unsubscribe {
+    return this.#missingChanged.on(listener);
+  }
+
+  /** Keeps a secret if it is one of the missing ones. Its tag proves that, so the sender need not be trusted. */
+  addMissing(secret: MeshSecret): void {
+    if (secret.secret.byteLength !== MESH_SECRET_BYTES) return;
+    const found = named(secret);
+    if (this.#missing.some(({ epoch, tag }) => epoch === found.epoch && tag === found.tag)) {
+      this.#keep([found, ...this.#secrets]);
+    }
   }
 
   accepted(): readonly Uint8Array[] {
@@ -158,11 +186,17 @@ export class MeshSecrets implements Service, NetworkKeys {
   }
 
   #keep(known: readonly NamedSecret[]): void {
+    this.#updateRing(known);
+    const before = this.#missing;
+    this.#missing = missingFrom(this.#secrets, this.#acknowledged);
+    if (!haveSameTags(before, this.#missing)) this.#missingChanged.emit();
+  }
+
+  #updateRing(known: readonly NamedSecret[]): void {
     const { trust, node } = this.#components;
     const others = [...trust.view.members.keys()].filter((member) => member !== node.node);
     const ring = ringOf(known, others, this.#acknowledged);
-    const tags = (secrets: readonly NamedSecret[]) => secrets.map(({ tag }) => tag).join();
-    const isSame = tags(ring) === tags(this.#secrets);
+    const isSame = haveSameTags(ring, this.#secrets);
     if (!isSame || this.#isUnsaved) this.#save(ring);
     if (isSame) return;
     for (const tag of this.#boxes.keys()) {
@@ -211,6 +245,10 @@ export class MeshSecrets implements Service, NetworkKeys {
   #subject(epoch: number): string {
     return `mesh-secret ${this.#components.trust.view.meshId} ${epoch}`;
   }
+}
+
+function haveSameTags(one: readonly SecretName[], other: readonly SecretName[]): boolean {
+  return one.length === other.length && one.every(({ tag }, index) => tag === other[index]?.tag);
 }
 
 /** A secret as it is stored: followed by the encapsulated key of the box that it came in, when that is known. */

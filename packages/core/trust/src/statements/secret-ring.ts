@@ -20,7 +20,7 @@ export function named({ epoch, secret }: MeshSecret): NamedSecret {
 }
 
 /** In the order in which all peers prefer them: newest first. */
-export function inOrder(secrets: readonly NamedSecret[]): NamedSecret[] {
+export function inOrder<T extends SecretName>(secrets: readonly T[]): T[] {
   return [...secrets].sort((one, other) => other.epoch - one.epoch || (one.tag < other.tag ? 1 : -1));
 }
 
@@ -45,6 +45,25 @@ export function ringOf(
     needed = Math.max(needed, place === undefined ? newestFirst.length : place + 1);
   }
   return newestFirst.slice(0, Math.min(needed, MAX_RING));
+}
+
+/**
+ * The older secrets that members have acknowledged and that the ring lacks, as far as it has room. An epoch that the
+ * ring covers does not count, so that a member cannot flood it with secrets of its own making.
+ *
+ * @param ring newest first
+ * @returns newest first
+ */
+export function missingFrom(
+  ring: readonly SecretName[],
+  acknowledged: ReadonlyMap<NodeId, SecretName>,
+): SecretName[] {
+  const newestEpoch = ring[0]?.epoch ?? 0;
+  const missing = new Map<string, SecretName>();
+  for (const { epoch, tag } of acknowledged.values()) {
+    if (epoch < newestEpoch && ring.every((kept) => kept.epoch !== epoch)) missing.set(tag, { epoch, tag });
+  }
+  return inOrder([...missing.values()]).slice(0, MAX_RING - ring.length);
 }
 
 /**

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type BoxContext, sealTo } from "../../crypto/box.ts";
 import { fromBase64Url } from "../../crypto/encoding.ts";
-import type { Envelope, SigningKey, StatementOf, StatementSigner } from "../statements.ts";
+import type { Box, Envelope, SigningKey, StatementOf, StatementSigner } from "../statements.ts";
 import type { TrustView } from "../view.ts";
 
 export const MESH_SECRET_BYTES = 32;
@@ -58,14 +58,22 @@ export async function meshSecretStatements(
   return envelopes;
 }
 
-/** Seals a secret to one member. @throws MeshError INVALID_ARGUMENT if its box key is invalid */
+/** Issues a secret to one member. @throws MeshError INVALID_ARGUMENT if its box key is invalid */
 export async function meshSecretStatement(
   signer: StatementSigner,
-  { node, boxKey }: StatementOf<"member">,
-  { epoch, secret }: MeshSecret,
+  member: StatementOf<"member">,
+  secret: MeshSecret,
   key: SigningKey,
 ): Promise<Envelope> {
+  const box = await sealMeshSecret(member, secret);
+  return signer.sign({ kind: "mesh-secret", node: member.node, epoch: secret.epoch, box }, [key]);
+}
+
+/** Seals a secret to one member. @throws MeshError INVALID_ARGUMENT if its box key is invalid */
+export function sealMeshSecret(
+  { node, boxKey }: StatementOf<"member">,
+  { epoch, secret }: MeshSecret,
+): Promise<Box> {
   const publicKey = fromBase64Url(boxKey, KEY_BYTES) ?? new Uint8Array();
-  const box = await sealTo(publicKey, secret, meshSecretContext(node, epoch));
-  return signer.sign({ kind: "mesh-secret", node, epoch, box }, [key]);
+  return sealTo(publicKey, secret, meshSecretContext(node, epoch));
 }

@@ -116,15 +116,18 @@ describe("Connector", () => {
     for (const peer of peers) expect(peer.connected()).toEqual(others(roster, peer.id));
   });
 
-  it("leaves the dial to the lower id, and takes over when that does not dial", async () => {
+  it("leaves the dial to the lower id, and takes over, first from the members next to it on the ring", async () => {
     const { clock, startPeer } = simulation();
-    const roster = names(2);
-    await startPeer("peer-0000", []);
-    const higher = await startPeer("peer-0001", roster);
-    await clock.advance(2_500);
-    expect(higher.connected()).toEqual([]);
+    for (const id of names(3)) await startPeer(id, []);
+    const highest = await startPeer("peer-0003", names(4));
+    await clock.advance(300);
+    expect(highest.connected()).toEqual([]);
+    await clock.advance(500);
+    expect(highest.connected()).toEqual(["peer-0000", "peer-0002"]);
+    await clock.advance(1_700);
+    expect(highest.connected()).not.toContain("peer-0001");
     await clock.advance(2_000);
-    expect(higher.connected()).toEqual(["peer-0000"]);
+    expect(highest.connected()).toEqual(names(3));
   });
 
   it("joins through a named host as soon as somebody answers there, and says why not before", async () => {

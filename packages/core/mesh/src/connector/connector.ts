@@ -11,7 +11,7 @@ import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater } from "../gating/ports.ts";
 import type { DiscoveredPeer, Discovery, NetworkEvent } from "../network.ts";
 import { type JoinComponents, joinLoop } from "./join.ts";
-import { connectionsToTrim, neighbours } from "./neighbours.ts";
+import { adjacentMembers, connectionsToTrim, neighbours } from "./neighbours.ts";
 
 interface Components extends JoinComponents {
   /** Which peers may be dialled at all, even if they announce themselves or are in the roster. */
@@ -61,6 +61,11 @@ interface Redial {
 
 /** The peer with the higher id waits this long for the other to dial, so that simultaneous dials are rare. */
 const TAKEOVER_DELAY_MS = 3_000;
+/**
+ * The wait between members that are adjacent on the ring. Until they are connected, one of them may go unprobed, and
+ * the lower id cannot dial a member whose address it has not received yet.
+ */
+const ADJACENT_TAKEOVER_DELAY_MS = 400;
 /** Spreads out the dials when many peers lose the same peer. */
 const FIRST_DELAY_SPREAD_MS = 200;
 /** The maximum is low, so that a healed partition is noticed quickly. A dial on a LAN is cheap. */
@@ -90,6 +95,7 @@ export class Connector implements Service {
   #members: readonly NodeId[] = [];
   #memberSet: ReadonlySet<NodeId> = new Set();
   #neighbours: ReadonlySet<NodeId> = new Set();
+  #adjacent: ReadonlySet<NodeId> = new Set();
   readonly #subscriptions = new Subscriptions();
   readonly #nextPass: SingleTimer;
   #running: AbortController | undefined;
@@ -242,6 +248,7 @@ export class Connector implements Service {
     this.#members = members;
     this.#memberSet = new Set(members);
     this.#neighbours = neighbours(this.#self, members);
+    this.#adjacent = adjacentMembers(this.#self, members);
   }
 
   /** Schedules a dial for each wanted peer that is not connected, and drops the other retry entries. */
@@ -259,8 +266,15 @@ export class Connector implements Service {
     for (const peer of this.#dialErrors.keys()) if (!wanted.has(peer)) this.#dialErrors.delete(peer);
     for (const peer of wanted) {
       if (this.#connected.has(peer) || this.#redials.has(peer) || this.#dialling.has(peer)) continue;
-      this.#redials.set(peer, firstRedial(this.#self, peer, nowMs, this.#components.random));
+      this.#redials.set(peer, this.#firstRedial(peer, nowMs));
     }
+  }
+
+  /** Schedules the first dial: immediately for the lower id, and a little later for the higher one. */
+  #firstRedial(peer: NodeId, nowMs: number): Redial {
+    const takeoverMs = this.#adjacent.has(peer) ? ADJACENT_TAKEOVER_DELAY_MS : TAKEOVER_DELAY_MS;
+    const delayMs = this.#self < peer ? 0 : takeoverMs;
+    return { failures: 0, dueMs: nowMs + delayMs + this.#components.random.next() * FIRST_DELAY_SPREAD_MS };
   }
 
   /**
@@ -309,12 +323,6 @@ export class Connector implements Service {
         .catch((error: unknown) => logger.debug({ peer, error }, "A connection could not be closed"));
     }
   }
-}
-
-/** Schedules the first dial: immediately for the lower id, and a little later for the higher one. */
-function firstRedial(self: NodeId, peer: NodeId, nowMs: number, random: Random): Redial {
-  const delayMs = self < peer ? 0 : TAKEOVER_DELAY_MS;
-  return { failures: 0, dueMs: nowMs + delayMs + random.next() * FIRST_DELAY_SPREAD_MS };
 }
 
 /** Backs off after another failure. */

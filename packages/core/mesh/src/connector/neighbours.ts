@@ -11,7 +11,7 @@ export const FULL_MESH_SIZE = 32;
  * @param members with or without `self`; equal sets give relations that are symmetric, whatever their order
  */
 export function neighbours(self: NodeId, members: readonly NodeId[]): ReadonlySet<NodeId> {
-  const ring = [...new Set([...members, self])].sort();
+  const ring = ringOf(self, members);
   if (ring.length <= FULL_MESH_SIZE) return new Set(ring.filter((member) => member !== self));
   const position = ring.indexOf(self);
   const found = new Set<NodeId>();
@@ -20,6 +20,18 @@ export function neighbours(self: NodeId, members: readonly NodeId[]): ReadonlySe
     found.add(ring[(position - distance + ring.length) % ring.length] as NodeId);
   }
   return found;
+}
+
+/** The members just before and after a peer on the ring: the one that probes it, and the one that it probes. */
+export function adjacentMembers(self: NodeId, members: readonly NodeId[]): ReadonlySet<NodeId> {
+  const ring = ringOf(self, members);
+  if (ring.length === 1) return new Set();
+  const position = ring.indexOf(self);
+  return new Set([ring.at(position - 1), ring[(position + 1) % ring.length]] as NodeId[]);
+}
+
+function ringOf(self: NodeId, members: readonly NodeId[]): NodeId[] {
+  return [...new Set([...members, self])].sort();
 }
 
 interface OpenConnection {

@@ -39,11 +39,7 @@ export function programParts(): readonly string[] {
   return readdirSync(bundleDirectory).filter((name) => !besideProgram.has(name));
 }
 
-/**
- * For a machine with little memory: less garbage before a collection, no helper threads for it. Without
- * `--optimize-for-size`: it makes V8 refuse the compiled code of Node's own modules, which costs a start
- * a fifth more time and spares 1 MB.
- */
+/** For a machine with little memory: less garbage before a collection, and only one helper thread. */
 export const runtimeFlags = ["--max-semi-space-size=1", "--v8-pool-size=1"] as const;
 
 /**
@@ -71,6 +67,9 @@ exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"
 /**
  * Node keeps what V8 compiled beside the bundle, or where systemd says, if it may write there: later starts take a fifth
  * less CPU time. Kept soon after the start, too, as a peer is seldom ended in good order.
+ *
+ * `--optimize-for-size` makes V8 collect sooner and compact its heap, which otherwise grows for hours under use. It is
+ * set late because it makes V8 reject the compiled code of Node's own modules, which would slow the start by a fifth.
  */
 const ENTRY = `// Starts the peer, from compiled code where there is some.
 if (Number(process.versions.node.split(".")[0]) < 24) {
@@ -81,7 +80,10 @@ const { enableCompileCache, flushCompileCache } = process.getBuiltinModule("node
 const cache = process.env.CACHE_DIRECTORY ?? import.meta.dirname;
 enableCompileCache({ directory: cache + "/compile-cache", portable: true });
 await import("./program.mjs");
-setTimeout(flushCompileCache, 10_000).unref();
+setTimeout(() => {
+  flushCompileCache();
+  process.getBuiltinModule("node:v8").setFlagsFromString("--optimize-for-size");
+}, 10_000).unref();
 `;
 
 /** All that the bundle is made of. */

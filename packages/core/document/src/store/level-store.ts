@@ -17,6 +17,9 @@ import {
 } from "./level-format.ts";
 import type { LogChange, Store, StoredLog } from "./store.ts";
 
+/** LevelDB keeps this much of the latest writes in memory, and replays them at a start. Its default is 4 MB. */
+const WRITE_BUFFER_BYTES = 1024 * 1024;
+
 type Database = ClassicLevel<string, Buffer>;
 type Operation =
   | { readonly type: "put"; readonly key: string; readonly value: Buffer }
@@ -177,7 +180,11 @@ class LevelStore implements Store {
   }
 
   async #openDatabase(): Promise<Database> {
-    const database: Database = new ClassicLevel(this.#path, { keyEncoding: "utf8", valueEncoding: "buffer" });
+    const database: Database = new ClassicLevel(this.#path, {
+      keyEncoding: "utf8",
+      valueEncoding: "buffer",
+      writeBufferSize: WRITE_BUFFER_BYTES,
+    });
     await database.open();
     return database;
   }

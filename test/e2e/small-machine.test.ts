@@ -102,7 +102,6 @@ describe.skipIf(skipWithout(capabilities.cgroups))("a peer with 200 MB and a qua
     while (waiting.length > 0) {
       const names = waiting.splice(0, STARTED_AT_ONCE);
       others.push(...(await Promise.all(names.map((name) => addPeer(founder, joinToken, { name })))));
-      await untilFormed(others);
     }
     small = await addPeer(founder, joinToken, { name: "small", wrapper: cgroup.wrapper });
     smallId = (await small.mesh()).node;

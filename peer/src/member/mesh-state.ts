@@ -162,6 +162,7 @@ function createReplication(
       gater,
       signer,
       isNeeded,
+      hasAddress: (peer) => components.addressBook.addressesOf(peer).length > 0,
       sampleOverload: components.sampleOverload,
     },
     { bootEpoch },

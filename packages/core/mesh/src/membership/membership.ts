@@ -60,6 +60,8 @@ interface Components {
   readonly signer: SelfReportSigner;
   /** Whether this peer should be connected to another. Defaults to always. */
   readonly isNeeded?: (peer: NodeId) => boolean;
+  /** Whether this peer knows where to dial another. Defaults to always. */
+  readonly hasAddress?: (peer: NodeId) => boolean;
   /** Called at each wake-up. Returns true about once a second while the machine is overloaded. */
   readonly sampleOverload?: (() => boolean) | undefined;
   readonly clock: Clock;

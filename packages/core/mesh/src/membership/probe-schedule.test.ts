@@ -39,3 +39,30 @@ describe("The probe schedule", () => {
     expect(await mesh.until(isKnown)).toBeLessThan(3_100);
   });
 });
+
+describe("An unconnected member whose address has not arrived", () => {
+  const isReachable = (id: string) => id !== "newcomer";
+
+  function afterHalfAMinute(): Driver {
+    const driver = calmDriver();
+    driver.withoutAddress.add("newcomer");
+    driver.news(about("newcomer", "alive"));
+    driver.pass(30_000, isReachable);
+    return driver;
+  }
+
+  it("is neither probed nor accused until it arrives", () => {
+    const driver = afterHalfAMinute();
+    expect(driver.probes()).not.toContain("newcomer");
+    expect(driver.broadcasts()).toEqual([]);
+    driver.withoutAddress.clear();
+    driver.pass(25_000);
+    expect(driver.probes()).toContain("newcomer");
+  });
+
+  it("is still declared dead in the end if nobody reaches it", () => {
+    const driver = afterHalfAMinute();
+    driver.pass(60_000, isReachable);
+    expect(driver.state("newcomer")).toBe("dead");
+  });
+});

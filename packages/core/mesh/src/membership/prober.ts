@@ -34,6 +34,7 @@ interface Probe {
 interface Components {
   readonly random: Random;
   readonly table: MemberTable;
+  readonly hasAddress: (id: NodeId) => boolean;
   readonly emit: (effect: SwimEffect) => void;
   /** The updates to piggyback on a message to this recipient. */
   readonly updatesFor: (recipient: NodeId) => MemberUpdate[];
@@ -85,14 +86,15 @@ export class Prober {
   }
 
   send(target: NodeId, purpose: ProbePurpose, nowMs: number): void {
+    const accusation = this.#accused.get(target);
+    this.#accused.delete(target);
+    if (this.#isAwaitingAddress(target, nowMs)) return;
     const connectMs = this.#components.table.connected.has(target) ? 0 : TIMING.dialTimeoutMs;
     const answerMs = directTimeoutMs(this.#roundTrip.boundMs, this.health.multiplier);
     const number = ++this.#lastNumber;
     const dueAtMs = nowMs + connectMs + answerMs;
     this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
-    const news = this.#components.updatesFor(target);
-    const updates = withAccusation(news, this.#accused.get(target));
-    this.#accused.delete(target);
+    const updates = withAccusation(this.#components.updatesFor(target), accusation);
     this.#components.emit({ kind: "probe", probe: number, target, updates });
   }
 
@@ -148,6 +150,16 @@ export class Prober {
     for (const { number, target } of this.#probes.values()) if (target === id) this.#probes.delete(number);
     this.#accused.delete(id);
     this.#challengedAtMs.delete(id);
+  }
+
+  /**
+   * News of a member can arrive long before its address. A probe would then fail without leaving this peer, and get a
+   * healthy member accused. The wait is limited, because all peers that have the address may be gone.
+   */
+  #isAwaitingAddress(id: NodeId, nowMs: number): boolean {
+    const { hasAddress, table } = this.#components;
+    if (table.connected.has(id) || hasAddress(id)) return false;
+    return nowMs - (table.get(id)?.lastHeardMs ?? -Infinity) < TIMING.addressGraceMs;
   }
 
   #isOverdue(id: NodeId): boolean {

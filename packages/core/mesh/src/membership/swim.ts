@@ -8,6 +8,10 @@ import type { SelfReport } from "./self.ts";
 import type { SwimEffect, SwimInput, Word } from "./swim-types.ts";
 import { syncIntervalMs, TIMING } from "./timing.ts";
 
+interface Components extends Omit<BeliefsComponents, "emit" | "inquiry"> {
+  readonly hasAddress?: (id: NodeId) => boolean;
+}
+
 interface Options {
   readonly self: NodeId;
   readonly bootEpoch: number;
@@ -32,7 +36,7 @@ export class Swim {
   /** Nothing is scheduled before the first input, however late it comes. */
   #wakeAtMs = Infinity;
 
-  constructor(components: Omit<BeliefsComponents, "emit" | "inquiry">, options: Options, nowMs: number) {
+  constructor(components: Components, options: Options, nowMs: number) {
     const { random } = components;
     const emit = (effect: SwimEffect) => void this.#effects.push(effect);
     this.#options = options;
@@ -56,6 +60,7 @@ export class Swim {
       {
         random,
         table: this.#beliefs.table,
+        hasAddress: components.hasAddress ?? (() => true),
         emit,
         updatesFor: (recipient) => this.updatesFor(recipient),
         onSilence: (target, sinceMs, atMs) =>

@@ -16,6 +16,8 @@ export const TIMING = {
   directTimeoutMs: 200,
   /** Extra time for a probe that must connect first. */
   dialTimeoutMs: 1_000,
+  /** How long after a member's last sign of life its address may still be on the way. */
+  addressGraceMs: 60_000,
   /** Total time for an indirect probe. */
   indirectTimeoutMs: 250,
   /**

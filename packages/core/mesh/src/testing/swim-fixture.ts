@@ -29,6 +29,7 @@ export class Driver {
   /** Signatures that were looked at. */
   verifiedCount = 0;
   readonly disallowed = new Set<NodeId>();
+  readonly withoutAddress = new Set<NodeId>();
   readonly effects: SwimEffect[] = [];
   readonly swim: Swim;
   readonly #unanswered: (SwimEffect & { kind: "probe" })[] = [];
@@ -45,6 +46,7 @@ export class Driver {
           return signer.verify(...parameters);
         },
       },
+      hasAddress: (id: NodeId) => !this.withoutAddress.has(id),
       isAllowed: (id: NodeId) => !this.disallowed.has(id),
     };
     this.swim = new Swim(components, options, 0);

@@ -10,7 +10,7 @@ import { announcedDocuments, meshClient, nodeClient } from "../names.ts";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
 import { SimulatedStore } from "../testing/simulated-store.ts";
 import { Buckets } from "./buckets.ts";
-import { type DocumentName, encodeFrame } from "./messages.ts";
+import { type DocumentName, decodeFrame, encodeFrame, fetchAnswerSchema } from "./messages.ts";
 import { pullFrom, type Recovery } from "./puller.ts";
 import { answerSync } from "./responder.ts";
 
@@ -96,16 +96,32 @@ describe("an exchange", () => {
     expect(here.nodes.size).toBe(1000);
   });
 
-  test("brings everything, in answers of bounded size", async () => {
+  test("brings everything, in compressed answers of bounded size", async () => {
     const here = setOf([]);
     const there = setOf(NODES, "x".repeat(20_000));
-    const { requests } = await pull(here, there);
+    const { requests, bytes } = await pull(here, there);
+    expect(bytes).toBeLessThan(2e6);
     // 20 MB by 4 MB.
     expect(requests).toBeGreaterThanOrEqual(6);
     expect(here.nodes.size).toBe(1000);
     for (const [node, { replica }] of there.nodes) {
       expect(here.nodes.get(node)?.replica.document.digest()).toBe(replica.document.digest());
     }
+  });
+
+  test("is not compressed for a peer that does not ask for it", () => {
+    const nodes = NODES.slice(0, 50);
+    const set = setOf(nodes, "x".repeat(20_000));
+    const documents = nodes.map((node) => ({ kind: "node", node, guid: GUID }));
+    const request = encodeFrame(
+      { kind: "fetch", documents },
+      nodes.map(() => new Uint8Array()),
+    );
+    const answer = answerSync(
+      { set, buckets: new Buckets({ set }), author: new Author("node-other") },
+      request,
+    );
+    expect(decodeFrame(fetchAnswerSchema, answer).parts).toHaveLength(50);
   });
 
   test("does not bring documents of nodes that are not announced, nor of other generations", async () => {

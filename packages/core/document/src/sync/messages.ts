@@ -37,7 +37,12 @@ export const syncRequestSchema = z.discriminatedUnion("kind", [
   /**
    * Requests missing updates. Each document has one part: its state vector, or empty for the whole document.
    */
-  z.object({ kind: z.literal("fetch"), documents: z.array(documentNameSchema).min(1).max(MAX_FETCH) }),
+  z.object({
+    kind: z.literal("fetch"),
+    documents: z.array(documentNameSchema).min(1).max(MAX_FETCH),
+    /** Whether the response may be compressed. */
+    gzip: z.boolean().optional(),
+  }),
 ]);
 
 export const compareAnswerSchema = z.object({

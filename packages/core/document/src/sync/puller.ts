@@ -7,6 +7,7 @@ import type { DocumentSet } from "../document-set.ts";
 import type { Intake, Outcome } from "../intake.ts";
 import { generationOf } from "../names.ts";
 import type { Buckets } from "./buckets.ts";
+import { decompressFrame } from "./compression.ts";
 import {
   compareAnswerSchema,
   type DocumentName,
@@ -197,8 +198,8 @@ class Pull {
   ): Promise<readonly (Uint8Array | undefined)[]> {
     const { set } = this.#components;
     const vectors = names.map((name) => stateVector ?? set.find(name)?.stateVector() ?? EVERYTHING);
-    const fetched = await this.#ask({ kind: "fetch", documents: names }, vectors);
-    const { header, parts } = decodeFrame(fetchAnswerSchema, fetched);
+    const fetched = await this.#ask({ kind: "fetch", documents: names, gzip: true }, vectors);
+    const { header, parts } = decodeFrame(fetchAnswerSchema, decompressFrame(fetched));
     const held = header.held.slice(0, names.length);
     if (held.filter(Boolean).length !== parts.length) throw invalidMessage("expected one update a document");
     let next = 0;

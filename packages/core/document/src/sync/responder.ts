@@ -4,6 +4,7 @@ import type { Author } from "../author.ts";
 import type { SharedDocument } from "../content/shared-document.ts";
 import type { DocumentSet } from "../document-set.ts";
 import type { Buckets } from "./buckets.ts";
+import { compressFrame } from "./compression.ts";
 import {
   type DocumentName,
   decodeFrame,
@@ -27,7 +28,10 @@ interface Components {
 export function answerSync(components: Components, payload: Uint8Array): Uint8Array {
   const { set, author, buckets } = components;
   const { header, parts } = decodeFrame(syncRequestSchema, payload);
-  if (header.kind === "fetch") return answerFetch(components, header.documents, parts);
+  if (header.kind === "fetch") {
+    const answer = answerFetch(components, header.documents, parts);
+    return header.gzip === true ? compressFrame(answer) : answer;
+  }
   refuseWhileUncertain(author);
   const holdings = buckets.differing(header.buckets);
   return encodeFrame({ meshDiffers: set.mesh.document.digest() !== header.mesh, holdings }, []);

@@ -14,6 +14,8 @@ export interface GrantTerms {
   readonly onExpire: OnExpire;
   readonly preemptible: boolean;
   readonly keep: boolean;
+  /** When its request was first sent, if that asked to preempt. */
+  readonly preemptAskedMs?: number | undefined;
 }
 
 /** Between what somebody asked and what they were told, ms of the world's monotonic clock. */

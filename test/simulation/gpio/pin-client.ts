@@ -145,7 +145,7 @@ export class PinClient {
       );
       if (outcome.kind === "done") {
         story.maybes.delete(maybe);
-        this.#got(story, outcome.value, { ...outcome.told, sentMs: firstSentMs });
+        this.#got(story, outcome.value, { ...outcome.told, sentMs: firstSentMs }, preempt);
         return;
       }
       if (outcome.kind === "refused") {
@@ -158,9 +158,10 @@ export class PinClient {
       world.clock.monotonic() + MAY_BE_DONE_WITHIN_MS + waitMs + (ttlMs ?? Number.POSITIVE_INFINITY);
   }
 
-  #got(story: PinStory, view: GpioView, told: Told): void {
+  #got(story: PinStory, view: GpioView, told: Told, preempts = false): void {
     const maybe: Maybe = { untilMs: Number.POSITIVE_INFINITY };
-    const holding = { story, id: view.id, terms: termsOf(view, this.user), grant: undefined, maybe };
+    const terms = { ...termsOf(view, this.user), preemptAskedMs: preempts ? told.sentMs : undefined };
+    const holding = { story, id: view.id, terms, grant: undefined, maybe };
     story.maybes.add(maybe);
     this.#holdings.push(holding);
     this.#seen(holding, view, told, true);

@@ -112,8 +112,7 @@ export class PinHistory {
     if (known !== undefined) return known;
     const grant = new Grant(this.#world, story.owner, terms, told, isNew);
     this.#grants.set(key, { grant, story });
-    const isAsked = terms.preemptible && [...story.maybes].some(({ preempts }) => preempts === true);
-    if (isAsked) grant.endAskedMs = 0;
+    if (terms.preemptible) grant.endAskedMs = preemptionAskedMs(story, terms);
     this.#forget(story);
     story.grants = [...story.grants, grant].sort((one, other) =>
       compareTokens(one.terms.token, other.terms.token),
@@ -146,6 +145,16 @@ export class PinHistory {
     for (const { terms } of old) this.#grants.delete(keyOf(terms));
     story.grants = story.grants.filter((grant) => !old.includes(grant));
   }
+}
+
+/**
+ * When a request was sent that could preempt a newly reported grant; Infinity if there is none. The response to a
+ * retry can report a grant after its successor is known.
+ */
+function preemptionAskedMs({ grants, maybes }: PinStory, { token }: GrantTerms): number {
+  if ([...maybes].some(({ preempts }) => preempts === true)) return 0;
+  const successor = grants.find(({ terms }) => compareTokens(terms.token, token) > 0);
+  return successor?.terms.preemptAskedMs ?? Number.POSITIVE_INFINITY;
 }
 
 function keyOf({ id, token }: GrantTerms): string {

@@ -13,7 +13,7 @@ export function TrialState({ trial }: { readonly trial: Trial }) {
     <>
       <span class={state === "failed" ? "problem" : ""}>{words[state]}</span>{" "}
       {state === "passed" && <Ago timestamp={at} />}
-      {problem !== null && <small>{problem}</small>}
+      {problem !== null && <small class="trial-problem">{problem}</small>}
     </>
   );
 }

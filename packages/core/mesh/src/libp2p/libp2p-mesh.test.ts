@@ -3,6 +3,7 @@ import { createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { MAX_REQUEST_BYTES } from "../network.ts";
 import { createTestPeer, type TestPeer, until } from "../testing/libp2p-peer.ts";
+import { RETIRE_GRACE_MS } from "./peer-links.ts";
 
 const started: TestPeer[] = [];
 
@@ -111,6 +112,21 @@ describe("libp2pNetwork", () => {
       if (!settled) sinceMs = performance.now();
       return performance.now() - sinceMs > 500;
     });
+  });
+
+  it("finishes a slow request on a duplicate connection before closing it", async () => {
+    // Which connection carries the request is a race, so several pairs try.
+    const pairs = await Promise.all(Array.from({ length: 8 }, startPair));
+    const asking = pairs.map(async ([one, other]) => {
+      other.network.handle("test.slow", async ({ payload }) => {
+        const endMs = performance.now() + 2 * RETIRE_GRACE_MS;
+        await until(() => performance.now() > endMs);
+        return payload;
+      });
+      await Promise.all([dial(one, other), dial(other, one)]);
+      return one.network.request(other.network.self, "test.slow", Uint8Array.of(7), { timeoutMs: 20_000 });
+    });
+    for (const answer of await Promise.all(asking)) expect([...answer]).toEqual([7]);
   });
 
   it("still gossips both ways after one of two connections was closed", async () => {

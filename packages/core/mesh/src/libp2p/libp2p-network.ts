@@ -221,7 +221,7 @@ class Libp2pNetwork implements Network {
   #onRequestStream(links: PeerLinks, stream: Stream, connection: Connection): void {
     const peer = connection.remotePeer.toString();
     const readiness = links.readinessOf(connection);
-    const handle = (call: Call) => this.#requests(call, readiness);
+    const handle = (call: Call) => links.serve(connection, () => this.#requests(call, readiness));
     const budget = links.budgetOf(connection);
     answerRequests({ handle, budget, stream }, peer, (error) => this.#onMalformed(peer, error.message));
   }

@@ -13,6 +13,8 @@ const PROOF_TIMEOUT_MS = 2_000;
 const PROOF_POLL_MS = 100;
 /** How long requests on the other connection have to finish. */
 const RETIRE_TIMEOUT_MS = 10_000;
+/** How long the other side gets to stop sending requests on it. */
+export const RETIRE_GRACE_MS = 500;
 
 interface Components extends GatingComponents {
   readonly logger: Logger;
@@ -38,6 +40,8 @@ export class PeerLinks {
   readonly #budget = new ByteBudget(TOTAL_BUDGET_BYTES);
   readonly #budgets = new WeakMap<Connection, ByteBudget>();
   readonly #readiness = new WeakMap<Connection, Readiness>();
+  /** The number of incoming requests that are being answered. */
+  readonly #serving = new WeakMap<Connection, number>();
   readonly #stopped = new AbortController();
 
   constructor(components: Components, self: NodeId, protocol: string, listeners: Listeners) {
@@ -70,6 +74,20 @@ export class PeerLinks {
     const readiness = new Readiness(this.#components, connection.remotePeer.toString());
     this.#readiness.set(connection, readiness);
     return readiness;
+  }
+
+  /** Answers an incoming request. Its connection is not closed as a duplicate in the meantime. */
+  async serve<T>(connection: Connection, answer: () => Promise<T>): Promise<T> {
+    this.#serving.set(connection, this.#servedOn(connection) + 1);
+    try {
+      return await answer();
+    } finally {
+      this.#serving.set(connection, this.#servedOn(connection) - 1);
+    }
+  }
+
+  #servedOn(connection: Connection): number {
+    return this.#serving.get(connection) ?? 0;
   }
 
   /**
@@ -196,7 +214,8 @@ export class PeerLinks {
     if (!links.includes(link)) return;
     // Moved to the front, so that new requests no longer use it.
     this.#ready.set(link.peer, [link, ...links.filter((other) => other !== link)]);
-    await this.#poll(RETIRE_TIMEOUT_MS, () => link.pendingRequests === 0);
+    await sleep(this.#components.clock, RETIRE_GRACE_MS, this.#stopped.signal);
+    await this.#poll(RETIRE_TIMEOUT_MS, () => link.pendingRequests + this.#servedOn(link.connection) === 0);
     await closeConnection(link.connection);
   }
 

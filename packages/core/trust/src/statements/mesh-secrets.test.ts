@@ -257,7 +257,14 @@ describe("a sponsor", () => {
 
 describe("OlderSecrets", () => {
   async function shareOlderSecrets({ peer: { network, node, trust }, secrets }: SecretPeer) {
-    const service = new OlderSecrets({ network, node: node.key, trust, secrets, logger: silentLogger });
+    const service = new OlderSecrets({
+      network,
+      node: node.key,
+      trust,
+      secrets,
+      clock: fixture.mesh.clock,
+      logger: silentLogger,
+    });
     await service.start();
     onTestFinished(() => service.stop());
   }
@@ -284,15 +291,14 @@ describe("OlderSecrets", () => {
     expect(newcomer.secrets.missing).toEqual([]);
   });
 
-  it("asks each peer once per connection", async () => {
+  it("asks again with a backoff while no peer provides the secret", async () => {
     const { founder, newcomer } = await meshWithTwoEpochs();
     const request = vi.spyOn(newcomer.peer.network, "request");
     await shareOlderSecrets(newcomer);
     await fixture.run(30_000);
-    expect(request.mock.calls.filter(([, method]) => method === "trust.older-secrets")).toHaveLength(2);
+    // Two peers, after 0, 5 and 15 s.
+    expect(request.mock.calls.filter(([, method]) => method === "trust.older-secrets")).toHaveLength(6);
     await shareOlderSecrets(founder);
-    await fixture.finish(newcomer.peer.network.disconnect(founder.peer.node.node));
-    await fixture.connect(newcomer.peer, founder.peer);
     await fixture.until(() => ring(newcomer) === 2);
   });
 

@@ -127,7 +127,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     return this.#missingChanged.on(listener);
   }
 
-  /** Keeps a secret if it is one of the missing ones. Its tag proves that, so the sender need not be trusted. */
+  /** Keeps a secret if its epoch and tag are those of a missing one. */
   addMissing(secret: MeshSecret): void {
     if (secret.secret.byteLength !== MESH_SECRET_BYTES) return;
     const found = named(secret);
@@ -186,16 +186,15 @@ export class MeshSecrets implements Service, NetworkKeys {
   }
 
   #keep(known: readonly NamedSecret[]): void {
-    this.#updateRing(known);
+    const { trust, node } = this.#components;
+    const others = [...trust.view.members.keys()].filter((member) => member !== node.node);
+    this.#setRing(ringOf(known, others, this.#acknowledged));
     const before = this.#missing;
-    this.#missing = missingFrom(this.#secrets, this.#acknowledged);
+    this.#missing = missingFrom(this.#secrets, others, this.#acknowledged);
     if (!haveSameTags(before, this.#missing)) this.#missingChanged.emit();
   }
 
-  #updateRing(known: readonly NamedSecret[]): void {
-    const { trust, node } = this.#components;
-    const others = [...trust.view.members.keys()].filter((member) => member !== node.node);
-    const ring = ringOf(known, others, this.#acknowledged);
+  #setRing(ring: readonly NamedSecret[]): void {
     const isSame = haveSameTags(ring, this.#secrets);
     if (!isSame || this.#isUnsaved) this.#save(ring);
     if (isSame) return;
@@ -206,7 +205,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     this.#changed.emit();
   }
 
-  /** If the disk is full, the secrets stay in memory, and a restart recovers them from their statements. */
+  /** If the disk is full, the secrets stay in memory, and a restart recovers the newest from its statement. */
   #save(ring: readonly NamedSecret[]): void {
     const { logger, node, store } = this.#components;
     try {

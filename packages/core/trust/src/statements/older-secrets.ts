@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type IncomingRequest, type Network } from "@pi-controller/mesh";
-import { type Logger, type Service, Subscriptions } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import type { NodeKey } from "../crypto/index.ts";
@@ -11,6 +11,9 @@ import type { Trust } from "./trust.ts";
 
 const METHOD = "trust.older-secrets";
 const TIMEOUT_MS = 5_000;
+/** The pause after all peers have been asked in vain. It doubles up to the maximum, as nobody may have the secret. */
+const FIRST_RETRY_MS = 5_000;
+const MAX_RETRY_MS = 600_000;
 
 const requestSchema = z.object({ tags: z.array(z.base64url().max(64)).max(MAX_RING) });
 const responseSchema = z.object({
@@ -22,6 +25,7 @@ export interface OlderSecretsComponents {
   readonly secrets: Pick<MeshSecrets, "ring" | "missing" | "observeMissing" | "addMissing">;
   readonly node: NodeKey;
   readonly network: Pick<Network, "handle" | "observe" | "request" | "status">;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -33,13 +37,18 @@ export class OlderSecrets implements Service {
   readonly name = "older mesh secrets";
   readonly #components: OlderSecretsComponents;
   readonly #subscriptions = new Subscriptions();
-  /** The connected peers that have been asked for the secrets that are missing now. */
+  /** The connected peers that have been asked in this round. */
   readonly #asked = new Set<NodeId>();
   readonly #stopped = new AbortController();
+  readonly #retry: SingleTimer;
+  #retryMs = FIRST_RETRY_MS;
   #isFetching = false;
 
   constructor(components: OlderSecretsComponents) {
     this.#components = components;
+    this.#retry = new SingleTimer(components.clock, () =>
+      this.#startRound(Math.min(2 * this.#retryMs, MAX_RETRY_MS)),
+    );
   }
 
   async start(): Promise<void> {
@@ -50,10 +59,7 @@ export class OlderSecrets implements Service {
         if (event.kind === "connected") void this.#fetch();
         else if (event.kind === "disconnected") this.#asked.delete(event.peer);
       }),
-      secrets.observeMissing(() => {
-        this.#asked.clear();
-        void this.#fetch();
-      }),
+      secrets.observeMissing(() => this.#startRound(FIRST_RETRY_MS)),
     );
     void this.#fetch();
   }
@@ -61,6 +67,14 @@ export class OlderSecrets implements Service {
   async stop(): Promise<void> {
     this.#subscriptions.end();
     this.#stopped.abort();
+    this.#retry.cancel();
+  }
+
+  #startRound(retryMs: number): void {
+    this.#retry.cancel();
+    this.#retryMs = retryMs;
+    this.#asked.clear();
+    void this.#fetch();
   }
 
   /** Asks one connected peer after another until nothing is missing. Never rejects. */
@@ -76,12 +90,16 @@ export class OlderSecrets implements Service {
       }
     }
     this.#isFetching = false;
+    if (this.#isNeeded() && !this.#retry.isSet) this.#retry.set(this.#retryMs);
+  }
+
+  #isNeeded(): boolean {
+    return !this.#stopped.signal.aborted && this.#components.secrets.missing.length > 0;
   }
 
   #nextPeer(): NodeId | undefined {
-    const { network, secrets } = this.#components;
-    if (this.#stopped.signal.aborted || secrets.missing.length === 0) return undefined;
-    return network.status().connections.find(({ peer }) => !this.#asked.has(peer))?.peer;
+    if (!this.#isNeeded()) return undefined;
+    return this.#components.network.status().connections.find(({ peer }) => !this.#asked.has(peer))?.peer;
   }
 
   async #fetchFrom(peer: NodeId): Promise<void> {

@@ -52,16 +52,20 @@ export function ringOf(
  * ring covers does not count, so that a member cannot flood it with secrets of its own making.
  *
  * @param ring newest first
+ * @param others members other than this node
  * @returns newest first
  */
 export function missingFrom(
   ring: readonly SecretName[],
+  others: Iterable<NodeId>,
   acknowledged: ReadonlyMap<NodeId, SecretName>,
 ): SecretName[] {
   const newestEpoch = ring[0]?.epoch ?? 0;
   const missing = new Map<string, SecretName>();
-  for (const { epoch, tag } of acknowledged.values()) {
-    if (epoch < newestEpoch && ring.every((kept) => kept.epoch !== epoch)) missing.set(tag, { epoch, tag });
+  for (const node of others) {
+    const name = acknowledged.get(node);
+    if (name === undefined || name.epoch >= newestEpoch) continue;
+    if (ring.every(({ epoch }) => epoch !== name.epoch)) missing.set(name.tag, name);
   }
   return inOrder([...missing.values()]).slice(0, MAX_RING - ring.length);
 }

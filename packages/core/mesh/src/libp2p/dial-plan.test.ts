@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type DialFailure, type DialKnowledge, failedDial, planDial } from "./dial-plan.ts";
+import { type DialFailure, type DialKnowledge, explainDialError, failedDial, planDial } from "./dial-plan.ts";
 
 const LAN = "/ip4/192.168.1.7/tcp/4101";
 const OTHER = "/ip4/10.0.0.7/tcp/4101";
@@ -75,5 +75,11 @@ describe("failedDial", () => {
 
   it("says that no address is known when there was none to try", () => {
     expect(failedDial([])).toEqual({ outcome: "unreachable", reason: "no address is known" });
+  });
+});
+
+describe("explainDialError", () => {
+  it("puts a close event into words", () => {
+    expect(explainDialError(new Event("close")).reason).toBe("the connection was closed");
   });
 });

@@ -109,6 +109,8 @@ const DENIED = ["ConnectionInterceptedError", "DialDeniedError"];
  * libp2p passes Node's error through if one address was tried, and wraps several in an AggregateError.
  */
 export function explainDialError(error: unknown): { failure: DialFailure; reason: string } {
+  // libp2p rejects with the close event itself when a connection closes while a stream is being opened.
+  if (error instanceof Event) return { failure: "unreachable", reason: "the connection was closed" };
   const errors = flatten(error);
   const codes = errors.map(errorCode).filter((code) => code !== undefined);
   if (codes.includes("ECONNREFUSED")) return { failure: "refused", reason: "connection refused" };

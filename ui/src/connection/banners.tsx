@@ -89,8 +89,9 @@ function OrphanBanner() {
           {view.name} is no longer accepted by {view.unknownTo.map(nameOf).sort().join(", ")} and the rest of
           the mesh.
         </strong>{" "}
-        The node that approved it was revoked or lost. To add it again, choose <b>Leave mesh</b> on this
-        node’s <a href="mesh">Mesh</a> page, then approve it on the Nodes page of another node.
+        If the node that approved it is off, switch that on. If it was revoked or lost, choose{" "}
+        <b>Leave mesh</b> on this node’s <a href="mesh">Mesh</a> page, then approve it on the Nodes page of
+        another node.
       </p>
     </Banner>
   );

@@ -156,7 +156,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     if (members.length > 0 && !isReported) {
       logger.warn(
         { members },
-        "The mesh does not know this node: the one that admitted it was revoked, or lost. Have it leave the mesh, and add it again",
+        "The mesh does not know this node. Switch on the node that admitted it. If that one was revoked or lost, have this node leave the mesh, and add it again",
       );
     }
     isReported = members.length > 0;

@@ -14,6 +14,7 @@ import { pacedFetch } from "../support/paced-fetch.ts";
 import {
   allSee,
   Cleanup,
+  fetchJson,
   joinByToken,
   PeerProcess,
   type PeerProcessOptions,
@@ -26,6 +27,8 @@ const WRONG_CODE = "ZZZZZ-ZZZZZ-ZZZZZ-ZZZZZ";
 const ELSEWHERE = "127.0.0.9";
 /** How much faster time goes for the peer whose lock-out is waited for, where libfaketime is there. */
 const TIME_LAPSE = 3;
+/** That peer closes idle connections sooner than it announces, so reusing one would be a race. */
+const NO_KEEP_ALIVE = { connection: "close" };
 
 const cleanup = new Cleanup();
 let founder: PeerProcess;
@@ -35,7 +38,10 @@ let besieged: PeerProcess;
 
 beforeAll(async () => {
   const mesh = startMesh(cleanup, 2, { meshName: "enrolment" });
-  besieged = await startUnclaimed("besieged", { env: atTime(`+0 x${TIME_LAPSE}`) });
+  besieged = await startUnclaimed("besieged", {
+    env: atTime(`+0 x${TIME_LAPSE}`),
+    fetchJson: (url, init) => fetchJson(url, { ...init, headers: { ...init?.headers, ...NO_KEEP_ALIVE } }),
+  });
   for (let count = 0; count < 4; count++) {
     expect(await setUpFrom(ELSEWHERE, WRONG_CODE)).toMatchObject({ status: 400 });
   }
@@ -47,7 +53,7 @@ afterAll(() => cleanup.run());
 
 async function startUnclaimed(
   name: string,
-  { flags = [], ...options }: Pick<PeerProcessOptions, "flags" | "env"> = {},
+  { flags = [], ...options }: Pick<PeerProcessOptions, "flags" | "env" | "fetchJson"> = {},
 ): Promise<PeerProcess> {
   const dataDirectory = cleanup.temporaryDirectory();
   return cleanup.peer(
@@ -76,7 +82,11 @@ function setUpFrom(
   });
   return new Promise((resolve, reject) => {
     const { hostname, port } = new URL(besieged.url);
-    const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
+    const headers = {
+      "content-type": "application/json",
+      "content-length": Buffer.byteLength(body),
+      ...NO_KEEP_ALIVE,
+    };
     const options = { localAddress, hostname, port, path: "/api/v1/setup", method: "POST", headers };
     const request = httpRequest(options, (response) => {
       const chunks: Buffer[] = [];

@@ -36,7 +36,7 @@ interface Observable {
   observe(listener: () => void): Unsubscribe;
 }
 
-/** Subscribes to everything that can make a member a witness. */
+/** Subscribes to everything that can change who is a witness. */
 export function observeWitnesses(
   { membership, network, trust }: Readonly<Record<"membership" | "network" | "trust", Observable>>,
   listener: () => void,

@@ -177,6 +177,7 @@ describe("RevocationInquiry", () => {
     await clock.advance(3_600_000);
     expect(inquiry?.unknownTo()).toEqual([other.node]);
     witnesses.pop();
+    changes.emit();
     await clock.advance(2_000);
     expect(inquiry?.unknownTo()).toEqual([]);
   });
@@ -197,6 +198,29 @@ describe("RevocationInquiry", () => {
     changes.emit();
     await clock.advance(5_000);
     expect(asked).toEqual(["https://other"]);
+  });
+
+  it("sleeps between attempts while a member stays off, and wakes for another one", async () => {
+    const witnesses = [member];
+    await start(witnesses);
+    const { timersSet } = clock;
+    await clock.advance(3_600_000);
+    expect(clock.timersSet - timersSet).toBeLessThan(100);
+    witnesses.push({ id: mesh.node.node, origins: ["https://first"] });
+    changes.emit();
+    await clock.advance(5_000);
+    expect(asked).toContain("https://first");
+  });
+
+  it("notices a member that became unreachable while another was being asked", async () => {
+    const witnesses = [member];
+    await start(witnesses, () => {
+      witnesses[0] = { id: mesh.node.node, origins: ["https://first"] };
+      changes.emit();
+      return { envelopes: [] };
+    });
+    await clock.advance(7_000);
+    expect(asked).toEqual(["https://other", "https://first"]);
   });
 
   it("asks again, and wherever else a member may answer, when nobody does", async () => {

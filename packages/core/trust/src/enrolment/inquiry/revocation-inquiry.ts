@@ -31,7 +31,7 @@ export interface RevocationInquiryComponents {
   readonly nodeKey: NodeKey;
   /** Members that this node cannot reach; usually none. */
   readonly witnesses: () => readonly Witness[];
-  /** Calls back whenever there may be new witnesses. */
+  /** Calls back whenever the witnesses may have changed. */
   readonly observeWitnesses: (listener: () => void) => Unsubscribe;
   readonly clock: Clock;
   readonly random: Random;
@@ -41,7 +41,7 @@ export interface RevocationInquiryComponents {
 }
 
 const LOOK_INTERVAL_MS = 1_000;
-/** While all members are reachable. Only a safety net, since every change ends the wait. */
+/** The longest wait. Only a safety net, since every change ends the wait. */
 const IDLE_INTERVAL_MS = 10 * 60_000;
 /** The number of addresses to try per witness in one round. */
 const MAX_ORIGINS = 3;
@@ -99,13 +99,21 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
       try {
         await sleep(clock, LOOK_INTERVAL_MS, signal);
         await look(signal);
-        if (schedule.size === 0 && components.witnesses().length === 0) {
-          await sleepUntilWoken(clock, IDLE_INTERVAL_MS, components.observeWitnesses, signal);
-        }
+        const pauseMs = timeUntilDueMs() - LOOK_INTERVAL_MS;
+        if (pauseMs > 0) await sleepUntilWoken(clock, pauseMs, components.observeWitnesses, signal);
       } catch (error) {
         if (!signal.aborted) logger.error({ error }, "Whether this node was revoked could not be found out");
       }
     }
+  }
+
+  /** How long until a witness is due; 0 if the witnesses changed while one was being asked. */
+  function timeUntilDueMs(): number {
+    const witnesses = components.witnesses();
+    if (witnesses.length !== schedule.size) return 0;
+    const nowMs = clock.monotonic();
+    const waitsMs = witnesses.map(({ id }) => (schedule.get(id)?.dueMs ?? nowMs) - nowMs);
+    return Math.min(IDLE_INTERVAL_MS, ...waitsMs);
   }
 
   /** Asks at most one witness. @throws as `Trust.merge` */

@@ -134,3 +134,26 @@ test.each([1, 2, 3, 4, 5, 6])(
     expect(inOrder(one)).toHaveLength(2);
   },
 );
+
+test.each([1, 2, 3, 4])(
+  "compaction during an exchange is not taken for a rollback (seed %i)",
+  async (seed) => {
+    const fixture = new Fixture(seed);
+    const [one, other] = [await fixture.add("a", OPTIONS), await fixture.add("b")];
+    await fixture.connectAll();
+    await fixture.run(1000);
+    // On a slow, lossy link, the other peer lags behind, and a fetch often spans two generations.
+    fixture.network.links.change({ latencyMs: 200, lossFraction: 0.1 });
+    const own = one.documents.own.collection(things);
+    const writes = 600;
+    for (let n = 1; n <= writes; n++) {
+      await fixture.finish(putOwn(one, `thing-${n}`, n));
+      await fixture.finish(own.delete(`thing-${n - 1}`));
+    }
+    fixture.network.links.change({ lossFraction: 0 });
+    await meet(fixture, one, other);
+    expect(generationOf(one)).toBeGreaterThan(10);
+    expect(inOrder(one, one)).toEqual([{ id: `thing-${writes}`, n: writes }]);
+    expect(one.log).toEqual([]);
+  },
+);

@@ -2,7 +2,8 @@ import type { Network } from "@pi-controller/mesh";
 import type { Logger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Author, Beginning } from "../author.ts";
-import { clocksIn } from "../content/inspect-update.ts";
+import type { Replica } from "../commit/replica.ts";
+import { clocksIn, inspectUpdate } from "../content/inspect-update.ts";
 import type { DocumentSet } from "../document-set.ts";
 import type { Intake, Outcome } from "../intake.ts";
 import { generationOf } from "../names.ts";
@@ -80,7 +81,8 @@ class Pull {
     // The mesh document comes first, because it names the current generations of node documents.
     if (meshDiffers) await this.#pullMesh();
     let wanted: readonly DocumentName[] = holdings.filter((holding) => this.#wants(holding)).map(nameOf);
-    while (wanted.length > 0) wanted = await this.#pullNodes(wanted);
+    const own = set.nodes.get(author.self)?.replica;
+    while (wanted.length > 0) wanted = await this.#pullNodes(wanted, own);
     await this.#reconcileOwn();
     if (!author.isChecked) await recovery.noteChecked();
   }
@@ -129,8 +131,15 @@ class Pull {
     if (everything !== undefined) await recovery.recoverMesh(everything);
   }
 
-  /** @returns the documents that did not fit into one response */
-  async #pullNodes(names: readonly DocumentName[]): Promise<readonly DocumentName[]> {
+  /**
+   * @param own this node's document when the names were chosen. A new generation may replace it during the fetch.
+   * Taking the other peer's copy for lost writes would then bring deleted records back.
+   * @returns the documents that did not fit into one response
+   */
+  async #pullNodes(
+    names: readonly DocumentName[],
+    own: Replica | undefined,
+  ): Promise<readonly DocumentName[]> {
     const asked = names.slice(0, MAX_FETCH);
     const updates = await this.#fetchSome(asked);
     await Promise.all(
@@ -138,7 +147,8 @@ class Pull {
         const name = asked[index];
         if (update === undefined || name === undefined) return;
         const outcome = await this.#take(name, update);
-        if (name.kind === "node" && outcome.verdict === "set-back") await this.#recoverOwn(name);
+        if (name.kind !== "node" || outcome.verdict !== "set-back") return;
+        if (own === undefined || !contains(own, update)) await this.#recoverOwn(name);
       }),
     );
     return names.slice(updates.length);
@@ -216,6 +226,10 @@ class Pull {
 /** Whether a full update contains more of this peer's writes than its disk had when it began to write. */
 function isBeyond(update: Uint8Array, beginning: Beginning | undefined): boolean {
   return beginning !== undefined && (clocksIn(update, beginning.client)?.to ?? 0) > beginning.clock;
+}
+
+function contains({ document, isAuthor }: Replica, update: Uint8Array): boolean {
+  return inspectUpdate(update, { document, staged: new Map(), isAuthor }).verdict === "known";
 }
 
 function nameOf({ node, guid }: Holding): DocumentName {

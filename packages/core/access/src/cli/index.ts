@@ -20,7 +20,8 @@ import { catalogs } from "./catalogs.ts";
 import { tables } from "./tables.ts";
 
 const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes stop accepting it, and:
-  - jobs that were submitted through it are suspended, on whichever node they run; submit them again
+  - jobs that were submitted through it are suspended, on whichever node they run;
+    restart a schedule or service with pictl jobs resume NAME
   - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
 `;
 
@@ -46,7 +47,10 @@ export const cli: FeatureCli = {
     }),
     command(createJoinToken, { example: "24h 5 --label garden" }),
     command(lookUpPendingNode, { example: "192.168.1.30" }),
-    command(approveNode, { example: "porch ABCD-EFGH" }),
+    command(approveNode, {
+      example: "porch ABCD-EFGH",
+      note: () => "Approved. The node will join the mesh in a moment.",
+    }),
     command(revokeNode, { plan: async () => REVOCATION_WARNING }),
     command(putRole, { verb: "set", example: "gardener get,list,resources=gpio" }),
     command(removeRole, { verb: "delete" }),

@@ -2,7 +2,7 @@ import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Applied, Local } from "./commit/batch.ts";
 import { clocksIn } from "./content/inspect-update.ts";
-import type { DocumentSet } from "./document-set.ts";
+import type { DocumentSet, NodeReplica } from "./document-set.ts";
 import { guidSchema, meshClient } from "./names.ts";
 
 /**
@@ -165,10 +165,9 @@ export function newlyUnchecked(
     }
     const held = set.nodes.get(author.self);
     if (scope === undefined || held === undefined) return undefined;
-    const begun = author.ownBeginning === undefined ? beginningOf(update, held.client) : undefined;
+    const own = author.ownBeginning === undefined ? ownBeginningOf(update, held) : undefined;
     const ownKeys = author.ownWritten.lacking(writes);
-    if (begun === undefined && ownKeys.length === 0) return undefined;
-    return { own: begun && { guid: held.guid, ...begun }, meshKeys: [], ownKeys };
+    return own === undefined && ownKeys.length === 0 ? undefined : { own, meshKeys: [], ownKeys };
   });
   return joined(parts);
 }
@@ -188,10 +187,13 @@ export function noteWritten(author: Author, set: DocumentSet, applied: readonly 
     }
     author.ownWritten.add(writes);
     const held = set.nodes.get(author.self);
-    if (held === undefined || author.ownBeginning !== undefined) continue;
-    const beginning = beginningOf(update, held.client);
-    author.ownBeginning = beginning && { guid: held.guid, ...beginning };
+    if (held !== undefined) author.ownBeginning ??= ownBeginningOf(update, held);
   }
+}
+
+/** Deletions advance no clock, but they count as writing, because they can lead to a new generation. */
+function ownBeginningOf(update: Uint8Array, { guid, client, replica }: NodeReplica): Unchecked["own"] {
+  return { guid, client, clock: clocksIn(update, client)?.from ?? replica.document.clockOf(client) };
 }
 
 /** A client's first clock in an update; undefined if the update has no structs from that client. */

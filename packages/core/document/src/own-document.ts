@@ -126,7 +126,7 @@ export class OwnDocument {
    * Recovers this node's document from other peers after its disk was lost or rolled back. Their content
    * wins, except for records that this peer has written since.
    *
-   * @param theirs their copy of generation `guid`; undefined if no peer has it any more
+   * @param theirs their copy of generation `guid`; undefined if the peer that was asked does not have it
    * @param newEpoch the epoch to switch to if the loss happened within the current one
    */
   async recover(theirs: SharedDocument | undefined, guid: string, newEpoch: string): Promise<void> {
@@ -135,13 +135,13 @@ export class OwnDocument {
       const records = new Map<string, Write>();
       const take = (write: Write) => records.set(`${write.collection}\0${write.id}`, write);
       if (theirs !== undefined) writesOf(theirs).forEach(take);
-      if (held !== undefined && theirs !== undefined && this.#isNewer(guid, held.guid)) {
+      if (held !== undefined) {
+        const { document } = held.replica;
+        if (theirs === undefined || !this.#isNewer(guid, held.guid)) writesOf(document).forEach(take);
+        // This includes deletions, which the content alone does not show.
         for (const { collection, id } of this.#author.ownWritten) {
-          const record = held.replica.document.record(collection, id);
-          take({ collection, id, record });
+          take({ collection, id, record: document.record(collection, id) });
         }
-      } else if (held !== undefined) {
-        writesOf(held.replica.document).forEach(take);
       }
       const writes = [...records.values()].filter(({ record }) => record !== undefined);
       const generation = Math.max(this.#nextGeneration(), generationOf(guid) + 1);

@@ -136,7 +136,7 @@ test.each([1, 2, 3, 4, 5, 6])(
 );
 
 test.each([1, 2, 3, 4])(
-  "compaction during an exchange is not taken for a rollback (seed %i)",
+  "compaction during an exchange is not mistaken for a rollback (seed %i)",
   async (seed) => {
     const fixture = new Fixture(seed);
     const [one, other] = [await fixture.add("a", OPTIONS), await fixture.add("b")];
@@ -155,5 +155,70 @@ test.each([1, 2, 3, 4])(
     expect(generationOf(one)).toBeGreaterThan(10);
     expect(inOrder(one, one)).toEqual([{ id: `thing-${writes}`, n: writes }]);
     expect(one.log).toEqual([]);
+  },
+);
+
+/** Like `setBack`, with 40 records in the copy. `lostWrites` runs after the copy was made. */
+async function rollBack(lostWrites: (peer: Peer) => Promise<unknown>) {
+  const fixture = new Fixture();
+  const [one, other] = [await fixture.add("a", OPTIONS), await fixture.add("b")];
+  await fixture.connectAll();
+  const ids = Array.from({ length: 40 }, (_, n) => `old-${n}`);
+  await fixture.finish(Promise.all([putOwn(other, "theirs", 1), ...ids.map((id) => putOwn(one, id, 1))]));
+  await fixture.run(15_000);
+  const copy = one.disk.snapshot();
+  await fixture.finish(lostWrites(one));
+  await fixture.run(15_000);
+  fixture.kill(one);
+  one.disk.restore(copy);
+  await fixture.begin(one, OPTIONS);
+  const deleteAndCompact = async () => {
+    const before = generationOf(one);
+    for (const id of ids) await fixture.finish(one.documents.own.collection(things).delete(id));
+    expect(generationOf(one)).toBeGreaterThan(before);
+  };
+  return { fixture, one, other, deleteAndCompact };
+}
+
+test("recovering the mesh document keeps the deletions in the node's own document", async () => {
+  const { fixture, one, other, deleteAndCompact } = await rollBack((peer) => put(peer, "lost", 1));
+  await fixture.finish(putOwn(one, "new", 1));
+  await deleteAndCompact();
+  await meet(fixture, one, other);
+  expect(inOrder(one)).toEqual([{ id: "lost", n: 1 }]);
+  expect(inOrder(one, one)).toEqual([{ id: "new", n: 1 }]);
+});
+
+test.each([false, true])(
+  "recovers lost writes after only deleting records (restart: %s)",
+  async (restarts) => {
+    const { fixture, one, other, deleteAndCompact } = await rollBack((peer) => putOwn(peer, "lost", 1));
+    await deleteAndCompact();
+    if (restarts) {
+      await fixture.end(one);
+      await fixture.begin(one, OPTIONS);
+    }
+    await meet(fixture, one, other);
+    expect(inOrder(one, one)).toEqual([{ id: "lost", n: 1 }]);
+  },
+);
+
+test.each([0, 500, 1000, 1500, 2000, 2500, 3000, 3500])(
+  "recovers lost writes when it writes %i ms into a slow first exchange",
+  async (delayMs) => {
+    const putBoth = (peer: Peer, id: string) => Promise.all([put(peer, id, 1), putOwn(peer, id, 1)]);
+    const { fixture, one, other } = await rollBack((peer) => putBoth(peer, "lost"));
+    await fixture.run(5000);
+    await fixture.connectAll();
+    fixture.network.links.change({ latencyMs: 400 });
+    await fixture.run(delayMs);
+    await fixture.finish(putBoth(one, "new"));
+    await meet(fixture, one, other);
+    const expected = [
+      { id: "lost", n: 1 },
+      { id: "new", n: 1 },
+    ];
+    expect(inOrder(one)).toEqual(expected);
+    expect(inOrder(one, one).slice(0, 2)).toEqual(expected);
   },
 );

@@ -83,6 +83,8 @@ class Pull {
     let wanted: readonly DocumentName[] = holdings.filter((holding) => this.#wants(holding)).map(nameOf);
     const own = set.nodes.get(author.self)?.replica;
     while (wanted.length > 0) wanted = await this.#pullNodes(wanted, own);
+    // The first writes may have happened during this exchange.
+    await this.#checkUncertainWrites();
     await this.#reconcileOwn();
     if (!author.isChecked) await recovery.noteChecked();
   }
@@ -133,7 +135,7 @@ class Pull {
 
   /**
    * @param own this node's document when the names were chosen. A new generation may replace it during the fetch.
-   * Taking the other peer's copy for lost writes would then bring deleted records back.
+   * Mistaking the other peer's copy for lost writes would then bring deleted records back.
    * @returns the documents that did not fit into one response
    */
   async #pullNodes(

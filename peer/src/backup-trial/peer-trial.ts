@@ -34,7 +34,7 @@ export class PeerTrial implements RestoreTrial {
     const free = spareMemoryBytes();
     if (free >= NEEDED_BYTES) return undefined;
     const megabytes = (bytes: number) => `${Math.round(bytes / 1024 ** 2)} MB`;
-    return `The node that made the backup had ${megabytes(free)} of free memory, and a trial takes ${megabytes(NEEDED_BYTES)}. Make a backup on a node with more free memory`;
+    return `The node that made the backup had ${megabytes(free)} of free memory, and a trial takes ${megabytes(NEEDED_BYTES)}`;
   }
 
   async run(request: TrialRequest, stopped: AbortSignal): Promise<BackupSummary> {

@@ -170,7 +170,8 @@ export function problemOf(
     return `The last backup is ${Math.floor(ageMs / HOUR_MS)} hours old, though one is due every ${everyHours}`;
   const proved = done.find(({ trial }) => trial.state === "passed");
   if (proved === undefined && done.length > 0) {
-    return `No backup was restored for a trial yet: ${last?.trial.problem ?? "make one on another node"}`;
+    const reason = last?.trial.problem ?? "the trial was skipped";
+    return `No backup has passed a trial restore yet: ${reason}. Make a backup on another node`;
   }
   const lacking = clusters.find(({ backup, trial }) => backup === newest.id && trial.state === "failed");
   if (lacking !== undefined) {

@@ -48,7 +48,7 @@ export const cli: FeatureCli = {
     command(createJoinToken, { example: "24h 5 --label garden" }),
     command(lookUpPendingNode, { example: "192.168.1.30" }),
     command(approveNode, {
-      example: "porch ABCD-EFGH",
+      example: "porch ABCDE-FGHJK-MNPQR-STVWX",
       note: () => "Approved. The node will join the mesh in a moment.",
     }),
     command(revokeNode, { plan: async () => REVOCATION_WARNING }),

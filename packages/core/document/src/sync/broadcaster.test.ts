@@ -1,6 +1,6 @@
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { broadcaster } from "./broadcaster.ts";
 
 test("repeats an update for peers that gossip did not reach yet, and stops when all were told or it takes too long", async () => {
@@ -30,40 +30,4 @@ test("repeats an update for peers that gossip did not reach yet, and stops when 
   broadcast({ kind: "mesh", epoch: "0123456789abcdef" }, update);
   await clock.advance(60_000);
   expect(published).toBe(10);
-});
-
-describe("without connections", () => {
-  const header = { kind: "mesh", epoch: "0123456789abcdef" } as const;
-  const update = new Uint8Array([1, 2, 3]);
-
-  function lonePeer() {
-    const clock = new VirtualClock();
-    const connected: string[] = [];
-    const recipients: string[][] = [];
-    const publish = async () => {
-      recipients.push([...connected]);
-      return [...connected];
-    };
-    const gossip = { publish, subscribe: () => () => undefined };
-    const broadcast = broadcaster({ gossip, clock, logger: silentLogger, reachablePeers: () => connected });
-    return { broadcast, clock, connected, recipients };
-  }
-
-  test("repeats a mesh update from start-up until a peer has it", async () => {
-    const { broadcast, clock, connected, recipients } = lonePeer();
-    broadcast(header, update);
-    await clock.advance(300);
-    connected.push("node-b");
-    await clock.advance(60_000);
-    expect(recipients).toEqual([[], [], ["node-b"]]);
-  });
-
-  test("does not repeat node updates or later mesh updates", async () => {
-    const { broadcast, clock, recipients } = lonePeer();
-    broadcast({ kind: "node", guid: "guid" }, update);
-    await clock.advance(60_000);
-    broadcast(header, update);
-    await clock.advance(60_000);
-    expect(recipients).toEqual([[], []]);
-  });
 });

@@ -15,15 +15,10 @@ const MAX_REPORTED = 1000;
  * exchange.
  */
 const AGAIN_AFTER_MS = [250, 500, 1_000, 2_000, 4_000];
-/**
- * For this long after the first broadcast, a mesh update that reached nobody is retried too. A new member announces
- * its addresses before it has connected, and other peers cannot dial it to fetch that update.
- */
-const STARTUP_MS = 5_000;
 
 interface BroadcastComponents {
   readonly gossip: Gossip;
-  readonly clock: Pick<Clock, "monotonic" | "setTimer">;
+  readonly clock: Pick<Clock, "setTimer">;
   readonly logger: Logger;
   /** The connected peers. */
   readonly reachablePeers: () => readonly NodeId[];
@@ -34,25 +29,20 @@ export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
 export function broadcaster({ gossip, clock, logger, reachablePeers }: BroadcastComponents): Broadcast {
-  let startupEndsMs: number | undefined;
   return (header, update) => {
-    startupEndsMs ??= clock.monotonic() + STARTUP_MS;
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
-    const needsRecipient = header.kind === "mesh" && clock.monotonic() < startupEndsMs;
-    tell(frame, needsRecipient, 0).catch((error: unknown) => {
+    tell(frame, 0).catch((error: unknown) => {
       logger.warn({ error }, "Could not broadcast an update; others will fetch it");
     });
   };
 
   /** Peers that have the frame already ignore the repetition. */
-  async function tell(frame: Uint8Array, needsRecipient: boolean, attempt: number): Promise<void> {
+  async function tell(frame: Uint8Array, attempt: number): Promise<void> {
     const told = await gossip.publish(UPDATE_TOPIC, frame);
     const pauseMs = AGAIN_AFTER_MS[attempt];
-    const isUnheard = needsRecipient && told.length === 0;
-    const missedPeer = reachablePeers().some((peer) => !told.includes(peer));
-    if (pauseMs === undefined || !(isUnheard || missedPeer)) return;
+    if (pauseMs === undefined || reachablePeers().every((peer) => told.includes(peer))) return;
     clock.setTimer(() => {
-      tell(frame, needsRecipient, attempt + 1).catch((error: unknown) =>
+      tell(frame, attempt + 1).catch((error: unknown) =>
         logger.debug({ error }, "Could not broadcast an update again"),
       );
     }, pauseMs);

@@ -99,21 +99,13 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
       try {
         await sleep(clock, LOOK_INTERVAL_MS, signal);
         await look(signal);
-        const pauseMs = timeUntilDueMs() - LOOK_INTERVAL_MS;
+        const pauseMs =
+          timeUntilDueMs(schedule, components.witnesses(), clock.monotonic()) - LOOK_INTERVAL_MS;
         if (pauseMs > 0) await sleepUntilWoken(clock, pauseMs, components.observeWitnesses, signal);
       } catch (error) {
         if (!signal.aborted) logger.error({ error }, "Whether this node was revoked could not be found out");
       }
     }
-  }
-
-  /** How long until a witness is due; 0 if the witnesses changed while one was being asked. */
-  function timeUntilDueMs(): number {
-    const witnesses = components.witnesses();
-    if (witnesses.length !== schedule.size) return 0;
-    const nowMs = clock.monotonic();
-    const waitsMs = witnesses.map(({ id }) => (schedule.get(id)?.dueMs ?? nowMs) - nowMs);
-    return Math.min(IDLE_INTERVAL_MS, ...waitsMs);
   }
 
   /** Asks at most one witness. @throws as `Trust.merge` */
@@ -210,6 +202,13 @@ export function nextToAsk(schedule: InquirySchedule, nowMs: number): string | un
   const due = [...schedule].filter(([, { dueMs }]) => dueMs <= nowMs);
   due.sort(([, one], [, other]) => one.asked - other.asked || one.dueMs - other.dueMs);
   return due[0]?.[0];
+}
+
+/** How long until a witness is due; 0 if the witnesses changed while one was being asked. */
+function timeUntilDueMs(schedule: InquirySchedule, witnesses: readonly Witness[], nowMs: number): number {
+  if (witnesses.length !== schedule.size) return 0;
+  const waitsMs = witnesses.map(({ id }) => (schedule.get(id)?.dueMs ?? nowMs) - nowMs);
+  return Math.min(IDLE_INTERVAL_MS, ...waitsMs);
 }
 
 /** Reschedules a member after it was asked, with backoff. */

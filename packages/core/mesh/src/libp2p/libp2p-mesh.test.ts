@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { MAX_REQUEST_BYTES } from "../network.ts";
@@ -69,9 +70,12 @@ describe("libp2pNetwork", () => {
     const other = peer.network.status().connections[0]?.peer as string;
     await until(() => peer.addressBook.addressesOf(other).length > 0);
     const killedMs = performance.now();
+    const exited = once(child, "exit");
     child.kill("SIGKILL");
     await until(() => disconnectedMs !== undefined);
     expect((disconnectedMs as number) - killedMs).toBeLessThan(500);
+    // The kernel closes a killed process's sockets one by one, so the listener may outlive the connection.
+    await exited;
     const result = await peer.network.dial({ peer: other }, 1_000);
     expect(result.outcome, result.reason).toBe("refused");
   });

@@ -60,6 +60,8 @@ export class Author {
   readonly self: NodeId;
   readonly meshWritten = new WrittenKeys();
   readonly ownWritten = new WrittenKeys();
+  /** The peers whose copy of this node's document has been compared record by record since the first write. */
+  readonly verifiedPeers = new Set<NodeId>();
   /** Undefined until the first write to the mesh document. */
   meshBeginning: Beginning | undefined;
   /** The same for this node's document, in the first generation that was written to. */

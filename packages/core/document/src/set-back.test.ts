@@ -222,3 +222,43 @@ test.each([0, 500, 1000, 1500, 2000, 2500, 3000, 3500])(
     expect(inOrder(one, one).slice(0, 2)).toEqual(expected);
   },
 );
+
+test.each(["lost", "other"])(
+  "converges when its first contact missed a lost write, whose clock it reuses for the record %s",
+  async (id) => {
+    const fixture = new Fixture();
+    const [one, current, lagging] = [await fixture.add("a"), await fixture.add("b"), await fixture.add("c")];
+    await fixture.connectAll();
+    await fixture.finish(Promise.all(fixture.peers.map((peer) => putOwn(peer, "first", 1))));
+    await fixture.run(15_000);
+    await fixture.end(lagging);
+    const copy = one.disk.snapshot();
+    await fixture.finish(putOwn(one, "lost", 1));
+    await fixture.run(1000);
+    fixture.kill(one);
+    one.disk.restore(copy);
+
+    await fixture.begin(one);
+    await fixture.begin(lagging);
+    await fixture.connect(one, lagging);
+    await fixture.finish(putOwn(one, id, 2));
+    await fixture.run(15_000);
+    await meet(fixture, one, current);
+
+    for (const peer of fixture.peers) {
+      expect(inOrder(peer, one)).toEqual([
+        { id: "first", n: 1 },
+        { id, n: 2 },
+      ]);
+    }
+  },
+);
+
+test("keeps its generation after a restart that lost nothing", async () => {
+  const { fixture, one, other } = await rollBack(async () => undefined);
+  const generation = generationOf(one);
+  await fixture.finish(putOwn(one, "new", 1));
+  await meet(fixture, one, other);
+  expect(generationOf(one)).toBe(generation);
+  expect(one.log).toEqual([]);
+});

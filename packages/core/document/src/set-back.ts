@@ -23,7 +23,7 @@ export interface SetBackComponents extends OwnDocumentComponents {
  */
 export function setBackRecovery(components: SetBackComponents): Recovery {
   const { set, committer, author, own, logger, newEpoch, broadcast } = components;
-  return { announcedIn, recoverMesh, recoverOwn, noteChecked };
+  return { announcedIn, recoverMesh, recoverOwn, verifyOwn, noteChecked };
 
   function announcedIn(update: Uint8Array): string | undefined {
     const theirs = meshReplica();
@@ -68,6 +68,21 @@ export function setBackRecovery(components: SetBackComponents): Recovery {
     await own.recover(update === undefined ? undefined : theirs.document, guid, newEpoch());
   }
 
+  async function verifyOwn(guid: string, update: Uint8Array): Promise<boolean> {
+    const theirs = nodeReplica(author.self, guid).replica;
+    if (own.held?.guid !== guid || !fill(theirs, update)) return false;
+    const ours = own.held.replica.document;
+    if (theirs.document.digest() !== ours.digest()) return false;
+    if (hasRecordsOf(ours, theirs.document) && hasRecordsOf(theirs.document, ours)) return true;
+    logger.warn(
+      { guid },
+      "The disk has lost saved changes that cannot be restored: replacing the other nodes' copies",
+    );
+    // Their copy is not merged, because later writes may have been applied to the wrong records in it.
+    await own.recover(undefined, guid, newEpoch());
+    return true;
+  }
+
   async function noteChecked(): Promise<void> {
     await committer.commit((batch) => {
       if (!batch.isEmpty) return false;
@@ -80,12 +95,6 @@ export function setBackRecovery(components: SetBackComponents): Recovery {
     });
   }
 
-  function fill({ document, isAuthor }: Replica, update: Uint8Array): boolean {
-    const inspection = inspectUpdate(update, { document, staged: new Map(), isAuthor });
-    if (inspection.verdict === "fit") document.apply(inspection.update);
-    return inspection.verdict === "fit" || inspection.verdict === "known";
-  }
-
   function rewrite(document: SharedDocument, client: number): Uint8Array | undefined {
     const draft = new Draft(document, client);
     for (const { collection, id } of author.meshWritten) {
@@ -95,4 +104,15 @@ export function setBackRecovery(components: SetBackComponents): Recovery {
     }
     return draft.encode();
   }
+}
+
+/** Applies a full update to an empty replica. Returns false if it is invalid. */
+function fill({ document, isAuthor }: Replica, update: Uint8Array): boolean {
+  const inspection = inspectUpdate(update, { document, staged: new Map(), isAuthor });
+  if (inspection.verdict === "fit") document.apply(inspection.update);
+  return inspection.verdict === "fit" || inspection.verdict === "known";
+}
+
+function hasRecordsOf(document: SharedDocument, other: SharedDocument): boolean {
+  return [...other.records()].every(([collection, id, record]) => document.record(collection, id) === record);
 }

@@ -21,6 +21,7 @@ const noRecovery: Recovery = {
   noteChecked: () => Promise.reject(new Error("not expected")),
   announcedIn: () => undefined,
   recoverMesh: () => Promise.reject(new Error("not expected")),
+  verifyOwn: async () => true,
   recoverOwn: () => Promise.reject(new Error("not expected")),
 };
 

@@ -42,6 +42,13 @@ export interface Recovery {
   recoverMesh(update: Uint8Array): Promise<void>;
   /** @param update a full generation of this node's document; undefined if the other peer no longer has it */
   recoverOwn(guid: string, update: Uint8Array | undefined): Promise<void>;
+  /**
+   * Replaces this node's document everywhere if another peer's copy has the same clocks but different records.
+   *
+   * @param update that peer's full copy of generation `guid`
+   * @returns false if the two could not be compared, because their clocks differ
+   */
+  verifyOwn(guid: string, update: Uint8Array): Promise<boolean>;
   /** Records that this peer's writes have been checked against another peer. */
   noteChecked(): Promise<void>;
 }
@@ -87,6 +94,22 @@ class Pull {
     await this.#checkUncertainWrites();
     await this.#reconcileOwn();
     if (!author.isChecked) await recovery.noteChecked();
+    await this.#verifyOwn();
+  }
+
+  /**
+   * The first peer that was asked may have missed the lost writes too. Their clocks are then reused, and digests, which
+   * cover only clocks, do not show it. So a peer that continues a stored generation compares its records with each
+   * other peer once.
+   */
+  async #verifyOwn(): Promise<void> {
+    const { author, recovery, set } = this.#components;
+    const { ownBeginning, self, verifiedPeers } = author;
+    if (ownBeginning === undefined || ownBeginning.clock === 0 || verifiedPeers.has(this.#peer)) return;
+    const { guid } = ownBeginning;
+    if (guid !== set.nodes.get(self)?.guid) return;
+    const [copy] = await this.#fetchSome([{ kind: "node", node: self, guid }], EVERYTHING);
+    if (copy !== undefined && (await recovery.verifyOwn(guid, copy))) verifiedPeers.add(this.#peer);
   }
 
   /**

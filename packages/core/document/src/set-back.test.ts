@@ -223,28 +223,37 @@ test.each([0, 500, 1000, 1500, 2000, 2500, 3000, 3500])(
   },
 );
 
+/** `one` loses writes that only `current` has, and then meets a peer that missed them. */
+async function meetLaggingPeer(lostWrites: (peer: Peer) => Promise<unknown>) {
+  const fixture = new Fixture();
+  const one = await fixture.add("a", OPTIONS);
+  const [current, lagging] = [await fixture.add("b"), await fixture.add("c")];
+  await fixture.connectAll();
+  await fixture.finish(Promise.all(fixture.peers.map((peer) => putOwn(peer, "first", 1))));
+  await fixture.run(15_000);
+  await fixture.end(lagging);
+  // Restart, so that the lost writes and the later ones lead to compactions at the same points.
+  await fixture.end(one);
+  await fixture.begin(one, OPTIONS);
+  await fixture.connect(one, current);
+  const copy = one.disk.snapshot();
+  await fixture.finish(lostWrites(one));
+  await fixture.run(15_000);
+  fixture.kill(one);
+  one.disk.restore(copy);
+  await fixture.begin(one, OPTIONS);
+  await fixture.begin(lagging);
+  await fixture.connect(one, lagging);
+  return { fixture, one, current };
+}
+
 test.each(["lost", "other"])(
   "converges when its first contact missed a lost write, whose clock it reuses for the record %s",
   async (id) => {
-    const fixture = new Fixture();
-    const [one, current, lagging] = [await fixture.add("a"), await fixture.add("b"), await fixture.add("c")];
-    await fixture.connectAll();
-    await fixture.finish(Promise.all(fixture.peers.map((peer) => putOwn(peer, "first", 1))));
-    await fixture.run(15_000);
-    await fixture.end(lagging);
-    const copy = one.disk.snapshot();
-    await fixture.finish(putOwn(one, "lost", 1));
-    await fixture.run(1000);
-    fixture.kill(one);
-    one.disk.restore(copy);
-
-    await fixture.begin(one);
-    await fixture.begin(lagging);
-    await fixture.connect(one, lagging);
+    const { fixture, one, current } = await meetLaggingPeer((peer) => putOwn(peer, "lost", 1));
     await fixture.finish(putOwn(one, id, 2));
     await fixture.run(15_000);
     await meet(fixture, one, current);
-
     for (const peer of fixture.peers) {
       expect(inOrder(peer, one)).toEqual([
         { id: "first", n: 1 },
@@ -253,6 +262,18 @@ test.each(["lost", "other"])(
     }
   },
 );
+
+test("converges when its first contact missed a lost generation, whose number it reuses", async () => {
+  const countFrom = async (peer: Peer, first: number) => {
+    for (let n = first; n < first + 100; n++) await putOwn(peer, n % 2 === 0 ? "even" : "odd", n);
+  };
+  const { fixture, one, current } = await meetLaggingPeer((peer) => countFrom(peer, 1000));
+  await fixture.finish(countFrom(one, 2000));
+  await fixture.run(15_000);
+  expect(generationOf(one)).toBeGreaterThan(1);
+  await meet(fixture, one, current);
+  expect(inOrder(current, one)).toContainEqual({ id: "odd", n: 2099 });
+});
 
 test("keeps its generation after a restart that lost nothing", async () => {
   const { fixture, one, other } = await rollBack(async () => undefined);

@@ -6,7 +6,7 @@ import type { Replica } from "../commit/replica.ts";
 import { clocksIn, inspectUpdate } from "../content/inspect-update.ts";
 import type { DocumentSet } from "../document-set.ts";
 import type { Intake, Outcome } from "../intake.ts";
-import { generationOf } from "../names.ts";
+import { epochOf, generationOf } from "../names.ts";
 import type { Buckets } from "./buckets.ts";
 import { decompressFrame } from "./compression.ts";
 import {
@@ -106,8 +106,9 @@ class Pull {
     const { author, recovery, set } = this.#components;
     const { ownBeginning, self, verifiedPeers } = author;
     if (ownBeginning === undefined || ownBeginning.clock === 0 || verifiedPeers.has(this.#peer)) return;
-    const { guid } = ownBeginning;
-    if (guid !== set.nodes.get(self)?.guid) return;
+    const guid = set.nodes.get(self)?.guid;
+    // Generation numbers can be reused like clocks, until a new epoch starts.
+    if (guid === undefined || epochOf(guid) !== epochOf(ownBeginning.guid)) return;
     const [copy] = await this.#fetchSome([{ kind: "node", node: self, guid }], EVERYTHING);
     if (copy !== undefined && (await recovery.verifyOwn(guid, copy))) verifiedPeers.add(this.#peer);
   }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
-import { about, Driver } from "../testing/swim-fixture.ts";
+import { about, Driver, reportOf } from "../testing/swim-fixture.ts";
 
 function calmDriver(): Driver {
   const driver = new Driver().with("member-a", "member-b", "tail-a", "tail-b");
@@ -37,6 +37,56 @@ describe("The probe schedule", () => {
     const isKnown = () =>
       mesh.others(...lost).every((one) => lost.every((id) => stateOf(one, id) === "dead"));
     expect(await mesh.until(isKnown)).toBeLessThan(3_100);
+  });
+});
+
+describe("A member that is not connected to its predecessor", () => {
+  const askedToWatch = ({ effects }: Driver) =>
+    new Set(effects.flatMap((effect) => (effect.kind === "probe" && effect.watch ? [effect.target] : [])));
+
+  it.each([0, 300, 1_000, 3_000, 8_000, 15_000])(
+    "is declared dead in the usual time if it loses power %i ms after joining",
+    async (uptimeMs) => {
+      const mesh = await SimulatedMesh.of(20, 1);
+      await mesh.clock.advance(10_000);
+      const [newcomer, witnesses] = ["member-010-new", mesh.all];
+      for (const { id } of witnesses.slice(3)) {
+        mesh.hub.links.blockDials(id, newcomer);
+        mesh.hub.links.blockDials(newcomer, id);
+      }
+      const { network } = await mesh.start(newcomer);
+      for (const { id } of witnesses.slice(0, 3))
+        void network.dial({ addresses: [mesh.hub.addressOf(id)] }, 1_000);
+      await mesh.until(() => witnesses.slice(0, 3).every((one) => stateOf(one, newcomer) === "alive"));
+      await mesh.clock.advance(uptimeMs);
+      mesh.hub.powerOff(newcomer);
+      const isKnown = () => witnesses.every((one) => stateOf(one, newcomer) === "dead");
+      expect(await mesh.until(isKnown)).toBeLessThan(2_800);
+    },
+  );
+
+  it("asks only its successor to watch it, until the predecessor connects", () => {
+    const driver = calmDriver();
+    driver.news(about("member-c", "alive"));
+    driver.pass(5_000);
+    expect(askedToWatch(driver)).toEqual(new Set(["tail-a"]));
+    driver.with("member-c").effects.length = 0;
+    driver.pass(5_000);
+    expect(askedToWatch(driver)).toEqual(new Set());
+  });
+
+  it("causes a bounded number of probes, however many members ask", () => {
+    const ids = Array.from({ length: 30 }, (_, index) => `member-${index}`);
+    const probesAfterRequests = (watch: boolean) => {
+      const driver = calmDriver().with(...ids);
+      driver.pass(30_000);
+      driver.effects.length = 0;
+      for (const peer of ids) driver.do({ kind: "heard", peer, report: reportOf(peer), updates: [], watch });
+      driver.pass(30_000);
+      return driver.probes().length;
+    };
+    // Four members, for four turns.
+    expect(probesAfterRequests(true) - probesAfterRequests(false)).toBe(16);
   });
 });
 

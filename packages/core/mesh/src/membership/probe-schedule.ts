@@ -1,4 +1,4 @@
-import { jitter, type Random, RecentMap } from "@pi-controller/runtime";
+import { jitter, type Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Member } from "./member.ts";
 import { isPresent, type MemberTable } from "./member-table.ts";
@@ -20,7 +20,7 @@ const ALARM_MS = 30_000;
 /** How long a request to be watched lasts. A member repeats it on every turn, so a few may be lost. */
 const WATCH_MS = 2_000;
 /** Bounds the extra probes of a peer through which many members join at once. */
-const MAX_WATCHED = 4;
+const WATCHED_PER_TURN = 4;
 
 interface Components {
   readonly random: Random;
@@ -47,7 +47,7 @@ export class ProbeSchedule {
   readonly #neighbours: ProbeOrder;
   readonly #strangers: ProbeOrder;
   /** The members that are probed along with the successor, and until when. */
-  readonly #watchedUntilMs = new RecentMap<NodeId, number>(MAX_WATCHED);
+  readonly #watchedUntilMs = new Map<NodeId, number>();
   #successorDueAtMs = 0;
   /** The earliest time for the next quick probe. */
   #quickDueAtMs = 0;
@@ -83,10 +83,7 @@ export class ProbeSchedule {
     if (nowMs >= this.#successorDueAtMs) {
       this.#successorDueAtMs = nowMs + TIMING.successorIntervalMs;
       add(this.#successor() ?? this.#nextNeighbour() ?? this.#nextStranger());
-      for (const [id, untilMs] of this.#watchedUntilMs) {
-        if (nowMs >= untilMs) this.#watchedUntilMs.delete(id);
-        else if (this.#isResponsive(id)) add(id);
-      }
+      for (const id of this.#nextWatched(nowMs)) add(id);
     }
     const isQuickTurn = this.#isUrgent() && nowMs >= this.#quickDueAtMs;
     if (isQuickTurn || nowMs - this.#neighbourProbedAtMs >= CALM_NEIGHBOUR_INTERVAL_MS) {
@@ -171,6 +168,16 @@ export class ProbeSchedule {
     const { isOverdue, table } = this.#components;
     const member = table.get(id);
     return member?.state === "alive" && member.connected && !isOverdue(id);
+  }
+
+  /** The watched members that have been silent for longest. Drops expired requests. */
+  #nextWatched(nowMs: number): NodeId[] {
+    for (const [id, untilMs] of this.#watchedUntilMs) if (nowMs >= untilMs) this.#watchedUntilMs.delete(id);
+    const heardAtMs = (id: NodeId) => this.#components.table.get(id)?.lastHeardMs ?? 0;
+    return [...this.#watchedUntilMs.keys()]
+      .filter((id) => this.#isResponsive(id))
+      .sort((a, b) => heardAtMs(a) - heardAtMs(b))
+      .slice(0, WATCHED_PER_TURN);
   }
 
   #nextNeighbour(): NodeId | undefined {

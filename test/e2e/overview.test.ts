@@ -95,6 +95,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the overview and the navigat
     await expectFits(page, "overview");
     await expectAccessible(page, "the overview");
     await goToPage(page, "Security");
+    await page.getByRole("heading", { level: 1, name: "Security" }).waitFor();
     const outage = page.getByRole("status", { name: "Outage" });
     await outage.getByText("pi-b is down").waitFor();
     await expectAccessible(page, "a node that is down");

@@ -95,8 +95,7 @@ export class Prober {
     const dueAtMs = nowMs + connectMs + answerMs;
     this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
     const updates = withAccusation(this.#components.updatesFor(target), accusation);
-    const watch = this.schedule.needsWatchFrom(target);
-    this.#components.emit({ kind: "probe", probe: number, target, updates, watch });
+    this.#components.emit({ kind: "probe", probe: number, target, updates });
   }
 
   /** Queues a probe that shows a member an accusation, or this peer's view of it. */

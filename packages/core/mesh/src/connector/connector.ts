@@ -62,7 +62,7 @@ interface Redial {
 /** The peer with the higher id waits this long for the other to dial, so that simultaneous dials are rare. */
 const TAKEOVER_DELAY_MS = 3_000;
 /**
- * The wait between members that are adjacent on the ring. Until they are connected, one of them may go unprobed, and
+ * The wait between members that are adjacent on the ring. Until they are connected, another peer has to probe one, and
  * the lower id cannot dial a member whose address it has not received yet.
  */
 const ADJACENT_TAKEOVER_DELAY_MS = 400;

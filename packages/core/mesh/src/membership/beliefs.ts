@@ -29,6 +29,8 @@ const GRACE_AFTER_STALL_MS = 500;
 const TIME_TO_REFUTE_MS = 500;
 /** Roughly how many neighbours act on an event that all of them see at once, regardless of their number. */
 const SPOKESMEN = 8;
+/** How long the other neighbours wait for confirmations. A suspect with few connections may have no spokesmen. */
+const CONFIRMATION_WAIT_MS = 800;
 
 export interface Inquiry {
   /** Sends a probe to confirm or refute a suspicion. */
@@ -259,7 +261,7 @@ export class Beliefs {
       const due = suspicion.due(nowMs, TIMING.lastChanceMs);
       const member = this.table.get(id);
       if (due === undefined || member === undefined) continue;
-      if (due === "last-chance") {
+      if (due !== "verdict") {
         if (suspicion.witnessed || member.connected) this.#components.inquiry.check(id, nowMs);
         continue;
       }
@@ -351,10 +353,11 @@ export class Beliefs {
     const mustSayBusy = suspicion.isBusy && update.busy !== true;
     suspicion.isBusy ||= update.busy === true;
     if (update.by !== undefined) suspicion.addWitness(update.by);
-    this.#plan(suspicion);
-    if (member.connected && (mustSayBusy || this.#isSpokesman())) {
-      this.#components.inquiry.check(member.id, nowMs);
+    if (member.connected) {
+      if (mustSayBusy || this.#isSpokesman()) this.#components.inquiry.check(member.id, nowMs);
+      else suspicion.checkAtMs = nowMs + CONFIRMATION_WAIT_MS;
     }
+    this.#plan(suspicion);
   }
 
   #confirm(update: MemberUpdate, member: Member): void {

@@ -264,8 +264,9 @@ export class Membership implements Service {
   }
 
   async #probe(effect: SwimEffect & { kind: "probe" }): Promise<void> {
-    const { probe, target: peer } = effect;
-    const answer = await this.#correspondence.probe(peer, this.#message(peer, effect.updates));
+    const { probe, target: peer, updates, watch } = effect;
+    const message = this.#message(peer, updates);
+    const answer = await this.#correspondence.probe(peer, watch ? { ...message, watch } : message);
     if (answer === "unsendable") this.#handle({ kind: "unsendable", probe });
     else if (answer !== "silent") this.#handle({ kind: "heard", peer, probe, ...answer });
   }

@@ -41,6 +41,7 @@ const probeSchema = z.object({
   report: reportSchema,
   updates: z.array(updateSchema).max(MAX_UPDATES),
   busy: z.boolean().optional(),
+  watch: z.boolean().optional(),
 });
 
 const digestSchema = z.string().regex(/^[0-9a-f]{16}$/, "must be 16 hexadecimal digits");
@@ -106,6 +107,8 @@ export interface ProbeMessage {
   readonly updates: readonly MemberUpdate[];
   /** The sender may stall for seconds, and asks for patience. */
   readonly busy?: boolean | undefined;
+  /** The sender is not connected to its predecessor on the ring, and asks to be probed regularly. */
+  readonly watch?: boolean | undefined;
 }
 
 /** Number of peers whose last message is cached; more than a peer has connections. */
@@ -125,7 +128,7 @@ export class ProbeCodec {
 
   /** @returns shared bytes, which must not be modified */
   encode(message: ProbeMessage): Uint8Array {
-    if (message.updates.length > 0) return encodeJson(message);
+    if (message.updates.length > 0 || message.watch === true) return encodeJson(message);
     if (this.#own?.message.report !== message.report || this.#own.message.busy !== message.busy) {
       this.#own = { message, bytes: encodeJson(message) };
     }

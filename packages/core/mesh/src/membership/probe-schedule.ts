@@ -1,5 +1,6 @@
 import { jitter, type Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { Member } from "./member.ts";
 import { isPresent, type MemberTable } from "./member-table.ts";
 import { ProbeOrder } from "./probe-order.ts";
 import { TIMING } from "./timing.ts";
@@ -16,6 +17,10 @@ const CALM_NEIGHBOUR_INTERVAL_MS = 5_000;
 const STRANGER_INTERVAL_MS = 20_000;
 const STRANGER_INTERVAL_IN_ALARM_MS = 800;
 const ALARM_MS = 30_000;
+/** How long a request to be watched lasts. A member repeats it on every turn, so a few may be lost. */
+const WATCH_MS = 2_000;
+/** Bounds the extra probes of a peer through which many members join at once. */
+const WATCHED_PER_TURN = 4;
 
 interface Components {
   readonly random: Random;
@@ -32,12 +37,17 @@ interface Components {
  * Each peer probes its successor on the ring of ids at a steady pace. So every member is probed once per
  * interval, whereas random probes at the same rate would leave gaps several times as long. While something is
  * urgent, the peer also probes random neighbours in quick succession, as in SWIM.
+ *
+ * A member that is not connected to its predecessor, such as one that has just joined, asks its successor to
+ * watch it instead.
  */
 export class ProbeSchedule {
   readonly #components: Components;
   readonly #self: NodeId;
   readonly #neighbours: ProbeOrder;
   readonly #strangers: ProbeOrder;
+  /** The members that are probed along with the successor, and until when. */
+  readonly #watchedUntilMs = new Map<NodeId, number>();
   #successorDueAtMs = 0;
   /** The earliest time for the next quick probe. */
   #quickDueAtMs = 0;
@@ -73,6 +83,7 @@ export class ProbeSchedule {
     if (nowMs >= this.#successorDueAtMs) {
       this.#successorDueAtMs = nowMs + TIMING.successorIntervalMs;
       add(this.#successor() ?? this.#nextNeighbour() ?? this.#nextStranger());
+      for (const id of this.#nextWatched(nowMs)) add(id);
     }
     const isQuickTurn = this.#isUrgent() && nowMs >= this.#quickDueAtMs;
     if (isQuickTurn || nowMs - this.#neighbourProbedAtMs >= CALM_NEIGHBOUR_INTERVAL_MS) {
@@ -109,6 +120,16 @@ export class ProbeSchedule {
     this.#neighbours.add(peer);
   }
 
+  /** Probes a connected member as often as the successor, for a short time. */
+  watch(id: NodeId, nowMs: number): void {
+    this.#watchedUntilMs.set(id, nowMs + WATCH_MS);
+  }
+
+  /** Whether to ask this member to watch this peer, because the predecessor cannot. */
+  needsWatchFrom(id: NodeId): boolean {
+    return id === this.#successor() && this.#predecessor()?.connected === false;
+  }
+
   /** Picks up to `count` random neighbours, without using up their turns. */
   sample(count: number, eligible: (id: NodeId) => boolean = () => true): NodeId[] {
     return this.#neighbours.sample(count, (id) => this.#isNeighbour(id) && eligible(id));
@@ -121,15 +142,42 @@ export class ProbeSchedule {
 
   /** The responsive neighbour with the next higher id, wrapping around. */
   #successor(): NodeId | undefined {
-    const { isOverdue, table } = this.#components;
     let next: NodeId | undefined;
     let lowest: NodeId | undefined;
-    for (const id of table.connected) {
-      if (table.get(id)?.state !== "alive" || isOverdue(id)) continue;
+    for (const id of this.#components.table.connected) {
+      if (!this.#isResponsive(id)) continue;
       if (id > this.#self && (next === undefined || id < next)) next = id;
       if (lowest === undefined || id < lowest) lowest = id;
     }
     return next ?? lowest;
+  }
+
+  /** The live member with the next lower id, wrapping around. It need not be connected. */
+  #predecessor(): Member | undefined {
+    let previous: Member | undefined;
+    let highest: Member | undefined;
+    for (const member of this.#components.table.all.values()) {
+      if (member.state !== "alive") continue;
+      if (member.id < this.#self && (previous === undefined || member.id > previous.id)) previous = member;
+      if (highest === undefined || member.id > highest.id) highest = member;
+    }
+    return previous ?? highest;
+  }
+
+  #isResponsive(id: NodeId): boolean {
+    const { isOverdue, table } = this.#components;
+    const member = table.get(id);
+    return member?.state === "alive" && member.connected && !isOverdue(id);
+  }
+
+  /** The watched members that have been silent for longest. Drops expired requests. */
+  #nextWatched(nowMs: number): NodeId[] {
+    for (const [id, untilMs] of this.#watchedUntilMs) if (nowMs >= untilMs) this.#watchedUntilMs.delete(id);
+    const heardAtMs = (id: NodeId) => this.#components.table.get(id)?.lastHeardMs ?? 0;
+    return [...this.#watchedUntilMs.keys()]
+      .filter((id) => this.#isResponsive(id))
+      .sort((a, b) => heardAtMs(a) - heardAtMs(b))
+      .slice(0, WATCHED_PER_TURN);
   }
 
   #nextNeighbour(): NodeId | undefined {

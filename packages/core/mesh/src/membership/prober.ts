@@ -95,7 +95,8 @@ export class Prober {
     const dueAtMs = nowMs + connectMs + answerMs;
     this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
     const updates = withAccusation(this.#components.updatesFor(target), accusation);
-    this.#components.emit({ kind: "probe", probe: number, target, updates });
+    const watch = this.schedule.needsWatchFrom(target);
+    this.#components.emit({ kind: "probe", probe: number, target, updates, watch });
   }
 
   /** Queues a probe that shows a member an accusation, or this peer's view of it. */

@@ -42,6 +42,8 @@ export class Suspicion {
   /** How much longer the silence must last because of that, in ms. */
   graceMs = 0;
   verdictAtMs = Infinity;
+  /** When to probe the suspect, if confirmations are still missing by then. */
+  checkAtMs = Infinity;
   #lastChanceGiven = false;
   #notBeforeMs = -Infinity;
   readonly #patience: number;
@@ -83,10 +85,14 @@ export class Suspicion {
   }
 
   /**
-   * The action that is due. Returns `last-chance` once, and delays the verdict by at least half of
-   * `lastChanceMs` after it.
+   * The action that is due. Returns `check` and `last-chance` once each, and delays the verdict by at least
+   * half of `lastChanceMs` after the latter.
    */
-  due(nowMs: number, lastChanceMs: number): "last-chance" | "verdict" | undefined {
+  due(nowMs: number, lastChanceMs: number): "check" | "last-chance" | "verdict" | undefined {
+    if (nowMs >= this.checkAtMs) {
+      this.checkAtMs = Infinity;
+      if (!this.witnessed && this.confirmations < CONFIRMATIONS_WANTED) return "check";
+    }
     if (!this.#lastChanceGiven && nowMs >= this.verdictAtMs - lastChanceMs) {
       this.#lastChanceGiven = true;
       this.#notBeforeMs = Math.max(this.#notBeforeMs, nowMs + lastChanceMs / 2);
@@ -96,9 +102,9 @@ export class Suspicion {
     return this.#lastChanceGiven && nowMs >= this.verdictAtMs ? "verdict" : undefined;
   }
 
-  /** When `due` next returns an action. */
+  /** When to call `due` next. */
   dueAtMs(lastChanceMs: number): number {
-    return this.#lastChanceGiven ? this.verdictAtMs : this.verdictAtMs - lastChanceMs;
+    return Math.min(this.checkAtMs, this.verdictAtMs - (this.#lastChanceGiven ? 0 : lastChanceMs));
   }
 
   /** Restarts the silence after a sign of life that is not yet a refutation. */

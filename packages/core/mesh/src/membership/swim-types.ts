@@ -19,6 +19,7 @@ export type SwimInput =
       readonly report: SelfReport;
       readonly probe?: number | undefined;
       readonly busy?: boolean | undefined;
+      readonly watch?: boolean | undefined;
     })
   /** The peer's view of the members, which may be staler than updates from probes and gossip. */
   | (Word & { readonly kind: "view"; readonly report: SelfReport })
@@ -49,6 +50,8 @@ export type SwimEffect =
       readonly probe: number;
       readonly target: NodeId;
       readonly updates: readonly MemberUpdate[];
+      /** Whether to ask the target to probe this peer regularly. */
+      readonly watch: boolean;
     }
   | {
       readonly kind: "ask-helpers";

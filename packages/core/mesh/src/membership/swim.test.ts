@@ -157,6 +157,20 @@ describe("What a member does about silence", () => {
     expect(lastProbe).toMatchObject({ target: "member-a", updates: [{ id: "member-a", state: "suspect" }] });
   });
 
+  it.each([
+    { witnesses: ["member-1"], confirms: true },
+    { witnesses: ["member-1", "member-2", "member-3"], confirms: false },
+  ])("confirms a suspicion later only if few others have: $witnesses", ({ witnesses, confirms }) => {
+    // With this many neighbours, it is unlikely to probe the suspect by chance.
+    const driver = new Driver().with(...Array.from({ length: 300 }, (_, index) => `member-${index}`));
+    driver.pass(3_000);
+    for (const by of witnesses) driver.news(about("member-77", "suspect", { by, silentForMs: 450 }));
+    driver.pass(700, (id) => id !== "member-77");
+    expect(driver.broadcasts()).toEqual([]);
+    driver.pass(400, (id) => id !== "member-77");
+    expect(driver.broadcasts().map(({ id }) => id)).toEqual(confirms ? ["member-77"] : []);
+  });
+
   it("checks a suspicion of others itself, and confirms it when it has no answer either", () => {
     const driver = new Driver().with("member-a", "member-b");
     const silent = (id: NodeId) => id !== "member-b";

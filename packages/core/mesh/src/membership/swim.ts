@@ -146,10 +146,7 @@ export class Swim {
         if (input.isOverloaded === true) this.#beliefs.load.overloaded(nowMs);
         return;
       case "heard":
-        if (input.probe !== undefined) this.#prober.answered(input.probe, nowMs);
-        this.#hear(input, "news", nowMs);
-        if (input.busy === true && this.members.has(input.peer))
-          this.#beliefs.load.claimed(input.peer, nowMs);
+        this.#heard(input, nowMs);
         return;
       case "view":
         this.#hear(input, "view", nowMs);
@@ -189,6 +186,14 @@ export class Swim {
     }
   }
 
+  #heard(input: SwimInput & { kind: "heard" }, nowMs: number): void {
+    if (input.probe !== undefined) this.#prober.answered(input.probe, nowMs);
+    this.#hear(input, "news", nowMs);
+    if (!this.members.has(input.peer)) return;
+    if (input.busy === true) this.#beliefs.load.claimed(input.peer, nowMs);
+    if (input.watch === true) this.#prober.schedule.watch(input.peer, nowMs);
+  }
+
   #hear(input: SwimInput & { kind: "heard" | "view" }, kind: "news" | "view", nowMs: number): void {
     const { peer, report } = input;
     if (this.#beliefs.hear(peer, report, nowMs)) this.#learn(input, kind, nowMs);
@@ -221,6 +226,8 @@ export class Swim {
     table.setConnected(peer, true);
     table.heard(peer, nowMs);
     this.#prober.schedule.connected(peer);
+    // A new or returning member cannot ask to be watched until it has learnt who its predecessor is.
+    if (member?.state !== "alive") this.#prober.schedule.watch(peer, nowMs);
     // Both sides agree that the lower id starts the exchange.
     if (this.#options.self < peer) this.#effects.push({ kind: "sync", peer });
     // The other side waits, unless it believes that the peer is not alive.

@@ -27,6 +27,8 @@ export class SimulatedMesh {
   readonly members = new Map<NodeId, SimulatedMember>();
   /** The members whose machines report overload. */
   readonly overloaded = new Set<NodeId>();
+  /** The members that have not exchanged addresses with the others. Only the test connects them. */
+  readonly unannounced = new Set<NodeId>();
 
   constructor(seed: number, conditions: Partial<LinkConditions> = {}) {
     this.random = seededRandom(seed);
@@ -64,6 +66,7 @@ export class SimulatedMesh {
     const { network, gossip, clock } = this.hub.createPeer(id, { addressBook, gater, logger: silentLogger });
     const random = seededRandom(randomInteger(this.random, 2 ** 31));
     const sampleOverload = () => this.overloaded.has(id);
+    const hasAddress = (peer: NodeId) => !this.unannounced.has(id) && !this.unannounced.has(peer);
     const membership = new Membership(
       {
         network,
@@ -74,6 +77,7 @@ export class SimulatedMesh {
         random,
         logger: silentLogger,
         sampleOverload,
+        hasAddress,
       },
       { bootEpoch },
     );
@@ -85,7 +89,7 @@ export class SimulatedMesh {
     await membership.start();
     const redial = async () => {
       const connected = new Set(network.status().connections.map(({ peer }) => peer));
-      for (const peer of this.members.keys()) {
+      for (const peer of [...this.members.keys()].filter(hasAddress)) {
         addressBook.add(peer, [this.hub.addressOf(peer)]);
         if (id < peer && !connected.has(peer)) void network.dial({ peer }, REDIAL_INTERVAL_MS);
       }

@@ -31,7 +31,13 @@ export abstract class Cluster {
       () => {
         const ended = all.find(({ running }) => !running);
         if (ended !== undefined) throw new Error(`${ended.name} ended:\n${ended.output}`);
-        return all.every((one) => all.every((other) => one === other || one.believes(other) === "alive"));
+        for (const one of all) {
+          const missed = this.othersThan(one).find((other) => one.believes(other) !== "alive");
+          if (missed === undefined) continue;
+          const state = one.believes(missed) ?? "unknown";
+          throw new Error(`${one.name} sees ${missed.name} as ${state}:\n${one.output}`);
+        }
+        return true;
       },
       { withinMs: CONVERGE_WITHIN_MS },
     );

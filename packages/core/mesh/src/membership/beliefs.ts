@@ -221,11 +221,12 @@ export class Beliefs {
     const suspicion = this.#suspicions.get(id) ?? this.#suspect(member, silentSinceMs, reason, nowMs);
     if (suspicion.witnessed) return;
     suspicion.witnessed = true;
-    suspicion.addWitness(this.#id);
+    const isNewWitness = suspicion.addWitness(this.#id);
     this.#plan(suspicion);
-    // Few peers hear from a member regularly, so one that knows it to be busy always says so.
-    const isBusy = this.load.hasClaimed(id, nowMs);
-    if (isBusy || suspicion.confirmations <= confirmationsWanted(this.table.present)) {
+    // Few peers hear from a member regularly, so one that knows it to be busy says so, unless another has.
+    const isBusy = this.load.hasClaimed(id, suspicion.silentSinceMs);
+    const mustSayBusy = isBusy && !suspicion.isReportedBusy;
+    if (mustSayBusy || isNewWitness) {
       this.#accuse(member, "suspect", nowMs - suspicion.silentSinceMs, isBusy);
     }
     if (suspicion.confirmations > 0) return;
@@ -257,7 +258,7 @@ export class Beliefs {
 
   #judge(nowMs: number): void {
     for (const [id, suspicion] of this.#suspicions) {
-      if (this.load.isSelfBusy(nowMs)) this.#bePatient(suspicion);
+      if (suspicion.isBusy || this.load.isSelfBusy(nowMs)) this.#bePatient(suspicion, nowMs);
       const due = suspicion.due(nowMs, TIMING.lastChanceMs);
       const member = this.table.get(id);
       if (due === undefined || member === undefined) continue;
@@ -273,10 +274,11 @@ export class Beliefs {
 
   /**
    * Handles a stall of this process, which must not count as other members' silence. They may be about to
-   * declare this peer dead, so it refutes that before even reading their messages.
+   * declare this peer dead, so it refutes that before even reading their messages. In a congested mesh it waits
+   * to be accused, because its broadcast would make the others stall in turn.
    */
   excuse(lostMs: number, nowMs: number): void {
-    if (this.table.present > 0) {
+    if (this.table.present > 0 && !this.load.mustBackOff(nowMs)) {
       this.self.renew();
       this.#broadcast({ id: this.#id, ...this.self.report });
     }
@@ -332,6 +334,10 @@ export class Beliefs {
       case "alive":
         // Only a live member can restart or refute its death.
         this.table.heard(member.id, nowMs);
+        // A member that restarts, or returns after a verdict, is no sign of congestion.
+        if (isPresent(member.state) && update.bootEpoch === member.bootEpoch) {
+          this.load.congestion.refuted(member.id, nowMs);
+        }
         this.#change(member, "alive", update, reasonToLive(update, member), nowMs);
         return;
       case "left":
@@ -349,9 +355,9 @@ export class Beliefs {
     const silentForMs = Math.min(update.silentForMs ?? 0, MAXIMUM_HEARSAY_MS);
     const silentSinceMs = Math.max(nowMs - silentForMs, member.lastHeardMs ?? -Infinity);
     this.#change(member, "suspect", update, reason, nowMs);
-    const suspicion = this.#begin(member.id, silentSinceMs, nowMs);
-    const mustSayBusy = suspicion.isBusy && update.busy !== true;
-    suspicion.isBusy ||= update.busy === true;
+    const suspicion = this.#begin(member.id, silentSinceMs);
+    if (update.busy === true) suspicion.reportedBusy();
+    const mustSayBusy = suspicion.isBusy && !suspicion.isReportedBusy;
     if (update.by !== undefined) suspicion.addWitness(update.by);
     if (member.connected) {
       if (mustSayBusy || this.#isSpokesman()) this.#components.inquiry.check(member.id, nowMs);
@@ -363,26 +369,27 @@ export class Beliefs {
   #confirm(update: MemberUpdate, member: Member): void {
     const suspicion = this.#suspicions.get(update.id);
     if (suspicion === undefined) return;
-    if (update.busy === true) this.#bePatient(suspicion);
-    if (update.by === undefined || !suspicion.addWitness(update.by)) return;
-    this.#news.add(withKnownSignature(update, member));
+    if (update.busy === true) suspicion.reportedBusy();
+    const isNewWitness = update.by !== undefined && suspicion.addWitness(update.by);
+    if (isNewWitness) this.#news.add(withKnownSignature(update, member));
     this.#plan(suspicion);
   }
 
   #suspect(member: Member, silentSinceMs: number, reason: string, nowMs: number): Suspicion {
     this.#change(member, "suspect", member, reason, nowMs);
-    return this.#begin(member.id, silentSinceMs, nowMs);
+    return this.#begin(member.id, silentSinceMs);
   }
 
-  #begin(id: NodeId, silentSinceMs: number, nowMs: number): Suspicion {
+  #begin(id: NodeId, silentSinceMs: number): Suspicion {
     const suspicion = new Suspicion(silentSinceMs, 0.5 + 0.5 * this.#components.random.next());
-    suspicion.isBusy = this.load.hasClaimed(id, nowMs);
+    suspicion.isBusy = this.load.hasClaimed(id, silentSinceMs);
     this.#suspicions.set(id, suspicion);
     return suspicion;
   }
 
-  #bePatient(suspicion: Suspicion): void {
+  #bePatient(suspicion: Suspicion, nowMs: number): void {
     suspicion.isBusy = true;
+    suspicion.isCongested ||= this.load.congestion.isActive(nowMs);
     this.#plan(suspicion);
   }
 
@@ -390,7 +397,8 @@ export class Beliefs {
     const minimumMs = minimumSilenceMs(this.#components.inquiry.roundTripBoundMs());
     const maximumMs = minimumMs * TIMING.unconfirmedFactor;
     const { present } = this.table;
-    suspicion.plan(confirmationsWanted(present), { minimumMs, maximumMs }, busySilenceMs(present + 1));
+    const busyMs = busySilenceMs(present + 1) * (suspicion.isCongested ? TIMING.congestedFactor : 1);
+    suspicion.plan(confirmationsWanted(present), { minimumMs, maximumMs }, busyMs);
     this.#await(suspicion);
   }
 

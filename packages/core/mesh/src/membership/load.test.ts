@@ -76,6 +76,17 @@ describe("An observer", () => {
     expect(driver.broadcasts()).toMatchObject([{ id: "member-a", state: "suspect", busy: true }]);
   });
 
+  it("does not repeat what enough others have said about a busy suspect", () => {
+    const driver = new Driver().with("member-a", "member-b", "member-c", "member-d");
+    driver.do({ kind: "heard", peer: "member-a", report: reportOf("member-a"), updates: [], busy: true });
+    driver.nowMs += 10;
+    for (const by of ["member-b", "member-c", "member-d"]) {
+      driver.news(about("member-a", "suspect", { by, busy: by === "member-d" }));
+    }
+    driver.pass(1_000, silent);
+    expect(driver.broadcasts()).toEqual([]);
+  });
+
   it("lets a connected member refute a verdict that arrives together with the suspicion", () => {
     const driver = new Driver().with("member-a", "member-b");
     driver.pass(1_000);

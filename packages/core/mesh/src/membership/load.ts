@@ -1,4 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
+import { Congestion } from "./congestion.ts";
 
 /** A timer that fires this late shows that the process is short of CPU or memory, or was blocked. */
 const NOTABLE_LAG_MS = 100;
@@ -15,11 +16,17 @@ const CLAIM_LIFETIME_MS = 5_000;
  * seconds, and a busy observer may miss an answer, so both call for patience. Times are monotonic, in ms.
  */
 export class Load {
+  readonly congestion = new Congestion();
   #busyUntilMs = -Infinity;
   readonly #claimedAtMs = new Map<NodeId, number>();
 
   isSelfBusy(nowMs: number): boolean {
     return nowMs < this.#busyUntilMs;
+  }
+
+  /** Refutations alone are no reason to back off, because a lossy network causes them too. */
+  mustBackOff(nowMs: number): boolean {
+    return this.isSelfBusy(nowMs) && this.congestion.isActive(nowMs);
   }
 
   /** Records how late this process woke up. */
@@ -37,8 +44,9 @@ export class Load {
     this.#claimedAtMs.set(id, nowMs);
   }
 
-  hasClaimed(id: NodeId, nowMs: number): boolean {
-    return nowMs - (this.#claimedAtMs.get(id) ?? -Infinity) < CLAIM_LIFETIME_MS;
+  /** Whether a member said that it was busy shortly before it fell silent. */
+  hasClaimed(id: NodeId, silentSinceMs: number): boolean {
+    return silentSinceMs - (this.#claimedAtMs.get(id) ?? -Infinity) < CLAIM_LIFETIME_MS;
   }
 
   drop(id: NodeId): void {

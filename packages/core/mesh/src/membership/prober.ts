@@ -14,6 +14,8 @@ const HELPER_SHARE = 0.7;
 const CHALLENGES_PER_TURN = 10;
 /** Minimum interval between challenges to the same member. */
 const CHALLENGE_INTERVAL_MS = 300;
+/** Stretches regular probes in a congested mesh. Local health does not, because most probes still succeed. */
+const BACKOFF_MULTIPLIER = 6;
 
 /** `turn`: a regular probe. `check`: a probe of a suspect, to confirm the suspicion or let it refute. */
 type ProbePurpose = "turn" | "check";
@@ -46,7 +48,7 @@ interface Components {
 /** Sends probes, and decides how long to wait and whether to trust the outcome. */
 export class Prober {
   readonly #components: Components;
-  /** Outstanding probes by number. There are few at a time, since each ends within about a second. */
+  /** Outstanding probes by number. There are few at a time, since each ends within seconds. */
   readonly #probes = new Map<number, Probe>();
   readonly schedule: ProbeSchedule;
   readonly health = new LocalHealth();
@@ -55,6 +57,7 @@ export class Prober {
   readonly #accused = new Map<NodeId, MemberUpdate | undefined>();
   readonly #challengedAtMs = new Map<NodeId, number>();
   #lastNumber = 0;
+  isBackingOff = false;
 
   constructor(components: Components, self: NodeId, nowMs: number) {
     this.#components = components;
@@ -80,7 +83,7 @@ export class Prober {
     for (const probe of this.#probes.values()) if (probe.dueAtMs <= nowMs) due.push(probe);
     for (const probe of due) this.#overdue(probe, nowMs);
     if (nowMs < this.schedule.dueAtMs(nowMs)) return;
-    const intervalMs = probeIntervalMs(this.#roundTrip.smoothedMs, this.health.multiplier);
+    const intervalMs = probeIntervalMs(this.#roundTrip.smoothedMs, this.#multiplier("turn"));
     for (const target of this.schedule.take(intervalMs, nowMs)) this.send(target, "turn", nowMs);
     this.#challengeSome(nowMs);
   }
@@ -90,7 +93,7 @@ export class Prober {
     this.#accused.delete(target);
     if (this.#isAwaitingAddress(target, nowMs)) return;
     const connectMs = this.#components.table.connected.has(target) ? 0 : TIMING.dialTimeoutMs;
-    const answerMs = directTimeoutMs(this.#roundTrip.boundMs, this.health.multiplier);
+    const answerMs = directTimeoutMs(this.#roundTrip.boundMs, this.#multiplier(purpose));
     const number = ++this.#lastNumber;
     const dueAtMs = nowMs + connectMs + answerMs;
     this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
@@ -163,6 +166,11 @@ export class Prober {
     return nowMs - (table.get(id)?.lastHeardMs ?? -Infinity) < TIMING.addressGraceMs;
   }
 
+  /** Checks never back off: idle peers must learn that a suspect is busy before they reach a verdict. */
+  #multiplier(purpose: ProbePurpose): number {
+    return Math.max(this.health.multiplier, this.isBackingOff && purpose === "turn" ? BACKOFF_MULTIPLIER : 1);
+  }
+
   #isOverdue(id: NodeId): boolean {
     for (const { target, helpers } of this.#probes.values()) {
       if (target === id && helpers !== undefined) return true;
@@ -203,7 +211,7 @@ export class Prober {
   }
 
   #askHelpers(probe: Probe, nowMs: number): void {
-    const timeoutMs = TIMING.indirectTimeoutMs * this.health.multiplier;
+    const timeoutMs = TIMING.indirectTimeoutMs * this.#multiplier(probe.purpose);
     const { table } = this.#components;
     const isHelper = (id: NodeId) => id !== probe.target && table.get(id)?.state === "alive";
     const helpers = this.schedule.sample(HELPERS, isHelper);

@@ -39,7 +39,11 @@ export class Suspicion {
   witnessed = false;
   /** True once the suspect or this peer is known to be busy. */
   isBusy = false;
-  /** How much longer the silence must last because of that, in ms. */
+  /** True once another peer has told the mesh that the suspect is busy. */
+  isReportedBusy = false;
+  /** True once this peer has found the mesh congested. */
+  isCongested = false;
+  /** How much longer the silence must last because of load, in ms. */
   graceMs = 0;
   verdictAtMs = Infinity;
   /** When to probe the suspect, if confirmations are still missing by then. */
@@ -58,12 +62,18 @@ export class Suspicion {
     this.#patience = patience;
   }
 
-  /** @returns true if the witness is new */
+  /** @returns true if the witness is new, and was still needed */
   addWitness(id: NodeId): boolean {
     const before = this.#witnesses.size;
     // Extra witnesses change nothing, so keep the set small.
     if (before <= CONFIRMATIONS_WANTED) this.#witnesses.add(id);
     return this.#witnesses.size > before;
+  }
+
+  /** Records an accusation that says that the suspect is busy. */
+  reportedBusy(): void {
+    this.isBusy = true;
+    this.isReportedBusy = true;
   }
 
   /** The number of witnesses after the first. */

@@ -128,6 +128,7 @@ export class Swim {
     const lateMs = nowMs - this.#wakeAtMs;
     const { ownDelayMs, ownStallMs } = TIMING;
     this.#beliefs.load.lagged(lateMs, nowMs);
+    this.#prober.isBackingOff = this.#beliefs.load.mustBackOff(nowMs);
     if (lateMs > ownStallMs) this.#recoverFromStall(lateMs, nowMs);
     else if (lateMs > ownDelayMs) this.#adjourn(nowMs + 2 * lateMs);
     this.#take(input, nowMs);

@@ -1,0 +1,117 @@
+import { describe, expect, it } from "vitest";
+import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
+import { SlowCpus } from "../testing/slow-cpus.ts";
+import { about, Driver, reportOf } from "../testing/swim-fixture.ts";
+
+describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)", (seed) => {
+  async function afterBurst() {
+    const mesh = await SimulatedMesh.of(20, seed);
+    await mesh.clock.advance(10_000);
+    const cpus = new SlowCpus(mesh, 20);
+    for (const { id } of mesh.all) cpus.block(id, 2_000 * mesh.random.next());
+    await cpus.advance(5_000);
+    return { mesh, cpus };
+  }
+
+  it("returns to its idle traffic without a false death", async () => {
+    const { mesh, cpus } = await afterBurst();
+    const sent = () => mesh.all.reduce((sum, { id }) => sum + mesh.hub.countersOf(id).sent.total.messages, 0);
+    await cpus.advance(45_000);
+    const before = sent();
+    await cpus.advance(10_000);
+    const perPeerAndSecond = (sent() - before) / 20 / 10;
+    expect(perPeerAndSecond).toBeLessThan(6);
+    const states = mesh.all.flatMap(({ changes }) => changes.map(({ member }) => member.state));
+    expect(states).not.toContain("dead");
+  }, 60_000);
+
+  it("still finds a hung member", async () => {
+    const { mesh, cpus } = await afterBurst();
+    const { id } = mesh.get(3);
+    cpus.block(id, Infinity);
+    await cpus.advance(20_000);
+    expect(mesh.others(id).map((one) => stateOf(one, id))).toEqual(Array(19).fill("dead"));
+  }, 60_000);
+});
+
+describe("A peer", () => {
+  const members = ["member-a", "member-b", "member-c", "member-d", "member-e"];
+  const refutations = members.map((id) => about(id, "alive", { incarnation: 1 }));
+
+  /** Stays busy for 30 s. */
+  function busyDriver() {
+    const driver = new Driver().with(...members);
+    for (let sample = 0; sample < 6; sample++) driver.do({ kind: "tick", isOverloaded: true });
+    return driver;
+  }
+
+  function suspectsQuickly(driver: Driver) {
+    driver.pass(1_100, (id) => id !== "member-a");
+    return driver.state("member-a") === "suspect";
+  }
+
+  it("backs off for 20 s if it is busy and five members refute", () => {
+    const driver = busyDriver();
+    driver.news(...refutations);
+    driver.pass(17_000);
+    expect(suspectsQuickly(driver)).toBe(false);
+    driver.pass(2_000);
+    expect(suspectsQuickly(driver)).toBe(true);
+  });
+
+  it("does not announce its own stall while it backs off", () => {
+    const driver = busyDriver();
+    driver.news(...refutations);
+    driver.nowMs += 1_500;
+    driver.do({ kind: "tick" });
+    expect(driver.broadcasts()).toEqual([]);
+  });
+
+  it("grants twice the silence while it backs off", () => {
+    const driver = busyDriver();
+    driver.news(...refutations);
+    driver.pass(9_000, (id) => id !== "member-a");
+    expect(driver.state("member-a")).toBe("suspect");
+    driver.pass(1_500, (id) => id !== "member-a");
+    expect(driver.state("member-a")).toBe("dead");
+  });
+
+  it("grants a busy suspect twice the silence, even if it is idle itself", () => {
+    const driver = new Driver().with(...members);
+    driver.news(...refutations, about("member-a", "suspect", { incarnation: 1, by: "member-b", busy: true }));
+    driver.pass(9_000, (id) => id !== "member-a");
+    expect(driver.state("member-a")).toBe("suspect");
+  });
+
+  it("reports promptly that a suspect is busy while it backs off", () => {
+    const driver = busyDriver();
+    driver.do({ kind: "heard", peer: "member-c", report: reportOf("member-c"), updates: [], busy: true });
+    driver.news(...refutations);
+    driver.nowMs += 10;
+    driver.news(about("member-c", "suspect", { incarnation: 1, by: "member-b" }));
+    driver.pass(500, (id) => id !== "member-c");
+    expect(driver.broadcasts()).toMatchObject([{ id: "member-c", busy: true }]);
+  });
+
+  it("does not back off while it has CPU to spare", () => {
+    const driver = new Driver().with(...members);
+    driver.news(...refutations);
+    driver.pass(1_000);
+    expect(suspectsQuickly(driver)).toBe(true);
+  });
+
+  it.each([
+    ["one slow member", [1, 2, 3, 4, 5].map((incarnation) => about("member-a", "alive", { incarnation })), 0],
+    ["restarts", members.map((id) => about(id, "alive", { bootEpoch: 2 })), 0],
+    ["a healed partition", [...members.map((id) => about(id, "dead")), ...refutations], 0],
+    ["occasional refutations", refutations, 1_500],
+  ])("does not back off for %s", (_, updates, pauseMs) => {
+    const driver = busyDriver();
+    for (const update of updates) {
+      driver.news(update);
+      driver.pass(pauseMs);
+    }
+    driver.pass(1_000);
+    expect(suspectsQuickly(driver)).toBe(true);
+  });
+});

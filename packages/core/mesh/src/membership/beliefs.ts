@@ -234,10 +234,11 @@ export class Beliefs {
     if (!member.connected) this.#components.inquiry.dial(id, nowMs);
   }
 
-  /** Handles a refused connection, which shows that the member's process is gone. */
+  /** Handles a refused connection, which shows that the member's process is gone, unless the address is stale. */
   refused(id: NodeId, reason: string, nowMs: number): void {
     const member = this.table.get(id);
     if (member === undefined || member.connected || !isPresent(member.state)) return;
+    if (this.table.mayHaveMoved(id, nowMs)) return;
     this.#change(member, "dead", member, reason, nowMs);
     // All its neighbours notice at the same moment, so only a few announce it.
     if (this.#isSpokesman()) this.#accuse(member, "dead", 0);

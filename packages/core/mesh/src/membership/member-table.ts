@@ -7,6 +7,7 @@ import {
   type MemberUpdate,
   type Version,
 } from "./member.ts";
+import { TIMING } from "./timing.ts";
 import { ViewDigest } from "./view-digest.ts";
 
 /** Larger than any real mesh. Further members are ignored. */
@@ -21,6 +22,8 @@ export class MemberTable {
   readonly #members = new Map<NodeId, Mutable<Member>>();
   readonly #connected = new Set<NodeId>();
   readonly #forgotten = new RecentMap<NodeId, Version>(MAX_FORGOTTEN);
+  /** When this peer learnt of a restart, for members that it has not been connected to since. */
+  readonly #restartedAtMs = new Map<NodeId, number>();
   /** Digest of the states and versions of all members. */
   readonly digest = new ViewDigest();
   #roster: ReadonlySet<NodeId> = new Set();
@@ -45,6 +48,11 @@ export class MemberTable {
 
   isPresent(id: NodeId): boolean {
     return isPresent(this.#members.get(id)?.state);
+  }
+
+  /** Whether a member has just restarted, perhaps at an address that has not reached this peer yet. */
+  mayHaveMoved(id: NodeId, nowMs: number): boolean {
+    return nowMs - (this.#restartedAtMs.get(id) ?? -Infinity) < TIMING.addressGraceMs;
   }
 
   /** Whether `admit` would accept the member, given this update. */
@@ -96,6 +104,7 @@ export class MemberTable {
     if (member === undefined) return undefined;
     const previous = member.state;
     const restarted = previous !== "unknown" && version.bootEpoch > member.bootEpoch;
+    if (restarted && !member.connected) this.#restartedAtMs.set(id, nowMs);
     this.#present += Number(isPresent(state)) - Number(isPresent(previous));
     member.bootEpoch = version.bootEpoch;
     member.incarnation = version.incarnation;
@@ -118,6 +127,7 @@ export class MemberTable {
     const member = this.#members.get(id);
     if (member === undefined) return;
     member.connected = connected;
+    if (connected) this.#restartedAtMs.delete(id);
     // Drop a peer that connected and left without ever reporting its state.
     if (!connected && member.state === "unknown" && !this.#roster.has(id)) this.#members.delete(id);
   }
@@ -137,6 +147,7 @@ export class MemberTable {
     const member = this.#members.get(id);
     if (member === undefined) return;
     this.#members.delete(id);
+    this.#restartedAtMs.delete(id);
     this.digest.delete(id);
     this.#present -= Number(isPresent(member.state));
     this.#forgotten.set(id, { bootEpoch: member.bootEpoch, incarnation: member.incarnation });

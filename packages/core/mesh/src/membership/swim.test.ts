@@ -253,6 +253,17 @@ describe("What a member does about a lost connection", () => {
     expect(driver.broadcasts()).toMatchObject([{ id: "member-a", state: "dead", by: "self-0000" }]);
   });
 
+  it("does not trust a refusal after a restart until it has reached the new process", () => {
+    const driver = lost();
+    driver.news(about("member-a", "alive", { bootEpoch: 2 }));
+    driver.do({ kind: "dialled", peer: "member-a", outcome: "refused" });
+    expect(driver.state("member-a")).toBe("alive");
+    driver.do({ kind: "connected", peer: "member-a" });
+    driver.do({ kind: "disconnected", peer: "member-a", isMissed: true });
+    driver.do({ kind: "dialled", peer: "member-a", outcome: "refused" });
+    expect(driver.state("member-a")).toBe("dead");
+  });
+
   it("suspects what cannot be reached", () => {
     const driver = lost();
     driver.pass(900, () => false);

@@ -181,11 +181,13 @@ class Run {
     const stopping = this.#world.machines.filter(({ state }) => state === "stopping");
     this.#heal();
     const endMs = this.#world.clock.monotonic() + SETTLE_WITHIN_MS;
-    while (!this.#isOver && this.#somethingIsOpen()) {
+    while (!this.#isOver) {
+      // Check only once per step: a second check would report the first one's requests as unanswered.
       if (this.#world.clock.monotonic() >= endMs) {
         for (const { name, text } of this.#open()) this.#world.violation(name, text);
         return;
       }
+      if (!this.#somethingIsOpen()) return;
       // Those that end by themselves from now on are a matter of the rules.
       for (const machine of [...stopping]) if (machine.isToStart) this.#startOnce(stopping, machine);
       await this.#pass();

@@ -244,7 +244,7 @@ async function meetLaggingPeer(lostWrites: (peer: Peer) => Promise<unknown>) {
   await fixture.begin(one, OPTIONS);
   await fixture.begin(lagging);
   await fixture.connect(one, lagging);
-  return { fixture, one, current };
+  return { fixture, one, current, lagging };
 }
 
 test.each(["lost", "other"])(
@@ -282,4 +282,47 @@ test("keeps its generation after a restart that lost nothing", async () => {
   await meet(fixture, one, other);
   expect(generationOf(one)).toBe(generation);
   expect(one.log).toEqual([]);
+});
+
+test.each(["stays", "restarts", "is gone"])(
+  "merges a forked mesh document when the author that reused a clock %s",
+  async (fate) => {
+    const { fixture, one, current, lagging } = await meetLaggingPeer((peer) => put(peer, "lost", 1));
+    await fixture.finish(put(one, "new", 2));
+    await fixture.run(15_000);
+    if (fate !== "stays") await fixture.end(one);
+    if (fate === "restarts") await fixture.begin(one, OPTIONS);
+    const running = fate === "is gone" ? [current, lagging] : fixture.peers;
+    await (fate === "is gone" ? fixture.connect(current, lagging) : fixture.connectAll());
+    await fixture.run(5000);
+    for (const peer of running) {
+      expect(inOrder(peer)).toEqual([
+        { id: "lost", n: 1 },
+        { id: "new", n: 2 },
+      ]);
+    }
+
+    await fixture.finish(put(current, "lost", 3));
+    await fixture.finish(lagging.documents.mesh.collection(things).delete("new"));
+    await fixture.run(15_000);
+    fixture.kill(current);
+    await fixture.begin(current);
+    for (const peer of running) expect(inOrder(peer)).toEqual([{ id: "lost", n: 3 }]);
+  },
+);
+
+test("merging a fork does not roll the node's own document back to a lost generation", async () => {
+  const { fixture, one, current, lagging } = await meetLaggingPeer(async (peer) => {
+    for (let n = 0; generationOf(peer) === 1; n++) await putOwn(peer, n % 2 === 0 ? "even" : "odd", n);
+  });
+  // This reuses the clock of the lost generation's announcement.
+  await fixture.finish(put(one, "new", 1));
+  await fixture.finish(putOwn(one, "first", 2));
+  await fixture.run(15_000);
+  await fixture.end(one);
+  await fixture.connect(current, lagging);
+  await fixture.run(30_000);
+  await fixture.begin(one, OPTIONS);
+  await meet(fixture, one, current);
+  for (const peer of fixture.peers) expect(inOrder(peer, one)).toEqual([{ id: "first", n: 2 }]);
 });

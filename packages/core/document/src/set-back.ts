@@ -2,6 +2,7 @@ import type { Logger } from "@pi-controller/runtime";
 import type { Replica } from "./commit/replica.ts";
 import { Draft } from "./content/draft.ts";
 import { inspectUpdate } from "./content/inspect-update.ts";
+import { mergeFork, type Repair } from "./content/merge-fork.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
 import { meshReplica, nodeReplica } from "./document-set.ts";
 import { epochChange } from "./load-documents.ts";
@@ -23,7 +24,8 @@ export interface SetBackComponents extends OwnDocumentComponents {
  */
 export function setBackRecovery(components: SetBackComponents): Recovery {
   const { set, committer, author, own, logger, newEpoch, broadcast } = components;
-  return { announcedIn, recoverMesh, recoverOwn, verifyOwn, noteChecked };
+  const mergeMesh = (update: Uint8Array) => mergeMeshFork(components, update);
+  return { announcedIn, recoverMesh, mergeMesh, recoverOwn, verifyOwn, noteChecked };
 
   function announcedIn(update: Uint8Array): string | undefined {
     const theirs = meshReplica();
@@ -104,6 +106,32 @@ export function setBackRecovery(components: SetBackComponents): Recovery {
     }
     return draft.encode();
   }
+}
+
+/** Repairs what any node's undetected rollback has done to the mesh document. */
+async function mergeMeshFork(components: SetBackComponents, update: Uint8Array): Promise<void> {
+  const { set, committer, author, logger, broadcast } = components;
+  const theirs = meshReplica();
+  if (!fill(theirs, update)) return;
+  let repairs: readonly Repair[] = [];
+  await committer.commit((batch) => {
+    // The merge can override concurrent writes, so it gets a batch of its own.
+    if (!batch.isEmpty) return false;
+    if (theirs.document.digest() !== set.mesh.document.digest()) return true;
+    // Choosing the wrong announcement would roll its node's document back, so the node announces it again.
+    repairs = mergeFork(set.mesh.document, theirs.document, announcedDocuments.name);
+    for (const repair of repairs) batch.update(set.mesh, repair.update, new Map());
+    batch.close();
+    return true;
+  });
+  if (repairs.length === 0) return;
+  const collections = [...new Set(repairs.map(({ collection }) => collection))];
+  logger.warn(
+    { collections, records: repairs.length },
+    "Merged conflicting copies of the mesh document: a node may have started from an old copy of its card",
+  );
+  // Broadcasts may carry only the sender's own client id, so other peers have to fetch the merge.
+  broadcast({ kind: "mesh", epoch: author.meshEpoch }, undefined);
 }
 
 /** Applies a full update to an empty replica. Returns false if it is invalid. */

@@ -13,6 +13,16 @@ const lastBroadcastsLost: HuntScale = {
   weights: { partition: 1 },
 };
 
+/** Nodes start from old copies of their cards while the mesh is partitioned. */
+const rollbacks: Mutation["hunt"] = {
+  scenario: "documents",
+  peers: 4,
+  strangers: 0,
+  minutes: 2,
+  faultsPerPeerMinute: 1.5,
+  weights: { "old-disk": 2, partition: 3 },
+};
+
 export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-acknowledge-before-disk",
@@ -61,13 +71,16 @@ export const documentMutations: readonly Mutation[] = [
     replace: "if (fill(next, update)) return;",
     why: "Who lost writes and has used their clocks twice takes what others hold, and goes on as another author.",
     invariant: "documents",
-    hunt: {
-      peers: 2,
-      strangers: 0,
-      minutes: 3,
-      faultsPerPeerMinute: 4,
-      weights: { "lying-disk": 2, partition: 2 },
-    },
+    hunt: { ...rollbacks, peers: 2, faultsPerPeerMinute: 4 },
+  },
+  {
+    name: "documents-forks-are-not-merged",
+    file: `${folder}/sync/puller.ts`,
+    find: "if (copy !== undefined) await recovery.mergeMesh(copy);",
+    replace: "",
+    why: "Copies of the mesh document with the same clocks but different records are merged.",
+    invariant: "documents",
+    hunt: rollbacks,
   },
   {
     name: "documents-gaps-are-taken",

@@ -8,6 +8,16 @@ export interface StructId {
   readonly clock: number;
 }
 
+/** The last write under a key, which the next write to that key refers to. */
+export interface Head {
+  readonly collection: string;
+  readonly id: string;
+  /** The struct's id, as `<client>:<clock>`. */
+  readonly struct: string;
+  /** Undefined if the record was deleted. */
+  readonly record: string | undefined;
+}
+
 /** Ids of the records that an update touched, by collection. */
 export type Touched = ReadonlyMap<string, ReadonlySet<string>>;
 
@@ -40,6 +50,8 @@ export class SharedDocument {
   #idleCalls = 0;
   readonly #names = new Map<object, string>();
   #digest: string | undefined;
+  /** Cached by collection, so that a write does not make the whole document be hashed again. */
+  #checksums: Map<string, string> | undefined;
   #touched = new Map<string, Set<string>>();
 
   /** Applies updates that passed `inspectUpdate` or come from this peer's own store. */
@@ -48,6 +60,7 @@ export class SharedDocument {
     this.#touched = new Map();
     this.#digest = undefined;
     applyAll(doc, updates);
+    for (const collection of this.#touched.keys()) this.#checksums?.delete(collection);
     return this.#touched;
   }
 
@@ -130,6 +143,17 @@ export class SharedDocument {
     return { client: item.id.client, clock: item.id.clock + item.length - 1, deleted: item.deleted };
   }
 
+  /** The heads of all ids that were ever written in a collection, sorted by id. */
+  heads(collection: string): Head[] {
+    this.#opened();
+    const ids = this.ids(collection).toSorted();
+    return ids.flatMap((id) => {
+      const last = this.lastStruct(collection, id);
+      if (last === undefined) return [];
+      return { collection, id, struct: `${last.client}:${last.clock}`, record: this.record(collection, id) };
+    });
+  }
+
   /** The number of known structs from this author. */
   clockOf(client: number): number {
     return Y.getState(this.#opened().store, client);
@@ -178,6 +202,18 @@ export class SharedDocument {
   digest(): string {
     this.#digest ??= digestOf(Y.snapshot(this.#opened()));
     return this.#digest;
+  }
+
+  /** A hash of the heads. Copies with equal digests but different checksums have forked. */
+  checksum(): string {
+    this.#checksums ??= new Map();
+    let all = "";
+    for (const collection of this.collections().toSorted()) {
+      const checksum = this.#checksums.get(collection) ?? checksumOf(this.heads(collection));
+      this.#checksums.set(collection, checksum);
+      all += checksum;
+    }
+    return shortHash(all);
   }
 
   #opened(): Y.Doc {
@@ -237,7 +273,16 @@ function applyAll(doc: Y.Doc, updates: readonly Uint8Array[]): void {
 }
 
 function digestOf(snapshot: Y.Snapshot): string {
-  return hash("sha256", Y.encodeSnapshot(snapshot), "hex").slice(0, 2 * DIGEST_BYTES);
+  return shortHash(Y.encodeSnapshot(snapshot));
+}
+
+function checksumOf(heads: readonly Head[]): string {
+  const fields = heads.flatMap(({ collection, id, struct, record = "" }) => [collection, id, struct, record]);
+  return shortHash(fields.join("\0"));
+}
+
+function shortHash(data: string | Uint8Array): string {
+  return hash("sha256", data, "hex").slice(0, 2 * DIGEST_BYTES);
 }
 
 function pairOf(id: string, cell: Cell | undefined): [string, Cell][] {

@@ -22,6 +22,7 @@ const noRecovery: Recovery = {
   announcedIn: () => undefined,
   recoverMesh: () => Promise.reject(new Error("not expected")),
   verifyOwn: async () => true,
+  mergeMesh: () => Promise.reject(new Error("not expected")),
   recoverOwn: () => Promise.reject(new Error("not expected")),
 };
 

@@ -47,6 +47,8 @@ export const syncRequestSchema = z.discriminatedUnion("kind", [
 
 export const compareAnswerSchema = z.object({
   meshDiffers: z.boolean(),
+  /** The mesh document's checksum, if the digests match. Older versions do not send it. */
+  meshChecksum: digestSchema.optional(),
   /** The holdings in the buckets that differ. */
   holdings: z.array(holdingSchema).max(100_000),
 });

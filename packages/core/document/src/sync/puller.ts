@@ -40,6 +40,12 @@ export interface Recovery {
   announcedIn(mesh: Uint8Array): string | undefined;
   /** @param update another peer's full copy of the mesh document */
   recoverMesh(update: Uint8Array): Promise<void>;
+  /**
+   * Merges a fork of the mesh document. Does nothing unless both copies have the same digest.
+   *
+   * @param update another peer's full copy
+   */
+  mergeMesh(update: Uint8Array): Promise<void>;
   /** @param update a full generation of this node's document; undefined if the other peer no longer has it */
   recoverOwn(guid: string, update: Uint8Array | undefined): Promise<void>;
   /**
@@ -79,12 +85,9 @@ class Pull {
     const { author, buckets, recovery, set } = this.#components;
     set.rest();
     await this.#checkUncertainWrites();
-    const answer = await this.#ask({
-      kind: "compare",
-      mesh: set.mesh.document.digest(),
-      buckets: buckets.digests(),
-    });
-    const { meshDiffers, holdings } = decodeFrame(compareAnswerSchema, answer).header;
+    const meshDigest = set.mesh.document.digest();
+    const answer = await this.#ask({ kind: "compare", mesh: meshDigest, buckets: buckets.digests() });
+    const { meshDiffers, meshChecksum, holdings } = decodeFrame(compareAnswerSchema, answer).header;
     // The mesh document comes first, because it names the current generations of node documents.
     if (meshDiffers) await this.#pullMesh();
     let wanted: readonly DocumentName[] = holdings.filter((holding) => this.#wants(holding)).map(nameOf);
@@ -95,6 +98,16 @@ class Pull {
     await this.#reconcileOwn();
     if (!author.isChecked) await recovery.noteChecked();
     await this.#verifyOwn();
+    if (meshChecksum !== undefined) await this.#verifyMesh(meshDigest, meshChecksum);
+  }
+
+  /** Any peer repairs a forked mesh document, because the author that reused its clocks may be gone. */
+  async #verifyMesh(theirDigest: string, theirChecksum: string): Promise<void> {
+    const { recovery, set } = this.#components;
+    const { document } = set.mesh;
+    if (document.digest() !== theirDigest || document.checksum() === theirChecksum) return;
+    const [copy] = await this.#fetchSome([{ kind: "mesh" }], EVERYTHING);
+    if (copy !== undefined) await recovery.mergeMesh(copy);
   }
 
   /**

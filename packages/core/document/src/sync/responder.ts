@@ -34,7 +34,9 @@ export function answerSync(components: Components, payload: Uint8Array): Uint8Ar
   }
   refuseWhileUncertain(author);
   const holdings = buckets.differing(header.buckets);
-  return encodeFrame({ meshDiffers: set.mesh.document.digest() !== header.mesh, holdings }, []);
+  const meshDiffers = set.mesh.document.digest() !== header.mesh;
+  const meshChecksum = meshDiffers ? undefined : set.mesh.document.checksum();
+  return encodeFrame({ meshDiffers, meshChecksum, holdings }, []);
 }
 
 function answerFetch(

@@ -18,6 +18,12 @@ describe("planLeaf", () => {
     expect(planLeaf(state)).toBeUndefined();
   });
 
+  it("keeps the leaf while a link is down, whether or not it is self-signed", () => {
+    const offline = { ...names, ipAddresses: [] };
+    expect(planLeaf({ ...state, names: offline })).toBeUndefined();
+    expect(planLeaf({ nowMs: NOW_MS, names: offline, leaf: { ...leaf, authority: null } })).toBeUndefined();
+  });
+
   it("renews at two thirds of the life, and long after", () => {
     const atMs = renewalTimeMs(leaf);
     expect(atMs).toBe(NOW_MS + 10 * DAY_MS);
@@ -50,7 +56,7 @@ describe("planLeaf", () => {
       names: { dnsNames: ["door"], ipAddresses: [] },
       reason: "other names",
     });
-    const other = { dnsNames: ["gate"], ipAddresses: [] };
+    const other = { dnsNames: ["gate"], ipAddresses: ["10.0.0.2"] };
     expect(planLeaf({ ...state, names: other })).toMatchObject({
       kind: "leaf",
       names: { dnsNames: ["door"], ipAddresses: [] },

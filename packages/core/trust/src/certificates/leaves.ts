@@ -103,10 +103,13 @@ export function targetOf({ nowMs, names, authority }: LeafState): LeafTarget {
   return { kind: "leaf", names: covered, authority: authority.fingerprint };
 }
 
-function reasonFor({ nowMs, leaf }: LeafState, target: LeafTarget): NewLeaf["reason"] | undefined {
+function reasonFor({ nowMs, names, leaf }: LeafState, target: LeafTarget): NewLeaf["reason"] | undefined {
   if (leaf === undefined) return "first";
   if (leaf.authority !== target.authority) return "other authority";
-  if (!isSameNames(leaf.names, withLoopback(target.names))) return "other names";
+  // Losing an address is no reason: a link that is down usually comes back with the same one.
+  const hasNewAddress = names.ipAddresses.some((address) => !leaf.names.ipAddresses.includes(address));
+  const { ipAddresses } = hasNewAddress ? target.names : leaf.names;
+  if (!isSameNames(leaf.names, withLoopback({ ...target.names, ipAddresses }))) return "other names";
   // Issued while the clock was ahead, so clients would reject it as not yet valid.
   if (nowMs < leaf.notBeforeMs) return "clock";
   return nowMs >= renewalTimeMs(leaf) ? "renewal" : undefined;

@@ -37,3 +37,23 @@ it("lets the controller start while a kind is being deleted, which waits for its
     [undefined],
   ]);
 });
+
+it.each([0, 404])("withdraws a problem when the next attempt fails with status %i", async (status) => {
+  const clock = new VirtualClock();
+  let error = new KubeError(500, "etcdserver: request timed out");
+  const refuse = () => Promise.reject(error);
+  const kube = { get: refuse, apply: refuse, watch: refuse };
+  const onProblem = vi.fn<DefinitionKeeperComponents["onProblem"]>();
+  const keeper = new DefinitionKeeper(
+    { clock, kube, logger: silentLogger, random: seededRandom(1), onInstalled: async () => {}, onProblem },
+    { buildDateMs: 0, definitions },
+  );
+
+  await keeper.start(new AbortController().signal);
+  await clock.advance(1_000);
+  expect(onProblem).toHaveBeenLastCalledWith(expect.stringContaining("request timed out"));
+  error = new KubeError(status, "another failure");
+  await clock.advance(10_000);
+  await keeper.stop();
+  expect(onProblem).toHaveBeenLastCalledWith(undefined);
+});

@@ -14,7 +14,7 @@ export interface DefinitionKeeperComponents extends RetriedTaskComponents {
    * remove the finalizers of its objects. It is repeated if it rejects.
    */
   readonly onInstalled: () => Promise<void>;
-  /** Called with the reason why the definitions are incomplete, and with undefined once they are complete. */
+  /** Called with the reason why the definitions are incomplete, and with undefined once that reason no longer applies. */
   readonly onProblem: (problem: string | undefined) => void;
 }
 
@@ -53,9 +53,8 @@ export class DefinitionKeeper implements Service {
     const { kube, onInstalled, onProblem } = this.#components;
     const terminating = await installDefinitions(kube, this.#options).catch((error: unknown) => {
       // The cluster's state already shows an API that does not answer, and a 404 means that something was deleted just now.
-      if (error instanceof KubeError && error.status !== 0 && error.status !== 404) {
-        onProblem(`its definitions cannot be installed: ${error.message}`);
-      }
+      const isRefused = error instanceof KubeError && error.status !== 0 && error.status !== 404;
+      onProblem(isRefused ? `its definitions cannot be installed: ${error.message}` : undefined);
       throw error;
     });
     if (terminating.length > 0) {

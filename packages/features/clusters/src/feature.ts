@@ -14,6 +14,7 @@ import type { ClusterKey, ClusterRecord, KubeNodeRecord } from "./records.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
 import { healthPublisher, publishHealthOnJoining } from "./status/kube-node-watch.ts";
+import { recheckDrift } from "./status/recheck-drift.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
 import { startUpkeep } from "./upkeep/index.ts";
@@ -84,6 +85,7 @@ export function clustersFeature(
         subscriptions.add(
           ...answerQuestions(components),
           publishHealthOnJoining(components),
+          recheckDrift(components),
           ...startUpkeep(components, isBusy),
         ),
       ),

@@ -11,7 +11,7 @@ import { expelRemovedServers, leaveCluster } from "./removed-nodes.ts";
 const EVERY_MS = 120_000;
 
 /**
- * Checks this node's health and does its upkeep every few minutes; also when the peer starts, and when a removal is announced.
+ * Checks this node's health and does its upkeep every few minutes. Upkeep also runs when the peer starts or a removal is announced.
  *
  * @param isChanging whether an operation is changing the cluster of this id; upkeep then restarts nothing
  */

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ClusterChange, ClusterView } from "@pi-controller/clusters";
+import type { ClusterChange } from "@pi-controller/clusters";
 import type { OperationView } from "@pi-controller/operations";
 import { afterEach, expect, it } from "vitest";
 import { startK3sMirror } from "../k3s/mirror.ts";
@@ -121,8 +121,9 @@ it("is made whole though its coordinator is killed, or cut off, in each phase", 
   await waitFor(
     "the cluster is whole",
     async () => {
-      const { state, summary } = (await now("pi-a").request("/api/v1/clusters/home")).body as ClusterView;
-      return state === "ready" && summary === "All 4 nodes are ready";
+      const { body } = await now("pi-a").request("/api/v1/clusters/home");
+      expect(body, JSON.stringify(body)).toMatchObject({ state: "ready", summary: "All 4 nodes are ready" });
+      return true;
     },
     { withinMs: 60_000 },
   );

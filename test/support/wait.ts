@@ -33,7 +33,9 @@ export async function waitFor<T>(
     }
     const waitedMs = performance.now() - startedMs;
     if (waitedMs > options.withinMs) {
-      throw new Error(`Not within ${options.withinMs} ms: ${what}`, { cause: lastError });
+      // The summary at the end of a test run shows no causes.
+      const reason = lastError instanceof Error ? `\n${lastError.message}` : "";
+      throw new Error(`Not within ${options.withinMs} ms: ${what}${reason}`, { cause: lastError });
     }
     await new Promise((wake) => setTimeout(wake, options.everyMs ?? pauseMs(waitedMs, options.withinMs)));
   }

@@ -144,6 +144,13 @@ const coreSettings = [
     defaultValue: true,
   },
   {
+    key: "tolerated-stall-seconds",
+    placeholder: "SECONDS",
+    help: "how long another node may be silent without being declared dead; use the same value on all nodes",
+    schema: integerSetting("must be a whole number of seconds from 2 to 60", 2, 60),
+    defaultValue: 2,
+  },
+  {
     key: "board",
     placeholder: "BOARD",
     help:

@@ -72,6 +72,8 @@ export interface MeshStateOptions {
   readonly join: readonly string[];
   /** See `DocumentsOptions`. */
   readonly recover: boolean;
+  /** See `Membership`. */
+  readonly toleratedStallMs?: number | undefined;
   /** See `MetricsExchangeOptions`. */
   readonly metricsHistoryPoints?: number | undefined;
 }
@@ -150,7 +152,7 @@ export function createMeshState(components: MeshStateComponents, options: MeshSt
 /** @param isNeeded whether the connector wants to keep the connection to a peer */
 function createReplication(
   components: MeshStateComponents,
-  { bootEpoch, metricsHistoryPoints, recover }: MeshStateOptions,
+  { bootEpoch, metricsHistoryPoints, recover, toleratedStallMs }: MeshStateOptions,
   isNeeded: (peer: NodeId) => boolean,
 ): Replication {
   const { component, eventLog, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
@@ -165,7 +167,7 @@ function createReplication(
       hasAddress: (peer) => components.addressBook.addressesOf(peer).length > 0,
       sampleOverload: components.sampleOverload,
     },
-    { bootEpoch },
+    { bootEpoch, toleratedStallMs },
   );
   const documents = new Documents(
     {

@@ -190,7 +190,7 @@ export class MemberStage implements Stage {
     const { component, keys, memory, version } = this.#context;
     const { bootEpoch, gater, nodeKey, privateKey, secrets, signer, startedAtMs, trust } = this.#node;
     const { addressBook, discovery, gossip, network } = this.#networking;
-    const { join, name, recover } = this.#config;
+    const { join, name, recover, toleratedStallSeconds } = this.#config;
     return createMemberCore(
       {
         ...storage,
@@ -222,6 +222,7 @@ export class MemberStage implements Stage {
         startedAtMs,
         join,
         recover,
+        toleratedStallMs: toleratedStallSeconds * 1_000,
         keysInTpm: keys.isBound,
         metricsHistoryPoints: memory.metricsHistoryPoints,
       },

@@ -56,6 +56,13 @@ export interface BeliefsComponents {
   readonly inquiry: Inquiry;
 }
 
+export interface BeliefsOptions {
+  readonly self: NodeId;
+  readonly bootEpoch: number;
+  /** Defaults to `TIMING.toleratedStallMs`. */
+  readonly toleratedStallMs?: number | undefined;
+}
+
 /**
  * This peer's view of each member, and how observations and other peers' updates change it.
  *
@@ -73,14 +80,16 @@ export class Beliefs {
   readonly self: Self;
   readonly #components: BeliefsComponents;
   readonly #id: NodeId;
+  readonly #toleratedStallMs: number | undefined;
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #news = new Dissemination();
   /** No suspicion is due before this time. */
   #nextDueAtMs = Infinity;
 
-  constructor(components: BeliefsComponents, options: { readonly self: NodeId; readonly bootEpoch: number }) {
+  constructor(components: BeliefsComponents, options: BeliefsOptions) {
     this.#components = components;
     this.#id = options.self;
+    this.#toleratedStallMs = options.toleratedStallMs;
     this.self = new Self(components.signer, options.self, options.bootEpoch);
   }
 
@@ -395,7 +404,7 @@ export class Beliefs {
   }
 
   #plan(suspicion: Suspicion): void {
-    const minimumMs = minimumSilenceMs(this.#components.inquiry.roundTripBoundMs());
+    const minimumMs = minimumSilenceMs(this.#components.inquiry.roundTripBoundMs(), this.#toleratedStallMs);
     const maximumMs = minimumMs * TIMING.unconfirmedFactor;
     const { present } = this.table;
     const busyMs = busySilenceMs(present + 1) * (suspicion.isCongested ? TIMING.congestedFactor : 1);

@@ -72,6 +72,8 @@ interface Components {
 interface Options {
   /** Increases with every start of this peer. */
   readonly bootEpoch: number;
+  /** How long a member may be silent without being declared dead. Defaults to two seconds. */
+  readonly toleratedStallMs?: number | undefined;
 }
 
 /**
@@ -105,7 +107,7 @@ export class Membership implements Service {
     this.#startedMs = clock.monotonic();
     this.#swim = new Swim(
       { ...components, isAllowed: (id) => gater.allows(id) },
-      { self: network.self, bootEpoch: options.bootEpoch },
+      { ...options, self: network.self },
       this.#startedMs,
     );
     this.#timer = new SingleTimer(clock, () => {

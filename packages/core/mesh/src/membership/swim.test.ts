@@ -147,6 +147,14 @@ describe("What a member does about silence", () => {
     expect(timeToDie(["member-a", "member-a"])).toBe(one);
   });
 
+  it("waits for the configured stall before it declares a silent member dead", () => {
+    const driver = new Driver(1, 20_000).with("member-a");
+    driver.pass(20_000, () => false);
+    expect(driver.state("member-a")).toBe("suspect");
+    driver.pass(2_000, () => false);
+    expect(driver.state("member-a")).toBe("dead");
+  });
+
   it("probes once more before the verdict", () => {
     const driver = new Driver().with("member-a");
     driver.pass(10_000, () => false);

@@ -1,6 +1,6 @@
 import { jitter, type Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { Beliefs, type BeliefsComponents } from "./beliefs.ts";
+import { Beliefs, type BeliefsComponents, type BeliefsOptions } from "./beliefs.ts";
 import type { Member, MemberUpdate } from "./member.ts";
 import { isPresent } from "./member-table.ts";
 import { Prober } from "./prober.ts";
@@ -12,9 +12,7 @@ interface Components extends Omit<BeliefsComponents, "emit" | "inquiry"> {
   readonly hasAddress?: (id: NodeId) => boolean;
 }
 
-interface Options {
-  readonly self: NodeId;
-  readonly bootEpoch: number;
+interface Options extends BeliefsOptions {
   /** Defaults to `TIMING.syncIntervalMs`. */
   readonly syncIntervalMs?: number;
 }

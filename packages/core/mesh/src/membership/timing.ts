@@ -22,7 +22,7 @@ export const TIMING = {
   indirectTimeoutMs: 250,
   /**
    * A process that resumes after a stall of this length must not be declared dead. Measured from the first
-   * unanswered probe, since the stall may have begun that late.
+   * unanswered probe, since the stall may have begun that late. A setting can raise it.
    */
   toleratedStallMs: 2_000,
   /** Time to resume and deliver a response, beyond the usual round trip. */
@@ -74,9 +74,12 @@ export function directTimeoutMs(roundTripBoundMs: number, healthMultiplier: numb
 }
 
 /** The minimum silence before a member is declared dead. */
-export function minimumSilenceMs(roundTripBoundMs: number): number {
+export function minimumSilenceMs(
+  roundTripBoundMs: number,
+  toleratedStallMs: number = TIMING.toleratedStallMs,
+): number {
   const allowanceMs = Math.min(ROUND_TRIPS_TO_RECOVER * roundTripBoundMs, MAXIMUM_SILENCE_ALLOWANCE_MS);
-  return TIMING.toleratedStallMs + TIMING.stallMarginMs + allowanceMs;
+  return toleratedStallMs + TIMING.stallMarginMs + allowanceMs;
 }
 
 /** The minimum silence on a busy machine. A larger mesh has more chances to err, so it grows as in memberlist. */

@@ -34,8 +34,8 @@ export class Driver {
   readonly swim: Swim;
   readonly #unanswered: (SwimEffect & { kind: "probe" })[] = [];
 
-  constructor(seed = 1) {
-    const options = { self: "self-0000", bootEpoch: 1, syncIntervalMs: 1e9 };
+  constructor(seed = 1, toleratedStallMs?: number) {
+    const options = { self: "self-0000", bootEpoch: 1, syncIntervalMs: 1e9, toleratedStallMs };
     const signer = simulatedSigner("self-0000");
     const components = {
       random: seededRandom(seed),

@@ -26,7 +26,12 @@ is an apt repository of all packages in it, for any web server: see docs/install
 `;
 
 /** All that a package is made of. */
-const SOURCES = [...PEER_SOURCES, "{scripts,packaging,firmware-notes}/**/*", "docs/install.md"];
+const SOURCES = [
+  ...PEER_SOURCES,
+  "scripts/{package,processes,programs}.ts",
+  "{scripts/package,packaging,firmware-notes}/**/*",
+  "docs/install.md",
+];
 
 /** Makes packages; one that was made of the same sources stays. @returns their paths */
 export async function makePackages(wanted: readonly Architecture[]): Promise<string[]> {

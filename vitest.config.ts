@@ -1,13 +1,15 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from "vitest/config";
 import { type Project, projectPatterns } from "./scripts/testing/test-files.ts";
+import { PATIENT_DETECTOR } from "./test/support/failure-detector.ts";
+import { PATIENCE_MS } from "./test/support/wait.ts";
 
 const SETUP_FILES = ["test/support/own-compile-cache.ts", "test/support/wait-defaults.ts"];
 
 function project(name: Project, options: TestUserConfig): TestProjectInlineConfiguration {
   const shared = {
     setupFiles: SETUP_FILES,
-    // The default of one second is too short for a busy machine. A test that checks a latency passes its own `timeout`.
+    // The default of one second is too short for a busy machine.
     expect: { poll: { timeout: 15_000 } },
     // `npm test` starts many vitest processes; the cache spares each one transforming the same sources again.
     fsModuleCache: true,
@@ -15,11 +17,20 @@ function project(name: Project, options: TestUserConfig): TestProjectInlineConfi
   return { test: { name, include: projectPatterns[name], ...shared, ...options } };
 }
 
+/** For files that start several processes each. `npm test` decides which run side by side. */
+const PROCESSES = {
+  fileParallelism: false,
+  expect: { poll: { timeout: PATIENCE_MS } },
+  testTimeout: 300_000,
+  // On first use, a hook may build the package or the machines' file system.
+  hookTimeout: 900_000,
+} satisfies TestUserConfig;
+
 export default defineConfig({
   test: {
     // Two workers even on two cores: unit tests wait for sockets and disks about as much as they compute.
     maxWorkers: Math.max(2, availableParallelism() - 1),
-    // Timeouts only catch tests that hang. A test that checks a latency asserts it.
+    // Timeouts only catch tests that hang. A test that checks a latency asserts it, in the project "timed".
     projects: [
       // No unit test changes a module's state, so each worker loads a module only once.
       project("unit", {
@@ -28,13 +39,11 @@ export default defineConfig({
         isolate: false,
         setupFiles: [...SETUP_FILES, "test/support/property-seed.ts"],
       }),
-      project("simulation", { testTimeout: 120_000 }),
-      // These files start several processes each. `npm test` decides which may run side by side.
-      project("integration", { testTimeout: 120_000, hookTimeout: 120_000, fileParallelism: false }),
-      project("e2e", { testTimeout: 180_000, hookTimeout: 120_000, fileParallelism: false }),
-      // A hook starts a cluster, and on first use builds the machines' file system.
-      project("kubernetes", { testTimeout: 300_000, hookTimeout: 900_000, fileParallelism: false }),
-      project("timed", { fileParallelism: false }),
+      project("simulation", { testTimeout: 300_000 }),
+      project("integration", { ...PROCESSES, env: PATIENT_DETECTOR }),
+      project("e2e", { ...PROCESSES, env: PATIENT_DETECTOR }),
+      project("kubernetes", { ...PROCESSES, env: PATIENT_DETECTOR, testTimeout: 600_000 }),
+      project("timed", PROCESSES),
     ],
   },
 });

@@ -31,8 +31,14 @@ import { fingerprintOf } from "./fingerprint.ts";
 import { type MergeOptions, mergeChunks } from "./merge-chunks.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, secondsSince } from "./processes.ts";
 
-/** What is in dist/ beside the program: packages made of it, notes on the build, and what running peers keep there. */
-const besideProgram: ReadonlySet<string> = new Set(["packages", "meta.json", ".sources", "compile-cache"]);
+/** What is in dist/ beside the program: packages made of it, notes on the build, and what peers and tests keep there. */
+const besideProgram: ReadonlySet<string> = new Set([
+  "packages",
+  "meta.json",
+  ".sources",
+  "compile-cache",
+  "test-meshes",
+]);
 
 /** What the program in dist/ consists of: names of files and folders, all of which a peer needs. */
 export function programParts(): readonly string[] {

@@ -49,7 +49,7 @@ export async function setupCodeIn(dataDirectory: string): Promise<string> {
 /** Asks an HTTP API on this machine. */
 export function askAt(url: string): AskApi {
   return async (path, request) => {
-    const answer = await fetch(url + path, { ...request, signal: AbortSignal.timeout(20_000) });
+    const answer = await fetch(url + path, { ...request, signal: AbortSignal.timeout(60_000) });
     const text = await answer.text();
     return {
       status: answer.status,

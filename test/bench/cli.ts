@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { capabilities } from "../capabilities.ts";
 import { kubectlProgram } from "../support/kubernetes-tools.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 
 const ROUNDS = 20;
@@ -16,7 +17,7 @@ if (missing !== undefined) throw new Error(`The rival is kubectl: ${missing}`);
 
 const cleanup = new Cleanup();
 try {
-  const [peer] = await startMesh(cleanup, 3, { meshName: "bench" });
+  const [peer] = await enrolMesh(cleanup, 3, { meshName: "bench" });
   if (peer === undefined) throw new Error("There is a mesh");
   const env = {
     ...process.env,

@@ -3,7 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { GpioView } from "@pi-controller/hardware/schemas";
 import { nodeOf } from "../support/acts.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { startBridge } from "../support/pigpio-bridge.ts";
 import { median, quantile } from "../support/statistics.ts";
 import { bridgeReader, grpcReader, mcpReader, type PinReader, restReader } from "./edges/readers.ts";
@@ -64,7 +65,7 @@ async function readsPerSecond(reader: PinReader, forMs: number): Promise<number>
 
 const cleanup = new Cleanup();
 try {
-  const [peer, other] = await startMesh(cleanup, 2, { meshName: "bench" });
+  const [peer, other] = await enrolMesh(cleanup, 2, { meshName: "bench" });
   if (peer === undefined || other === undefined) throw new Error("Two peers were started");
   const target = {
     url: peer.url.replace("http:", "https:"),

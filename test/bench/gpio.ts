@@ -14,7 +14,8 @@ import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { runInKernel } from "../support/kernel.ts";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, reserveInput, reserveOutput, simulate, tokenOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 import { countEdges } from "./gpio/edge-count.ts";
@@ -35,7 +36,7 @@ const EDGES_PER_SECOND = 1_000;
 const cleanup = new Cleanup();
 try {
   const guard = await guardCosts();
-  const [first, second] = await startMesh(cleanup, 2, { meshName: "bench" });
+  const [first, second] = await enrolMesh(cleanup, 2, { meshName: "bench" });
   if (first === undefined || second === undefined) throw new Error("Two were started");
   await allSee([first, second], [first.name, second.name], "alive", 20_000);
   const near = await writeTimes(second, second);

@@ -12,7 +12,8 @@ import { simulatedMachine } from "@pi-controller/hardware";
 import { reservationRequestSchema } from "@pi-controller/pins/contract";
 import { systemClock, systemRandom } from "@pi-controller/runtime";
 import { nodeOf } from "../support/acts.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { clientOf, reserveOutput, tokenOf } from "../support/pins.ts";
 import { quantile } from "../support/statistics.ts";
 import { benchOwner } from "./gpio/bench-owner.ts";
@@ -36,7 +37,7 @@ try {
   );
   const bench = await benchOwner(await machine.detect(), "simulated");
   cleanup.add(() => bench.stop());
-  const [peer] = await startMesh(cleanup, 1, { meshName: "bench" });
+  const [peer] = await enrolMesh(cleanup, 1, { meshName: "bench" });
   if (peer === undefined) throw new Error("One was started");
   const client = clientOf(peer);
   const node = await nodeOf(peer);

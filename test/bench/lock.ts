@@ -10,7 +10,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { meshMethods } from "@pi-controller/client/procedures";
 import type { Grant } from "@pi-controller/locks/contract";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { quantile } from "../support/statistics.ts";
 import { waitFor } from "../support/wait.ts";
@@ -56,7 +57,7 @@ process.exit(0);
 
 /** @returns one of three peers, once all of them vote */
 async function startVoters(): Promise<PeerProcess> {
-  const [peer] = await startMesh(cleanup, VOTERS, { meshName: "bench" });
+  const [peer] = await enrolMesh(cleanup, VOTERS, { meshName: "bench" });
   if (peer === undefined) throw new Error("No peer was started");
   const allVote = async () => {
     await timeLock(peer, "first-use");

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { type ApiShape, type RouteShape, shapeOf } from "./api-shape.ts";
 import { uncorrected } from "./corrected.ts";
 import { misfits } from "./fits.ts";
@@ -8,7 +9,7 @@ import { recordings } from "./releases.ts";
 const cleanup = new Cleanup();
 let now: ApiShape;
 beforeAll(async () => {
-  const [peer] = await startMesh(cleanup, 1, { meshName: "api" });
+  const [peer] = await enrolMesh(cleanup, 1, { meshName: "api" });
   now = shapeOf((await peer?.request("/api/v1/openapi.json"))?.body);
 });
 afterAll(() => cleanup.run());

@@ -6,7 +6,7 @@ import { buildRelease } from "./build-release.ts";
 import { uncorrected } from "./corrected.ts";
 import { latestRelease, recordings } from "./releases.ts";
 import { Player, type Step } from "./session.ts";
-import { type PeerChoices, START_WITHIN_MS, serveK3s, startPeers } from "./start-peers.ts";
+import { type PeerChoices, serveK3s, startPeers } from "./start-peers.ts";
 
 const TIMEOUT_MS = 600_000;
 const session = (recordings("session.json").at(-1)?.recorded ?? []).map(({ about, steps }) => ({
@@ -52,7 +52,6 @@ describe.skipIf(capabilities.history.missing !== undefined)(
               name,
               dataDirectory,
               flags,
-              startWithinMs: START_WITHIN_MS,
             }),
           ),
         );

@@ -8,7 +8,6 @@ import type { Names } from "./match.ts";
 
 /** The release of K3s that recorded sessions install. */
 const K3S_VERSION = "v1.37.2+k3s1";
-export const START_WITHIN_MS = 120_000;
 
 export type PeerChoices = Pick<PeerProcessOptions, "env" | "flags" | "program" | "wrapper">;
 
@@ -32,9 +31,7 @@ export async function startPeers(cleanup: Cleanup, choices: readonly PeerChoices
     const dataDirectory = join(directory, name);
     prepareForStandIn(dataDirectory, chosen.env);
     const flags = ["--no-mdns", ...(chosen.flags ?? [])];
-    const peer = cleanup.peer(
-      await PeerProcess.start({ ...chosen, name, dataDirectory, flags, startWithinMs: START_WITHIN_MS }),
-    );
+    const peer = cleanup.peer(await PeerProcess.start({ ...chosen, name, dataDirectory, flags }));
     names.set(`${name}-code`, await setupCodeIn(dataDirectory));
     names.set(`${name}-address`, peer.meshAddress);
     names.set(`${name}-url`, peer.url);

@@ -6,7 +6,7 @@ import { SettableClock } from "../support/fake-time.ts";
 import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { type RecordedData, recordedPath } from "./releases.ts";
 import { Player } from "./session.ts";
-import { type PeerChoices, START_WITHIN_MS, serveK3s, startPeers } from "./start-peers.ts";
+import { type PeerChoices, serveK3s, startPeers } from "./start-peers.ts";
 
 /** The recorded tokens last ten years, and certificates a month. */
 const LATER_SECONDS = 700 * 86_400;
@@ -37,7 +37,6 @@ export async function openDataDirectory(cleanup: Cleanup, stored: StoredData): P
     dataDirectory,
     flags: ["--no-mdns", ...KEEP_RECORDS],
     wrapper: withDrive(drive),
-    startWithinMs: START_WITHIN_MS,
   });
   return new Player(cleanup, { peers: [cleanup.peer(peer)], names: new Map(Object.entries(stored.names)) });
 }

@@ -3,7 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { launchBrowser, openLoggedIn, openPage } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const PAGES = [
   "",
@@ -59,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
 
   beforeAll(async () => {
     browser = await launchBrowser(cleanup);
-    const [only] = await startMesh(cleanup, 1, { meshName: "home" });
+    const [only] = await enrolMesh(cleanup, 1, { meshName: "home" });
     if (only === undefined) throw new Error("One peer was started");
     peer = only;
   });

@@ -7,14 +7,15 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
 import { expectFits, launchBrowser, openLoggedIn, openPage } from "../support/browser.ts";
-import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () => {
   it("get a target once it has passed its test", async () => {
-    const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
     await fetch(`${peer.url}/api/v1/backup-kit`, {
       method: "POST",
       headers: { ...bearer(peer.access), "content-type": "application/json" },
@@ -58,7 +59,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
   });
 
   it("begin with a kit to print, are proved, and become a mesh on a new node", async () => {
-    const [first] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    const [first] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
     const browser = await launchBrowser(cleanup);
     const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/backups`, first.access);
     await page.getByText("This mesh is not backed up").waitFor();

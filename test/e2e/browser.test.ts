@@ -11,7 +11,8 @@ import {
   openLoggedIn,
   nodeRow as row,
 } from "../support/browser.ts";
-import { allSee, Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup } from "../support/peer-process.ts";
 
 const ofAll = new Cleanup();
 const cleanup = new Cleanup();
@@ -25,7 +26,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
   });
 
   it("shows all nodes as they come, fail and return, and lets one be renamed", async () => {
-    const peers = await startMesh(cleanup, 3, { meshName: "browser-nodes" });
+    const peers = await enrolMesh(cleanup, 3, { meshName: "browser-nodes" });
     const [first, , victim] = peers;
     if (first === undefined || victim === undefined) throw new Error("Three peers were started");
     const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/nodes`, first.access);
@@ -77,7 +78,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
   });
 
   it("says when its peer is gone, offers another one, and goes on when it is back", async () => {
-    const peers = await startMesh(cleanup, 2, { meshName: "browser-lost" });
+    const peers = await enrolMesh(cleanup, 2, { meshName: "browser-lost" });
     const [first, second] = peers;
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     const port = new URL(second.url).port;
@@ -96,7 +97,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
   });
 
   it("registers a machine and removes it, and tells what is wrong with an entry", async () => {
-    const [peer] = await startMesh(cleanup, 1, { meshName: "browser-register" });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "browser-register" });
     if (peer === undefined) throw new Error("A peer was started");
     const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
     const dialog = await openAddNode(page, "By address");
@@ -117,7 +118,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
   });
 
   it("fits a phone, in light and dark, on every page", async () => {
-    const [peer] = await startMesh(cleanup, 1, { meshName: "browser-phone" });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "browser-phone" });
     if (peer === undefined) throw new Error("A peer was started");
     const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access, onPhone);
     const { node } = await peer.mesh();

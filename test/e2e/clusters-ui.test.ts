@@ -8,7 +8,8 @@ import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -19,7 +20,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
   it("are planned, created, used and deleted from any node's page", async () => {
     const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
     cleanup.add(() => mirror.stop());
-    const [first, second] = (await startMesh(cleanup, 2, {
+    const [first, second] = (await enrolMesh(cleanup, 2, {
       meshName: "clusters-ui",
       flags: ["--board", "simulated-pi-5", ...mirror.flags],
     })) as [PeerProcess, PeerProcess];

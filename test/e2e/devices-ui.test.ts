@@ -4,7 +4,8 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
 import { expectFits, launchBrowser, onPhone, openLoggedIn, stopButton } from "../support/browser.ts";
-import { allConnected, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allConnected, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { setSensors } from "../support/sensors.ts";
 
 const cleanup = new Cleanup();
@@ -23,7 +24,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
 
   beforeAll(async () => {
     browser = await launchBrowser(cleanup);
-    const [first, second] = await startMesh(cleanup, 2, { meshName: "devices-ui" });
+    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "devices-ui" });
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     [house, garden] = [first, second];
     await allConnected([house, garden]);

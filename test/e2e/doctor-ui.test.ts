@@ -3,7 +3,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
@@ -11,7 +12,7 @@ afterEach(() => cleanup.run());
 describe.skipIf(skipWithout(capabilities.browser))("a node's page", () => {
   it("turns an interface on, runs the doctor and the jumper test, and saves a report", async () => {
     const browser = await launchBrowser(cleanup);
-    const [peer] = await startMesh(cleanup, 1, { meshName: "doctor-ui" });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "doctor-ui" });
     if (peer === undefined) throw new Error("A peer was started");
     const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
     await page.goto(`${peer.url}/nodes/${await nodeOf(peer)}`);

@@ -9,9 +9,10 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf, revoke } from "../support/acts.ts";
 import { HomeAssistant } from "../support/home-assistant.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { BROKER, LIMITED_USER, Mosquitto } from "../support/mosquitto.ts";
 import { isolatedHost } from "../support/namespaces.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { setSensors } from "../support/sensors.ts";
 import { waitFor } from "../support/wait.ts";
@@ -51,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     // The first tests run while it starts.
     homeAssistantReady = homeAssistant.setUp();
     homeAssistantReady.catch(() => undefined);
-    [a, b] = (await startMesh(cleanup, 2, { meshName: "house", host })) as [PeerProcess, PeerProcess];
+    [a, b] = (await enrolMesh(cleanup, 2, { meshName: "house", host })) as [PeerProcess, PeerProcess];
     peers.push(a, b);
     setSensors(a, "bme280 temperature=21.5");
     for (const [name, settings] of Object.entries(DEVICES_OF_A)) await addDevice(a, name, settings);

@@ -6,8 +6,9 @@ import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectFits, launchBrowser, openAddNode, openLoggedIn } from "../support/browser.ts";
 import { startOn } from "../support/hosts.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { Ethernet } from "../support/namespaces.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { SSH_PASSWORD as PASSWORD, startSshServer } from "../support/ssh-server.ts";
 
@@ -18,7 +19,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
   "the page of a machine that was registered by hand",
   () => {
     it("has the host key compared, takes a login, and says what keeps the peer from being installed", async () => {
-      const [peer] = await startMesh(cleanup, 1, { meshName: "install-ui" });
+      const [peer] = await enrolMesh(cleanup, 1, { meshName: "install-ui" });
       if (peer === undefined) throw new Error("A peer was started");
       // The user may not use sudo, so nothing is installed.
       const startMachine = () => startSshServer(cleanup, { accounts: { mona: {} } });

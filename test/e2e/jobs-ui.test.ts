@@ -4,7 +4,8 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
 import { expectFits, goToPage, launchBrowser, openLoggedIn } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -16,7 +17,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the Jobs page", { timeout: 1
 
   beforeAll(async () => {
     const browser = await launchBrowser(cleanup);
-    const [first] = await startMesh(cleanup, 1, { meshName: "jobs-ui" });
+    const [first] = await enrolMesh(cleanup, 1, { meshName: "jobs-ui" });
     if (first === undefined) throw new Error("A peer was started");
     peer = first;
     ({ complaints, page } = await openLoggedIn(cleanup, browser, peer.url, peer.access));

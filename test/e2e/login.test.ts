@@ -3,7 +3,8 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectFits, launchBrowser, logInOn, openPage } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 describe.skipIf(skipWithout(capabilities.browser))("the login page", () => {
   const cleanup = new Cleanup();
@@ -12,7 +13,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the login page", () => {
 
   beforeAll(async () => {
     browser = await launchBrowser(cleanup);
-    const [only] = await startMesh(cleanup, 1, { meshName: "home" });
+    const [only] = await enrolMesh(cleanup, 1, { meshName: "home" });
     if (only === undefined) throw new Error("One peer was started");
     peer = only;
   });

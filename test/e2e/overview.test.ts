@@ -17,7 +17,8 @@ import {
   stopButton,
 } from "../support/browser.ts";
 import { expectInstallable } from "../support/installable.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const DAY_SECONDS = 86_400;
 
@@ -30,7 +31,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the overview and the navigat
 
   beforeAll(async () => {
     browser = await launchBrowser(ofAll);
-    [first, second] = (await startMesh(ofAll, 2, { meshName: "overview" })) as [PeerProcess, PeerProcess];
+    [first, second] = (await enrolMesh(ofAll, 2, { meshName: "overview" })) as [PeerProcess, PeerProcess];
   });
   afterEach(() => cleanup.run());
   afterAll(() => ofAll.run());

@@ -59,7 +59,6 @@ describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the o
           dataDirectory: join(directory, "data"),
           program: [...emulated, ...runtimeFlags, join(program, "peer.mjs")],
           flags: ["--no-mdns"],
-          startWithinMs: 120_000,
         }),
       );
       expect(await statusByHttps(peer.url)).toBe(200);

@@ -11,7 +11,8 @@ import {
   stopButton,
   type TestPage,
 } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
   clientOf,
   codeOf,
@@ -43,7 +44,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   const opened: TestPage[] = [];
   beforeAll(async () => {
     browser = await launchBrowser(ofAll);
-    const peers = await startMesh(ofAll, 2, { meshName: "pins-ui" });
+    const peers = await enrolMesh(ofAll, 2, { meshName: "pins-ui" });
     [first, second] = peers as [PeerProcess, PeerProcess];
   });
   afterEach(() => {
@@ -378,7 +379,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
 
   it("says why a board has no GPIO, and what would change that", async () => {
     const flags = ["--board", "auto", "--gpio-driver", "gpiod", "--gpio-chip", "no-such-chip"];
-    const [peer] = await startMesh(cleanup, 1, { meshName: "pins-without", flags });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "pins-without", flags });
     if (peer === undefined) throw new Error("A peer was started");
     const visited = await openLoggedIn(cleanup, browser, `${peer.url}/pins`, peer.access);
     opened.push(visited);

@@ -3,7 +3,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectFits, launchBrowser, logInOn, nodeRow, openPage, stopButton } from "../support/browser.ts";
-import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -57,7 +58,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the pass that a page gets fo
     ["in two clicks, without a login, where it trusts none yet", false],
   ])("stops all outputs from a page whose peer was killed, %s", async (_, isTrusted) => {
     const browser = await launchBrowser(cleanup);
-    const [first, second] = (await startMesh(cleanup, 2, { meshName: "killed" })) as [
+    const [first, second] = (await enrolMesh(cleanup, 2, { meshName: "killed" })) as [
       PeerProcess,
       PeerProcess,
     ];

@@ -13,7 +13,8 @@ import {
   openPage,
   type TestPage,
 } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const ofAll = new Cleanup();
@@ -32,7 +33,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
   const opened: TestPage[] = [];
   beforeAll(async () => {
     browser = await launchBrowser(ofAll);
-    const peers = await startMesh(ofAll, 3, { meshName: "trust-ui" });
+    const peers = await enrolMesh(ofAll, 3, { meshName: "trust-ui" });
     [first, second, third] = peers as [PeerProcess, PeerProcess, PeerProcess];
   });
   afterEach(() => {

@@ -3,14 +3,15 @@ import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () => {
   it("take a package, show what will happen, and claim no new version for simulated nodes", async () => {
-    const [first, second] = (await startMesh(cleanup, 2, { meshName: "upgrades-ui" })) as [
+    const [first, second] = (await enrolMesh(cleanup, 2, { meshName: "upgrades-ui" })) as [
       PeerProcess,
       PeerProcess,
     ];

@@ -13,7 +13,8 @@ import { stopAllPins } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { startNtfy, startSmtp, startWebhook } from "../support/alert-receivers.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { createCertificate } from "../support/s3-servers.ts";
 import { encodingsOf } from "../support/secrets.ts";
@@ -37,7 +38,7 @@ async function startScene() {
   const smtp = (security: "starttls" | "tls" | "none", files = trusted) =>
     startSmtp(cleanup, { ...files, security, password: SECRETS.smtp });
   const env = Array.from({ length: 3 }, () => ({ SSL_CERT_FILE: trusted.certificate }));
-  const peers = await startMesh(cleanup, 3, { meshName: "home", env });
+  const peers = await enrolMesh(cleanup, 3, { meshName: "home", env });
   const [webhook, ntfy, mail, tlsMail, plainMail, untrustedMail] = await Promise.all([
     startWebhook(cleanup, SECRETS.hook, SECRETS.signing),
     startNtfy(cleanup, SECRETS.topic, SECRETS.token),

@@ -17,8 +17,9 @@ import {
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { addUser, json, logIn, makeJoinToken, nodeOf, type Person } from "../support/acts.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { endOf } from "../support/operation-end.ts";
-import { Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -71,7 +72,7 @@ async function startUnclaimed(name: string, flags: readonly string[] = []): Prom
 beforeAll(async () => {
   mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
   cleanup.add(() => mirror.stop());
-  const peers = await startMesh(cleanup, 2, { meshName: "garden", flags: mirror.flags });
+  const peers = await enrolMesh(cleanup, 2, { meshName: "garden", flags: mirror.flags });
   const [first, second] = peers as [PeerProcess, PeerProcess];
   access = first.access;
   for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory);

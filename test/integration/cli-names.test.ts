@@ -11,7 +11,8 @@ import { MeshSession } from "../../packages/cli/src/connection/mesh-session.ts";
 import { type Field, fieldsOf, type ValueType } from "../../packages/cli/src/input/fields.ts";
 import { type Names, readValue } from "../../packages/cli/src/input/read-value.ts";
 import { run } from "../../packages/cli/src/run.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -59,7 +60,7 @@ async function expectAccepted(word: string, { flag, schema, type }: Field): Prom
 }
 
 beforeAll(async () => {
-  const [peer] = await startMesh(cleanup, 1, { meshName: "home" });
+  const [peer] = await enrolMesh(cleanup, 1, { meshName: "home" });
   if (peer === undefined) throw new Error("A peer was started");
   const { password, userName } = peer.access;
   dataDirectory = peer.dataDirectory;

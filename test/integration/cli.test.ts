@@ -5,8 +5,9 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { commands } from "@pi-controller/cli/commands";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { enrolMesh } from "../support/meshes.ts";
 import { installPackedCli } from "../support/packed-cli.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const WITHIN_MS = 20_000;
@@ -49,7 +50,7 @@ function first(): PeerProcess {
 beforeAll(async () => {
   program = await installPackedCli(cleanup.temporaryDirectory());
   socketDirectory = cleanup.temporaryDirectory();
-  peers = await startMesh(cleanup, 2, {
+  peers = await enrolMesh(cleanup, 2, {
     meshName: "home",
     flags: ["--login-group", execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()],
     env: [{ RUNTIME_DIRECTORY: socketDirectory }],

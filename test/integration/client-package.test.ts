@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { buildClient } from "../../scripts/build-client.ts";
 import { readManifest } from "../../scripts/npm-package.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 
 /** The one that runs npm, which may be as old as Node 20. */
 const USERS_NODE = process.env["npm_node_execpath"] ?? process.execPath;
@@ -67,7 +68,7 @@ console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((m
   }, 120_000);
 
   it("drives a mesh, and tells its errors", async () => {
-    const [peer] = await startMesh(cleanup, 1, { meshName: "home" });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "home" });
     if (peer === undefined) throw new Error("A peer was started");
     writeFileSync(
       join(program, "drive.js"),

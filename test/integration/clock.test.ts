@@ -4,7 +4,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { bearerOf, logIn, makeApiToken, nodeOf, statusWith } from "../support/acts.ts";
 import { atTime, SettableClock } from "../support/fake-time.ts";
-import { allSee, Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -25,7 +26,7 @@ async function expectBehindAndOpen(peer: PeerProcess): Promise<void> {
 
 describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years behind", () => {
   it("starts as a member, says so, and lets in those who may come in", async () => {
-    const peers = await startMesh(cleanup, 2, { meshName: "clock-member" });
+    const peers = await enrolMesh(cleanup, 2, { meshName: "clock-member" });
     const [first, second] = peers;
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     await second.kill("SIGTERM");
@@ -71,7 +72,7 @@ async function certificatesBegin(peer: PeerProcess): Promise<number> {
 describe.skipIf(skipWithout(capabilities.fakeTime))("clocks that differ", () => {
   it("one that is years ahead for a while, with an admin's login there, stays that node's matter", async () => {
     const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"));
-    const peers = await startMesh(cleanup, 2, { meshName: "clock-ahead", env: [{}, clock.env] });
+    const peers = await enrolMesh(cleanup, 2, { meshName: "clock-ahead", env: [{}, clock.env] });
     const [right, wrong] = peers as [PeerProcess, PeerProcess];
     clock.set(YEARS_SECONDS);
     await waitFor("the other one sees it", async () => ((await errorOf(right, "pi-b")) ?? 0) < -1e9, {
@@ -104,7 +105,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("clocks that differ", () => 
   it("one that is seven minutes behind keeps nobody from driving pins there and from there", async () => {
     const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"), -7 * 60);
     const env = [{}, clock.env];
-    const peers = await startMesh(cleanup, 2, { meshName: "clock-minutes", env });
+    const peers = await enrolMesh(cleanup, 2, { meshName: "clock-minutes", env });
     const [right, behind] = peers as [PeerProcess, PeerProcess];
     await waitFor("they know each other's time", async () => (await errorOf(behind, "pi-a")) !== undefined, {
       withinMs: 30_000,

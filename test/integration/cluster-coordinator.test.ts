@@ -5,7 +5,8 @@ import type { OperationView } from "@pi-controller/operations";
 import { afterEach, expect, it } from "vitest";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
@@ -53,7 +54,7 @@ function repeated(processes: readonly PeerProcess[]): string[] {
 it("is made whole though its coordinator is killed, or cut off, in each phase", async () => {
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
   cleanup.add(() => mirror.stop());
-  const peers = await startMesh(cleanup, 4, { meshName: "pis", flags: mirror.flags });
+  const peers = await enrolMesh(cleanup, 4, { meshName: "pis", flags: mirror.flags });
   const lives = new Map(peers.map((peer) => [peer.name, [peer]]));
   const now = (name: string) => lives.get(name)?.at(-1) as PeerProcess;
   for (const { dataDirectory } of peers) {

@@ -14,7 +14,8 @@ import { listReservations } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { addUser, logIn, makeApiToken, nodeOf } from "../support/acts.ts";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf, simulate } from "../support/pins.ts";
 import { setSensors } from "../support/sensors.ts";
 
@@ -30,7 +31,7 @@ const stateOf = async (name: string) => (await admin.call(getDevice, { name })).
 
 /** All devices are on pi-b, and all requests go to pi-a. `feedback` is wired to `pump`, and so shows its real level. */
 beforeAll(async () => {
-  [a, b] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
   admin = clientOf(a);
   const node = await nodeOf(b);
   simulate(b, ["wire GPIO17 GPIO27"]);

@@ -5,7 +5,8 @@ import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { nodeOf } from "../support/acts.ts";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, levelOf, reserveInput, reserveOutput, simulate, tokenOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -47,7 +48,7 @@ async function plugJumper(peer: PeerProcess): Promise<void> {
 
 beforeAll(async () => {
   const directory = cleanup.temporaryDirectory();
-  const peers = await startMesh(cleanup, 2, {
+  const peers = await enrolMesh(cleanup, 2, {
     meshName: "doctor",
     flags: ["--login-group", execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()],
     env: [{ RUNTIME_DIRECTORY: directory }],

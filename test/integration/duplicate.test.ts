@@ -3,7 +3,8 @@ import { join } from "node:path";
 import type { NodeMachine } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { allConnected, Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf, drive, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -15,7 +16,7 @@ async function startCopy(original: PeerProcess, flags: readonly string[]): Promi
   const dataDirectory = join(cleanup.temporaryDirectory(), "copy");
   cpSync(original.dataDirectory, dataDirectory, { recursive: true });
   const { access, name } = original;
-  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, access, flags, startWithinMs: 90_000 }));
+  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, access, flags }));
 }
 
 async function machinesOf(peer: PeerProcess, node: string): Promise<readonly NodeMachine[]> {
@@ -42,7 +43,7 @@ describe("two machines with one identity", () => {
   it(
     "are found out by the others, drive nothing, and are told apart by one decision",
     async () => {
-      const peers = await startMesh(cleanup, 3, { meshName: "copied" });
+      const peers = await enrolMesh(cleanup, 3, { meshName: "copied" });
       const [first, second, original] = peers;
       if (first === undefined || second === undefined || original === undefined)
         throw new Error("Three were started");
@@ -120,7 +121,6 @@ describe("two machines with one identity", () => {
           name: "pi-a",
           dataDirectory: original.dataDirectory,
           access: original.access,
-          startWithinMs: 90_000,
         }),
       );
       expect(await codeOf(drive(clientOf(restarted), pump, "high"))).toBe("FAILED_PRECONDITION");

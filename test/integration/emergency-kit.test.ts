@@ -1,13 +1,14 @@
 import type { BackupList } from "@pi-controller/backups";
 import { afterAll, expect, it } from "vitest";
 import { json, logIn } from "../support/acts.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 it("backs up for the kit on paper also when the user who made it has another password", async () => {
-  const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+  const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
   const { password } = peer.access;
   const newPassword = "another-long-password";
   const as = async (known: string, method: string, path: string, body?: object) => {

@@ -10,6 +10,7 @@ import { WebSocket } from "ws";
 import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { approve, findPending, json, makeJoinToken, nodeOf } from "../support/acts.ts";
 import { atTime } from "../support/fake-time.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import {
   allSee,
@@ -18,7 +19,6 @@ import {
   joinByToken,
   PeerProcess,
   type PeerProcessOptions,
-  startMesh,
 } from "../support/peer-process.ts";
 import { speakPatiently, startBareNode, startStranger } from "../support/strangers.ts";
 import { waitFor } from "../support/wait.ts";
@@ -37,7 +37,7 @@ let second: PeerProcess;
 let besieged: PeerProcess;
 
 beforeAll(async () => {
-  const mesh = startMesh(cleanup, 2, { meshName: "enrolment" });
+  const mesh = enrolMesh(cleanup, 2, { meshName: "enrolment" });
   besieged = await startUnclaimed("besieged", {
     env: atTime(`+0 x${TIME_LAPSE}`),
     fetchJson: (url, init) => fetchJson(url, { ...init, headers: { ...init?.headers, ...NO_KEEP_ALIVE } }),

@@ -4,7 +4,8 @@ import { type EventStreamMessage, eventStreamMessageSchema } from "@pi-controlle
 import { afterEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { bearer } from "../../scripts/mesh-setup.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
@@ -32,7 +33,7 @@ const eventsOf = (messages: readonly EventStreamMessage[]) =>
 
 describe("a simulated board", () => {
   it("browns out when a file tells it to, which all peers hear, and recovers with the file gone", async () => {
-    const [first, second] = await startMesh(cleanup, 2, { meshName: "faults" });
+    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "faults" });
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     const faults = join(first.dataDirectory, "board-faults");
     const stream = openStream(second, "?type=hardware.*");
@@ -54,7 +55,7 @@ describe("a simulated board", () => {
 
 describe("the event stream", () => {
   it("tells on one peer what was done on another, filtered, and resumes without a gap", async () => {
-    const [first, second] = await startMesh(cleanup, 2, { meshName: "events" });
+    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "events" });
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     const stream = openStream(second, "?type=cluster.node.added");
     await waitFor("hello", () => stream.messages.some(({ kind }) => kind === "hello"), { withinMs: 5_000 });

@@ -2,7 +2,8 @@ import { chmodSync, existsSync, readdirSync, statSync, writeFileSync } from "nod
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
@@ -92,7 +93,7 @@ describe("a peer that cannot start says why, and ends", () => {
   });
 
   it("when its database is damaged, until --recover moves it aside and the state comes from others", async () => {
-    const [keeper, victim] = await startMesh(cleanup, 2, { meshName: "failures" });
+    const [keeper, victim] = await enrolMesh(cleanup, 2, { meshName: "failures" });
     if (keeper === undefined || victim === undefined) throw new Error("Two peers were started");
     await keeper.send("POST", "/api/v1/nodes", { address: "127.1.0.7", name: "printer" });
     await waitFor("the victim has it", async () => (await victim.stateOf("printer")) !== undefined, {

@@ -14,7 +14,8 @@ import type { Rule } from "@pi-controller/schema";
 import { getTopology, lookUpKey, type TopologyChange, watchTopology } from "@pi-controller/topology/contract";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 
 const cleanup = new Cleanup();
@@ -25,7 +26,7 @@ let a: PeerProcess;
 let b: PeerProcess;
 
 beforeAll(async () => {
-  [a, b] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
 }, 120_000);
 
 async function tokenWith(scope: Rule[]): Promise<{ id: string; client: Client }> {

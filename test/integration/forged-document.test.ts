@@ -3,7 +3,8 @@ import type { NodeId } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
 import { forgeWriting } from "../support/forged-writing.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput, tokenOf } from "../support/pins.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 import { waitFor } from "../support/wait.ts";
@@ -13,7 +14,7 @@ let victim: PeerProcess;
 let victimNode: NodeId;
 
 beforeAll(async () => {
-  const [one, other] = await startMesh(cleanup, 2, { meshName: "forged-document" });
+  const [one, other] = await enrolMesh(cleanup, 2, { meshName: "forged-document" });
   if (one === undefined || other === undefined) throw new Error("Two were started");
   victim = one;
   victimNode = await nodeOf(victim);

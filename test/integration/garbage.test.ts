@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
-import { allSee, Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
@@ -21,7 +22,7 @@ function sendBytes(port: number, bytes: Uint8Array): Promise<void> {
 
 describe("random bytes on every listener", () => {
   it("do not end a peer, nor keep it from its users and its mesh", async () => {
-    const peers = await startMesh(cleanup, 2, { meshName: "garbage" });
+    const peers = await enrolMesh(cleanup, 2, { meshName: "garbage" });
     const [target] = peers;
     if (target === undefined) throw new Error("Two peers were started");
     const meshPort = Number(/\/tcp\/(\d+)/.exec((await target.mesh()).addresses[0] ?? "")?.[1]);

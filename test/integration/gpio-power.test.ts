@@ -2,7 +2,8 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { clientOf, codeOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -11,7 +12,7 @@ afterEach(() => cleanup.run());
 
 describe("a supply that is too weak", () => {
   it("stops outputs until it is good again, also when the board was down meanwhile", async () => {
-    const [peer] = await startMesh(cleanup, 1, { meshName: "power" });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "power" });
     if (peer === undefined) throw new Error("One was started");
     const owner = await nodeOf(peer);
     const client = clientOf(peer);
@@ -47,7 +48,7 @@ describe("a supply that is too weak", () => {
   });
 
   it("stops outputs before any is driven when it became too weak while the peer was off", async () => {
-    const [peer] = await startMesh(cleanup, 1, { meshName: "power" });
+    const [peer] = await enrolMesh(cleanup, 1, { meshName: "power" });
     if (peer === undefined) throw new Error("One was started");
     const client = clientOf(peer);
     await client.gpio.setPolicy({

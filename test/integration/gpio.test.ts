@@ -3,7 +3,8 @@ import type { GpioChange, GpioView, Level } from "@pi-controller/pins/contract";
 import type { EventPage } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { addUser, logIn, makeApiToken, nodeOf } from "../support/acts.ts";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
   clientOf,
   codeOf,
@@ -20,7 +21,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 function peersOf(meshName: string, count: number): Promise<readonly PeerProcess[]> {
-  return startMesh(cleanup, count, { meshName });
+  return enrolMesh(cleanup, count, { meshName });
 }
 
 /** Leases start long and are shortened once a test has seen the pin driven, so that they cannot expire before that. */

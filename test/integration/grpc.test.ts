@@ -18,7 +18,8 @@ import {
   pythonClient,
   type Target,
 } from "../support/grpc/clients.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const PATIENT = { timeout: 60_000, interval: 250 };
 const [NOT_FOUND, ABORTED, UNAVAILABLE] = [5, 10, 14];
@@ -185,7 +186,7 @@ async function useStandardServices(client: GrpcClient): Promise<void> {
 
 describe.skipIf(skipWithout(capabilities.grpcClients))("gRPC", () => {
   beforeAll(async () => {
-    const [first, second] = await startMesh(cleanup, 2, { meshName: "grpc" });
+    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "grpc" });
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     [peer, other, otherId, directory] = [first, second, await nodeOf(second), cleanup.temporaryDirectory()];
     writeFileSync(join(directory, "root.pem"), await (await fetch(`${peer.url}/root.pem`)).text());

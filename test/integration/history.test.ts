@@ -21,7 +21,8 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
 import { expectFits, launchBrowser, onPhone, openLoggedIn } from "../support/browser.ts";
-import { allConnected, allSee, Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allConnected, allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 
 const cleanup = new Cleanup();
@@ -51,7 +52,7 @@ const measured = (history: History, name: string) =>
 
 /** Pi-b has 300 days of history with a gap of ten, and has been restarted. All requests go to pi-a. */
 beforeAll(async () => {
-  [a, b] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
   node = await nodeOf(b);
   await clientOf(a).call(createDevice, { name: "pump", node, kind: "switch", gpio: 17 });
   await clientOf(a).call(createDevice, { name: "greenhouse", node, kind: "sensor", chip: "bme280" });

@@ -5,7 +5,8 @@ import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { run } from "../../packages/cli/src/run.ts";
 import { examplesInSection } from "../support/examples.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { setSensors } from "../support/sensors.ts";
 
 const cleanup = new Cleanup();
@@ -38,7 +39,7 @@ async function succeed(...args: Parameters<typeof pictl>): Promise<string> {
 }
 
 beforeAll(async () => {
-  const [entry, second] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  const [entry, second] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
   owner = second;
   env = {
     PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),

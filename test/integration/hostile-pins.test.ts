@@ -6,7 +6,8 @@ import type { NodeId } from "@pi-controller/schema";
 import { selfReportSigner } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bearerOf, nodeOf, statusWith } from "../support/acts.ts";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf, drive, reserveOutput, tokenOf } from "../support/pins.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 
@@ -29,7 +30,7 @@ function encoded(value: unknown): Uint8Array {
 }
 
 beforeAll(async () => {
-  const [one, other, victim] = await startMesh(cleanup, 3, { meshName: "hostile-pins" });
+  const [one, other, victim] = await enrolMesh(cleanup, 3, { meshName: "hostile-pins" });
   if (one === undefined || other === undefined || victim === undefined) throw new Error("Three were started");
   [first, second] = [one, other];
   secondNode = await nodeOf(second);

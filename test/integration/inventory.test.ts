@@ -4,8 +4,9 @@ import { trustIntroduction } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { addUser, bearerOf, logIn, nodeOf, type Person } from "../support/acts.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { copyCard, readCard, type StolenCard } from "../support/stolen-card.ts";
 import { type StrangerOptions, speak, startBareNode, startStranger } from "../support/strangers.ts";
 import { waitFor } from "../support/wait.ts";
@@ -57,7 +58,7 @@ let items: Inventory["items"];
 let nemo: Person;
 
 beforeAll(async () => {
-  const [first, other] = await startMesh(cleanup, 2, { meshName: "inventory" });
+  const [first, other] = await enrolMesh(cleanup, 2, { meshName: "inventory" });
   if (first === undefined || other === undefined) throw new Error("Two peers were started");
   member = first;
   node = await nodeOf(member);

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { addUser, bearerOf, json, nodeOf } from "../support/acts.ts";
 import { logInWithCertificate, logInWithOidc } from "../support/logins.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const PATIENTLY = { timeout: 45_000 };
 const PRINT_PID_AND_SLEEP = "echo $$; exec sleep 600";
@@ -55,7 +56,7 @@ beforeAll(async () => {
   cleanup.add(() => provider.stop());
   // Only the first peer is told of the provider.
   const oidc = { PI_CONTROLLER_OIDC_ISSUER: provider.issuer, PI_CONTROLLER_OIDC_CLIENT_ID: TEST_CLIENT };
-  peers = await startMesh(cleanup, 3, { meshName: "home", env: [oidc] });
+  peers = await enrolMesh(cleanup, 3, { meshName: "home", env: [oidc] });
   const [first] = peers;
   if (first === undefined) throw new Error("Three peers were started");
   directory = cleanup.temporaryDirectory();

@@ -3,13 +3,14 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { becomesMember } from "../../scripts/mesh-setup.ts";
 import { json, makeJoinToken } from "../support/acts.ts";
-import { allSee, Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 let member: PeerProcess;
 
 beforeAll(async () => {
-  const [founder] = await startMesh(cleanup, 1, { meshName: "knock" });
+  const [founder] = await enrolMesh(cleanup, 1, { meshName: "knock" });
   if (founder === undefined) throw new Error("One peer was started");
   member = founder;
 });

@@ -7,8 +7,9 @@ import { afterEach, expect, it } from "vitest";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { endOf } from "../support/operation-end.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -61,7 +62,7 @@ it("nodes make a cluster of themselves, though the one that was asked dies, and 
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), [VERSION]);
   cleanup.add(() => mirror.stop());
   const flags = [...mirror.flags, "--log-level", "debug"];
-  const peers = await startMesh(cleanup, 3, { meshName: "pis", flags });
+  const peers = await enrolMesh(cleanup, 3, { meshName: "pis", flags });
   const [first, second, third] = peers as [PeerProcess, PeerProcess, PeerProcess];
   for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory);
 

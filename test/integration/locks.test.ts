@@ -6,7 +6,8 @@ import { join } from "node:path";
 import type { Grant } from "@pi-controller/locks/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { repositoryRoot } from "../../scripts/processes.ts";
-import { Cleanup, type JsonAnswer, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type JsonAnswer, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PATIENT = { withinMs: 60_000, everyMs: 100 };
@@ -73,7 +74,7 @@ function hasEnded(pid: string): boolean {
 }
 
 beforeAll(async () => {
-  [a, b, c] = (await startMesh(cleanup, 3, { meshName: "home" })) as [PeerProcess, PeerProcess, PeerProcess];
+  [a, b, c] = (await enrolMesh(cleanup, 3, { meshName: "home" })) as [PeerProcess, PeerProcess, PeerProcess];
   env = {
     ...process.env,
     PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),

@@ -16,7 +16,8 @@ import { run } from "../../packages/cli/src/run.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { type Journald, startJournald } from "../support/journald.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { Rsyslog } from "../support/rsyslog.ts";
 
@@ -126,7 +127,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
     }, 120_000);
 
     it("reads and forwards the journals of a mesh of simulated machines", async () => {
-      const [a, b] = (await startMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+      const [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
       const env = {
         PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
         PICTL_PASSWORD: a.access.password,

@@ -7,8 +7,9 @@ import { repositoryRoot } from "../../scripts/processes.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { nodeOf } from "../support/acts.ts";
 import { examplesOfManual, pagesOfManual } from "../support/examples.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { problemsOf } from "../support/parse-example.ts";
-import { Cleanup, startMesh } from "../support/peer-process.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { runExamples, type TriedMesh } from "../support/run-examples.ts";
 
 const cleanup = new Cleanup();
@@ -26,7 +27,7 @@ describe("the examples of the manual", () => {
     // Readers have the internet.
     const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
     cleanup.add(() => mirror.stop());
-    const [first, second] = await startMesh(cleanup, 2, { meshName: "home", flags: mirror.flags });
+    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "home", flags: mirror.flags });
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     mesh = {
       ...first.access,

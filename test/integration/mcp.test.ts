@@ -16,7 +16,8 @@ import { ElicitRequestSchema } from "@modelcontextprotocol/sdk/types.js";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
 import { bearerOf, nodeOf } from "../support/acts.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const run = promisify(execFile);
 const PATIENTLY = { timeout: 90_000, interval: 250 };
@@ -48,7 +49,7 @@ let questions: string[];
 beforeAll(async () => {
   // This board heats up fastest.
   const flags = ["--board", "simulated-pi-zero-2w"];
-  const [first, hot] = await startMesh(cleanup, 2, { meshName: "agents", flags });
+  const [first, hot] = await enrolMesh(cleanup, 2, { meshName: "agents", flags });
   if (first === undefined || hot === undefined) throw new Error("Two peers were started");
   writeFileSync(join(hot.dataDirectory, "board-faults"), "overheat\n");
   peer = first;

@@ -1,7 +1,8 @@
 import type { EventPage } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { allConnected, allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allConnected, allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
@@ -11,7 +12,7 @@ const cleanup = new Cleanup();
 let peers: PeerProcess[];
 
 beforeAll(async () => {
-  peers = await startMesh(cleanup, NAMES.length, { meshName: "mesh" });
+  peers = await enrolMesh(cleanup, NAMES.length, { meshName: "mesh" });
 });
 afterAll(() => cleanup.run());
 

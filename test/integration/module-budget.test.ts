@@ -5,7 +5,8 @@ import { fileURLToPath } from "node:url";
 import type { Metafile } from "esbuild";
 import { afterEach, expect, it } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
-import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 
 const RECORD = join(import.meta.dirname, "module-budget.json");
 /** Modules allowed beyond the record, so that splitting a file needs no new one. A feature or a library has more. */
@@ -19,7 +20,7 @@ afterEach(() => cleanup.run());
 
 /** Starts a member of the bundle. @returns the files that it has loaded once it serves, relative to the repository */
 async function filesLoadedAtStart(): Promise<string[]> {
-  const [founder] = await startMesh(cleanup, 1, { meshName: "budget" });
+  const [founder] = await enrolMesh(cleanup, 1, { meshName: "budget" });
   if (founder === undefined) throw new Error("A mesh has a first peer");
   await founder.kill("SIGTERM");
   const list = join(cleanup.temporaryDirectory(), "loaded");

@@ -8,7 +8,8 @@ import type { GpioView } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { gpiozeroDirectory, gpiozeroFixtures, PYTHON } from "../support/gpiozero-build.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { type RunningBridge, startBridge } from "../support/pigpio-bridge.ts";
 import { startPigpiod } from "../support/pigpiod.ts";
 import { clientOf, simulate } from "../support/pins.ts";
@@ -28,7 +29,7 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
   let bridge: RunningBridge;
 
   beforeAll(async () => {
-    [asked, owner] = (await startMesh(cleanup, 2, { meshName: "pigpio-programs", flags: PI_5 })) as [
+    [asked, owner] = (await enrolMesh(cleanup, 2, { meshName: "pigpio-programs", flags: PI_5 })) as [
       PeerProcess,
       PeerProcess,
     ];

@@ -4,8 +4,9 @@ import { afterEach, expect, it } from "vitest";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { nodeOf } from "../support/acts.ts";
+import { enrolMesh } from "../support/meshes.ts";
 import { endOf } from "../support/operation-end.ts";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -31,7 +32,7 @@ async function startPower(peer: PeerProcess, action: "restart" | "shutdown"): Pr
 it("restarts a cluster node by node, shuts all nodes down, and leaves them on when they are plugged in again", async () => {
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
   cleanup.add(() => mirror.stop());
-  const [a, b] = await startMesh(cleanup, 2, { meshName: "pis", flags: mirror.flags });
+  const [a, b] = await enrolMesh(cleanup, 2, { meshName: "pis", flags: mirror.flags });
   if (a === undefined || b === undefined) throw new Error("Two peers were started");
   for (const { dataDirectory } of [a, b]) prepareForStandIn(dataDirectory);
   const nodes = (await a.nodes()).map(({ id, name }) => ({

@@ -3,7 +3,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { k3sProgram } from "../support/k3s-program.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -18,7 +19,7 @@ async function upload(peer: PeerProcess, content: Buffer): Promise<{ status: num
 }
 
 it("takes a file of K3s that is sent to a member, and nothing that is none", async () => {
-  const [peer] = (await startMesh(cleanup, 1, { meshName: "files" })) as [PeerProcess];
+  const [peer] = (await enrolMesh(cleanup, 1, { meshName: "files" })) as [PeerProcess];
   const content = k3sProgram();
   const sha256 = createHash("sha256").update(content).digest("hex");
   expect(await upload(peer, Buffer.from("<html>Log in</html>"))).toMatchObject({

@@ -14,7 +14,8 @@ import {
   statusWith,
 } from "../support/acts.ts";
 import { atTime } from "../support/fake-time.ts";
-import { allSee, Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import {
   connectionsOf,
   cutEverywhere,
@@ -201,7 +202,7 @@ describe("a peer that leaves", () => {
 
 describe("a peer that was admitted by a revoked one", () => {
   it("finds out from another member that the mesh does not know it", async () => {
-    const [first, sponsor] = await startMesh(cleanup, 2, { meshName: "orphan" });
+    const [first, sponsor] = await enrolMesh(cleanup, 2, { meshName: "orphan" });
     if (first === undefined || sponsor === undefined) throw new Error("Two were started");
     const joinToken = await createJoinToken((path, init) => first.request(path, init), first.access);
     const node = await nodeOf(sponsor);

@@ -4,7 +4,8 @@ import { clearStopOfAll, stopAllPins } from "@pi-controller/pins/contract";
 import { createRule, deleteRule, getRule, listRules } from "@pi-controller/rules/contract";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { setSensors } from "../support/sensors.ts";
 
@@ -21,7 +22,7 @@ const ruleOf = (name: string) => clientOf(greenhouse).call(getRule, { name });
 const switched = (on: 0 | 1, rule: string) => ({ values: { on }, changedBy: { type: "rule", name: rule } });
 
 beforeAll(async () => {
-  const [a, b] = await startMesh(cleanup, 2, { meshName: "garden" });
+  const [a, b] = await enrolMesh(cleanup, 2, { meshName: "garden" });
   if (a === undefined || b === undefined) throw new Error("Two peers were started");
   [house, greenhouse] = [a, b];
   setSensors(greenhouse, "bme280 temperature=25");

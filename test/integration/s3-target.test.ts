@@ -8,7 +8,8 @@ import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { freePort } from "../support/free-ports.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
   createCertificate,
   MINIO_REGION,
@@ -44,7 +45,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
   });
 
   it("is added only once, but takes new login settings", async () => {
-    const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
     const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
     const place = bucketAt(servers.rclone.host);
     const add = async (changes: Partial<TargetSettings>) => {
@@ -163,7 +164,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     it("is added even if its test takes longer than other requests may", async () => {
       // Reading the test file back takes over 8 seconds.
       const place = await proxied("client_max_body_size 0; limit_rate 520k;");
-      const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+      const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
       const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
       const answer = await fetch(`${peer.url}${path}`, {
         method: "POST",

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
@@ -9,7 +10,7 @@ const names = (peers: readonly PeerProcess[]) => peers.map(({ name }) => name);
 
 describe("shared state", () => {
   it("written on one peer is read on all, with a revision that guards against lost updates", async () => {
-    const [first, second] = await startMesh(cleanup, 2, { meshName: "state-write" });
+    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "state-write" });
     if (first === undefined || second === undefined) throw new Error("Two peers were started");
     const id = (await first.nodes()).find((node) => node.name === "pi-b")?.id ?? "";
     const read = await first.request(`/api/v1/nodes/${id}`);
@@ -45,7 +46,7 @@ describe("shared state", () => {
   });
 
   it("is there again when all peers were killed at once and restarted", async () => {
-    const peers = await startMesh(cleanup, 3, { meshName: "state-restart" });
+    const peers = await enrolMesh(cleanup, 3, { meshName: "state-restart" });
     const registered = await peers[0]?.send("POST", "/api/v1/nodes", {
       address: "127.1.0.7",
       name: "printer",
@@ -77,7 +78,7 @@ describe("shared state", () => {
   });
 
   it("is served by one peer alone, offline, with its age", async () => {
-    const peers = await startMesh(cleanup, 3, { meshName: "state-alone" });
+    const peers = await enrolMesh(cleanup, 3, { meshName: "state-alone" });
     const [survivor, ...others] = peers;
     if (survivor === undefined) throw new Error("Three peers were started");
     await waitFor(
@@ -100,7 +101,7 @@ describe("shared state", () => {
   });
 
   it("loses no acknowledged write when a peer is killed while it writes", async () => {
-    let [peer] = await startMesh(cleanup, 1, { meshName: "state-kill" });
+    let [peer] = await enrolMesh(cleanup, 1, { meshName: "state-kill" });
     if (peer === undefined) throw new Error("One peer was started");
     let acknowledged = 0;
     for (let round = 0; round < 5; round++) {

@@ -49,7 +49,8 @@ import {
 } from "../support/card-attacks.ts";
 import { claimsOfSecurity } from "../support/claims.ts";
 import { atTime } from "../support/fake-time.ts";
-import { allSee, Cleanup, joinByToken, PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { copyCard, forge, forgeries, Rogue, readCard, type StolenCard } from "../support/stolen-card.ts";
 import { startStranger } from "../support/strangers.ts";
@@ -73,7 +74,7 @@ let adminId: string;
 const secrets = new Map<string, string>();
 
 beforeAll(async () => {
-  const [one, other, doomed] = await startMesh(cleanup, 3, { meshName: "stolen" });
+  const [one, other, doomed] = await enrolMesh(cleanup, 3, { meshName: "stolen" });
   if (one === undefined || other === undefined || doomed === undefined) throw new Error("Three were started");
   [first, second] = [one, other];
   const { access } = first;

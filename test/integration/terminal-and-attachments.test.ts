@@ -20,7 +20,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
-import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { enrolMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { waitFor } from "../support/wait.ts";
@@ -35,7 +36,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
   let b: PeerProcess;
 
   beforeAll(async () => {
-    const peers = await startMesh(cleanup, 2, { meshName: "home", flags: ["--log-level", "debug"] });
+    const peers = await enrolMesh(cleanup, 2, { meshName: "home", flags: ["--log-level", "debug"] });
     [a, b] = peers as [PeerProcess, PeerProcess];
   }, 120_000);
 

@@ -23,7 +23,6 @@ try {
       dataDirectory,
       program: [launcher],
       flags: ["--no-mdns", "--board", "auto", "--gpio-driver", "gpiod", "--gpio-chip", HEADER_LABELS.pi4],
-      startWithinMs: WITHIN_MS,
     }),
   );
   const { apiToken } = JSON.parse(access) as MeshAccess;

@@ -93,7 +93,6 @@ export class Machine {
       wrapper: this.host.wrapper,
       fetchJson: this.host.fetchJson,
       env: this.clock.env,
-      startWithinMs: START_WITHIN_MS,
       ...(access === undefined ? {} : { access }),
     });
     this.#isDown = false;

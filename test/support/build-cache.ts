@@ -3,6 +3,9 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, relative } from "node:path";
 
+/** What tests keep between runs, outside the repository. */
+export const cacheDirectory = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "pi-controller");
+
 /**
  * Where something that tests need and that takes long to build is kept, outside the repository and between runs.
  * Nothing is made here.
@@ -18,8 +21,7 @@ export function buildCache(name: string, source: string, files: readonly string[
     for (const path of filesBelow(file))
       hash.update(`\0${relative(file, path)}\0`).update(readFileSync(path));
   }
-  const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache");
-  return join(cache, "pi-controller", name, hash.digest("hex").slice(0, 16));
+  return join(cacheDirectory, name, hash.digest("hex").slice(0, 16));
 }
 
 function filesBelow(path: string): string[] {

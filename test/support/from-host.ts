@@ -4,7 +4,7 @@ import type { Host } from "./namespaces.ts";
 import type { JsonRequest } from "./peer-process.ts";
 
 const run = promisify(execFile);
-const WITHIN_MS = 15_000;
+const WITHIN_MS = 90_000;
 
 /** Runs on a host: opens a TLS connection and prints what came of it. */
 const CONNECT = `

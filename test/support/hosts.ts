@@ -37,7 +37,6 @@ export async function startOn(
       ...flags,
     ],
     wrapper: host.wrapper,
-    startWithinMs: START_WITHIN_MS,
     fetchJson: host.fetchJson,
     ...(access === undefined ? {} : { access }),
   });

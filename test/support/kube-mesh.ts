@@ -8,8 +8,9 @@ import type { OperationView } from "@pi-controller/operations";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { kubernetesPath, REAL_CONTROL_PLANE } from "./kubernetes-tools.ts";
+import { enrolMesh } from "./meshes.ts";
 import { endOf } from "./operation-end.ts";
-import { type Cleanup, type PeerProcess, startMesh } from "./peer-process.ts";
+import { type Cleanup, type PeerProcess } from "./peer-process.ts";
 
 const VERSION = "v1.37.2+k3s1";
 const CLUSTER = "home";
@@ -50,7 +51,7 @@ export async function startKubeMesh(
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), [VERSION]);
   cleanup.add(() => mirror.stop());
   const flags = [...mirror.flags, "--log-level", "debug"];
-  const peers = await startMesh(cleanup, count, { meshName: "pis", flags, env });
+  const peers = await enrolMesh(cleanup, count, { meshName: "pis", flags, env });
   const [first] = peers;
   if (first === undefined) throw new Error("A mesh has at least one peer");
   for (const peer of peers) {

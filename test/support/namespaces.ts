@@ -170,7 +170,7 @@ const AGENT_PROGRAM = `
     const { id, url, init } = JSON.parse(line);
     let answer;
     try {
-      const response = await fetch(url, { ...init, signal: AbortSignal.timeout(init?.timeoutMs ?? 10000) });
+      const response = await fetch(url, { ...init, signal: AbortSignal.timeout(init?.timeoutMs ?? 60000) });
       const text = await response.text();
       answer = { status: response.status, headers: Object.fromEntries(response.headers), text };
     } catch (error) {

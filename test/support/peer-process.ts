@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { MeshView, NodePage, NodeView, SessionStatus } from "@pi-controller/schema";
@@ -8,17 +8,15 @@ import {
   type ApiRequest,
   bearer,
   claimMesh,
-  createJoinToken,
   joinByToken as joinMesh,
   type MeshAccess,
   setupCodeIn,
 } from "../../scripts/mesh-setup.ts";
 import { bundleDirectory } from "../../scripts/processes.ts";
-import { waitFor } from "./wait.ts";
+import { PATIENCE_MS, waitFor } from "./wait.ts";
 
 /** What ships, as `npm test` has built it. */
 const MAIN = join(bundleDirectory, "peer.mjs");
-const START_WITHIN_MS = 90_000;
 const MAX_LOG_CHARACTERS = 5_000_000;
 
 export interface PeerProcessOptions {
@@ -33,8 +31,6 @@ export interface PeerProcessOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** How to ask its API; over the network of this process by default. */
   readonly fetchJson?: FetchJson;
-  /** For machines that are busier than most. 30 s unless given. */
-  readonly startWithinMs?: number;
   /** Do not wait until it serves. */
   readonly expectFailure?: boolean;
   /** Credentials for the mesh that the peer belongs to or will join. Requests use its token. */
@@ -42,13 +38,13 @@ export interface PeerProcessOptions {
 }
 
 export type JsonAnswer = ApiAnswer;
-/** `timeoutMs` is 10 s by default. */
+/** `timeoutMs` is a minute by default. */
 export type JsonRequest = ApiRequest & { readonly timeoutMs?: number };
 export type FetchJson = (url: string, init?: JsonRequest) => Promise<JsonAnswer>;
 
 /** Asks an API over the network of this process. */
 export const fetchJson: FetchJson = async (url, init) => {
-  const answer = await fetch(url, { ...init, signal: AbortSignal.timeout(init?.timeoutMs ?? 10_000) });
+  const answer = await fetch(url, { ...init, signal: AbortSignal.timeout(init?.timeoutMs ?? 60_000) });
   const text = await answer.text();
   return {
     status: answer.status,
@@ -123,7 +119,6 @@ export class PeerProcess {
             // Told when all of it has started, after the API answers.
             peer.#meshAddress !== undefined &&
             (await peer.session()).state !== undefined),
-        { withinMs: options.startWithinMs ?? START_WITHIN_MS },
       );
       if (!peer.running) throw new Error(`It ended with ${peer.#exitCode}`);
       return peer;
@@ -197,7 +192,7 @@ export class PeerProcess {
   }
 
   /** Waits for the process to end by itself. */
-  async ended(withinMs = START_WITHIN_MS): Promise<number> {
+  async ended(withinMs = PATIENCE_MS): Promise<number> {
     return waitFor(`${this.name} ends`, () => this.#exitCode !== undefined && { code: this.#exitCode }, {
       withinMs,
     }).then(({ code }) => code);
@@ -246,7 +241,7 @@ export async function allSee(
   observers: readonly PeerProcess[],
   names: readonly string[],
   state: string,
-  withinMs: number,
+  withinMs = PATIENCE_MS,
 ): Promise<void> {
   await Promise.all(
     observers.map((observer) =>
@@ -269,7 +264,6 @@ export async function allConnected(peers: readonly PeerProcess[]): Promise<void>
       waitFor(
         `${peer.name} is connected with all others`,
         async () => new Set((await peer.mesh()).connections.map(({ node }) => node)).size >= peers.length - 1,
-        { withinMs: 20_000 },
       ),
     ),
   );
@@ -311,60 +305,6 @@ export async function withCleanup<T>(work: (cleanup: Cleanup) => Promise<T>): Pr
   } finally {
     await cleanup.run();
   }
-}
-
-/**
- * Starts `count` peers named pi-a, pi-b, ...: the first makes a mesh, the others join it with a token. They do not
- * rely on multicast.
- */
-export async function startMesh(
-  cleanup: Cleanup,
-  count: number,
-  options: {
-    readonly meshName: string;
-    readonly flags?: readonly string[];
-    /** Environment variables for each peer, in peer order. */
-    readonly env?: readonly Readonly<Record<string, string>>[];
-    /** The network namespace in which all of them run. */
-    readonly host?: Pick<Required<PeerProcessOptions>, "fetchJson" | "wrapper">;
-  },
-): Promise<PeerProcess[]> {
-  const directory = cleanup.temporaryDirectory();
-  const flags = ["--no-mdns", ...(options.flags ?? [])];
-  const start = async (index: number, more: Pick<PeerProcessOptions, "flags" | "access">) => {
-    const name = `pi-${String.fromCharCode(97 + index)}`;
-    return cleanup.peer(
-      await PeerProcess.start({
-        name,
-        dataDirectory: join(directory, name),
-        env: options.env?.[index] ?? {},
-        ...(options.host && { wrapper: options.host.wrapper, fetchJson: options.host.fetchJson }),
-        ...more,
-        flags: [...flags, ...(more.flags ?? [])],
-      }),
-    );
-  };
-  const first = await start(0, {});
-  const access = await first.claim(options.meshName);
-  const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
-  const others = await Promise.all(
-    Array.from({ length: count - 1 }, async (_, index) => {
-      const tokenFile = join(directory, `join-token-${index}`);
-      writeFileSync(tokenFile, joinToken, { mode: 0o600 });
-      const peer = await start(index + 1, { access, flags: ["--join-token-file", tokenFile] });
-      await joinByToken(first, peer);
-      return peer;
-    }),
-  );
-  const peers = [first, ...others];
-  await allSee(
-    peers,
-    peers.map((peer) => peer.name),
-    "alive",
-    20_000,
-  );
-  await allConnected(peers);
-  return peers;
 }
 
 /** Has a member admit a peer that waits with a join token, and waits until it serves the mesh. */

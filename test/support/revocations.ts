@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
 import { expect } from "vitest";
-import { type Cleanup, type PeerProcess, startMesh } from "./peer-process.ts";
+import { enrolMesh } from "./meshes.ts";
+import { type Cleanup, type PeerProcess } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
 /** How soon all members must have cut off a revoked node. */
@@ -13,7 +14,7 @@ export async function threePeers(
   cleanup: Cleanup,
   meshName: string,
 ): Promise<readonly [PeerProcess, PeerProcess, PeerProcess]> {
-  const [first, second, third] = await startMesh(cleanup, 3, { meshName });
+  const [first, second, third] = await enrolMesh(cleanup, 3, { meshName });
   if (first === undefined || second === undefined || third === undefined)
     throw new Error("Three were started");
   return [first, second, third];

@@ -1,3 +1,5 @@
+/** The default deadline. It only catches what never happens, so a busy machine must not reach it. */
+export const PATIENCE_MS = 120_000;
 const MIN_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 200;
 
@@ -12,12 +14,13 @@ function pauseMs(waitedMs: number, withinMs: number): number {
 /**
  * Polls until `condition` gives something other than undefined or false.
  *
+ * @param options.withinMs the deadline; only tests in `test/timed` may pass a shorter one than the default
  * @param options.everyMs a fixed pause between polls, for measuring a time or catching a brief state
  */
 export async function waitFor<T>(
   what: string,
   condition: () => T | Promise<T>,
-  options: { readonly withinMs: number; readonly everyMs?: number },
+  { withinMs = PATIENCE_MS, everyMs }: { readonly withinMs?: number; readonly everyMs?: number } = {},
 ): Promise<Exclude<T, undefined | false | null>> {
   const startedMs = performance.now();
   let lastError: unknown;
@@ -32,12 +35,12 @@ export async function waitFor<T>(
       lastError = error;
     }
     const waitedMs = performance.now() - startedMs;
-    if (waitedMs > options.withinMs) {
+    if (waitedMs > withinMs) {
       // The summary at the end of a test run shows no causes.
       const reason = lastError instanceof Error ? `\n${lastError.message}` : "";
-      throw new Error(`Not within ${options.withinMs} ms: ${what}${reason}`, { cause: lastError });
+      throw new Error(`Not within ${withinMs} ms: ${what}${reason}`, { cause: lastError });
     }
-    await new Promise((wake) => setTimeout(wake, options.everyMs ?? pauseMs(waitedMs, options.withinMs)));
+    await new Promise((wake) => setTimeout(wake, everyMs ?? pauseMs(waitedMs, withinMs)));
   }
 }
 
@@ -51,7 +54,7 @@ export async function retryTransient<T>(call: () => Promise<T>): Promise<T> {
     if (result.status === "rejected" && TRANSIENT_CODES.includes(result.reason?.code)) throw result.reason;
     return result;
   };
-  const result = await waitFor("the peer answers", attempt, { withinMs: 120_000, everyMs: 250 });
+  const result = await waitFor("the peer answers", attempt, { everyMs: 250 });
   if (result.status === "rejected") throw result.reason;
   return result.value;
 }
@@ -67,6 +70,6 @@ export async function answersUntil(
     texts.push(JSON.stringify(answer.body));
     return answer.status === status;
   };
-  await waitFor(`an answer of status ${status}`, isThere, { withinMs: 15_000 });
+  await waitFor(`an answer of status ${status}`, isThere);
   return texts.join("\n");
 }

@@ -8,8 +8,9 @@ import { setMqtt } from "@pi-controller/mqtt/contract";
 import { createRule } from "@pi-controller/rules/contract";
 import { nodeOf } from "../../support/acts.ts";
 import { HomeAssistant } from "../../support/home-assistant.ts";
+import { enrolMesh } from "../../support/meshes.ts";
 import { BROKER, Mosquitto } from "../../support/mosquitto.ts";
-import { type Cleanup, fetchJson, startMesh } from "../../support/peer-process.ts";
+import { type Cleanup, fetchJson } from "../../support/peer-process.ts";
 import { clientOf, drive, reserveInput, reserveOutput, simulate } from "../../support/pins.ts";
 import { waitFor } from "../../support/wait.ts";
 
@@ -48,7 +49,7 @@ export async function measureReactions(cleanup: Cleanup, edges: number): Promise
   const broker = new Mosquitto(cleanup, here);
   await broker.run();
   const homeAssistant = new HomeAssistant(cleanup, here, { automation: automations() });
-  const [[peer]] = await Promise.all([startMesh(cleanup, 1, { meshName: "bench" }), homeAssistant.setUp()]);
+  const [[peer]] = await Promise.all([enrolMesh(cleanup, 1, { meshName: "bench" }), homeAssistant.setUp()]);
   if (peer === undefined) throw new Error("The peer did not start");
   const [client, node] = [clientOf(peer), await nodeOf(peer)];
   simulate(peer, [RULE, HASS].flatMap(wires));

@@ -1,10 +1,21 @@
 import { writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { PATIENT_DETECTOR } from "../failure-detector.ts";
 import { Ethernet, type Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
+import { removeControlGroups } from "./control-groups.ts";
 import { Machine, type MachineModel } from "./machine.ts";
 import { debianSystem } from "./system.ts";
+
+/** A drop-in, so that it also applies to a peer that is installed later, and to tests that write their own config.yaml. */
+const PATIENT_PEER = {
+  "etc/systemd/system/pi-controller.service.d/patient-detector.conf": `[Service]\n${Object.entries(
+    PATIENT_DETECTOR,
+  )
+    .map(([name, value]) => `Environment=${name}=${value}\n`)
+    .join("")}`,
+};
 
 export interface MachineLanOptions {
   /** Debian packages to add to the small default system. The first run with a new list takes a minute longer. */
@@ -15,6 +26,11 @@ export interface MachineLanOptions {
   readonly kubernetes?: boolean;
   /** Whether the switch carries multicast, as it does by default. */
   readonly multicast?: boolean;
+  /**
+   * The failure detector of peers on the machines; `patient` unless given. Choose `default` to wait until a machine without power
+   * or network is declared dead, and for releases that refuse the setting `tolerated-stall-seconds`.
+   */
+  readonly failureDetector?: "patient" | "default";
 }
 
 /**
@@ -29,22 +45,36 @@ export class MachineLan {
   readonly #ethernet: Ethernet;
   readonly #directory: string;
   readonly #model: MachineModel;
+  /** Files that every machine starts with. */
+  readonly #files: Readonly<Record<string, string>>;
   readonly #machines: Machine[] = [];
 
-  private constructor(cleanup: Cleanup, ethernet: Ethernet, directory: string, model: MachineModel) {
+  private constructor(
+    cleanup: Cleanup,
+    ethernet: Ethernet,
+    model: MachineModel,
+    files: Readonly<Record<string, string>>,
+  ) {
     this.#cleanup = cleanup;
     this.#ethernet = ethernet;
-    this.#directory = directory;
+    this.#directory = cleanup.temporaryDirectory("pi-controller-machines-");
     this.#model = model;
+    this.#files = files;
   }
 
   /** @param cleanup removes the network and its machines */
   static async start(cleanup: Cleanup, options: MachineLanOptions = {}): Promise<MachineLan> {
     const system = options.system ?? (await debianSystem(options.packages));
-    const directory = cleanup.temporaryDirectory("pi-controller-machines-");
     const ethernet = new Ethernet({ multicast: options.multicast ?? true });
     cleanup.add(() => ethernet.remove());
-    return new MachineLan(cleanup, ethernet, directory, { system, kubernetes: options.kubernetes ?? false });
+    const model = { system, kubernetes: options.kubernetes ?? false, controlGroup: `pc${process.pid}` };
+    cleanup.add(() => removeControlGroups(model.controlGroup));
+    return new MachineLan(
+      cleanup,
+      ethernet,
+      model,
+      options.failureDetector === "default" ? {} : PATIENT_PEER,
+    );
   }
 
   /** Adds an address from which this computer's programs reach the machines. It costs far less than a machine. */
@@ -87,7 +117,7 @@ export class MachineLan {
     await mkdir(files, { recursive: true });
     writeFileSync(join(files, "hostname"), `${name}\n`);
     writeFileSync(join(files, "resolv.conf"), "");
-    for (const [path, text] of Object.entries(added)) {
+    for (const [path, text] of Object.entries({ ...this.#files, ...added })) {
       await mkdir(join(directory, "upper", dirname(path)), { recursive: true });
       writeFileSync(join(directory, "upper", path), text);
     }

@@ -8,7 +8,7 @@ import { waitFor } from "../wait.ts";
 import { askItself, type Command, commandOver, PORT, shownCode } from "./installed-peer.ts";
 import { installedSystem } from "./installed-system.ts";
 import type { Machine } from "./machine.ts";
-import { MachineLan } from "./machine-lan.ts";
+import { MachineLan, type MachineLanOptions } from "./machine-lan.ts";
 
 const SIMULATED_PINS = { "etc/pi-controller/config.yaml": "gpio-driver: simulated\n" };
 const PATIENTLY = { withinMs: 180_000, everyMs: 250 };
@@ -26,7 +26,7 @@ export interface MachineMesh {
   readonly pictl: (...args: readonly string[]) => Promise<string>;
 }
 
-export interface MachineMeshOptions {
+export interface MachineMeshOptions extends Pick<MachineLanOptions, "failureDetector"> {
   /** Whether the machines can run a kubelet, as they can by default. */
   readonly kubernetes?: boolean;
   /** Adds to the machines' file system, as `withPodman` does. */
@@ -41,12 +41,16 @@ export interface MachineMeshOptions {
 export async function startMachineMesh(
   cleanup: Cleanup,
   names: readonly string[],
-  { kubernetes = true, withLayers = (system) => system }: MachineMeshOptions = {},
+  {
+    kubernetes = true,
+    withLayers = (system) => system,
+    failureDetector = "patient",
+  }: MachineMeshOptions = {},
 ): Promise<MachineMesh> {
   const [firstName = "pi-a", ...otherNames] = names;
   const [packageFile = ""] = await makePackages([ownArchitecture()]);
   const system = withLayers(await installedSystem(cleanup, packageFile));
-  const lan = await MachineLan.start(cleanup, { system, kubernetes });
+  const lan = await MachineLan.start(cleanup, { system, kubernetes, failureDetector });
 
   const first = await lan.boot(firstName, SIMULATED_PINS);
   const ask = askItself(first);

@@ -1,15 +1,16 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { createWriteStream, globSync, readFileSync, rmdirSync } from "node:fs";
+import { createWriteStream, readFileSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { kubernetesDirectory, kubernetesToolsDirectory } from "../kubernetes-tools.ts";
 import type { Host } from "../namespaces.ts";
 import { waitFor } from "../wait.ts";
+import { removeControlGroups } from "./control-groups.ts";
 
 const BOOT = fileURLToPath(new URL("boot.sh", import.meta.url));
-const BOOT_WITHIN_MS = 60_000;
-const POWER_OFF_WITHIN_MS = 60_000;
+/** Booting includes the start of the peer, which systemd allows three minutes. */
+const BOOT_WITHIN_MS = 240_000;
 /** With which systemd-nspawn ends when the machine wants to start again. */
 const REBOOT = 133;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
@@ -27,6 +28,8 @@ export interface MachineModel {
   readonly system: string;
   /** Whether they can run a kubelet. */
   readonly kubernetes: boolean;
+  /** The parent of their control groups. They share its CPU weight, so that many busy machines do not starve other tests. */
+  readonly controlGroup: string;
 }
 
 /** A computer with Debian, systemd, sshd, and disk, address and limits of its own. It shares this one's kernel. */
@@ -68,9 +71,7 @@ export class Machine {
     if (container === undefined) return;
     // SIGRTMIN+4 is systemd's for powering off; Node has no name for it.
     await promiseOf("kill", ["-s", "RTMIN+4", String(this.#init)]);
-    await waitFor(`${this.name} is off`, () => this.#container === undefined, {
-      withinMs: POWER_OFF_WITHIN_MS,
-    });
+    await waitFor(`${this.name} is off`, () => this.#container === undefined);
   }
 
   /** Takes its power away. What it had written stays: the disk is this computer's. */
@@ -78,14 +79,14 @@ export class Machine {
     const container = this.#container;
     if (container === undefined) return;
     process.kill(this.#init || (container.pid ?? 0), "SIGKILL");
-    await waitFor(`${this.name} is dead`, () => this.#container === undefined, { withinMs: 10_000 });
+    await waitFor(`${this.name} is dead`, () => this.#container === undefined);
   }
 
   /** Restarts it in good order. Resolves when its units have started. */
   async reboot(): Promise<void> {
     const before = this.#init;
     await this.attempt(["systemctl", "reboot"]);
-    await waitFor(`${this.name} goes down`, () => this.#init !== before, { withinMs: POWER_OFF_WITHIN_MS });
+    await waitFor(`${this.name} goes down`, () => this.#init !== before);
     await this.waitUntilRunning();
   }
 
@@ -138,9 +139,9 @@ export class Machine {
     const log = createWriteStream(join(this.#directory, "console.log"), { flags: "a" });
     // It dies with the process that runs the tests, however that ends.
     const dies = ["setpriv", "--pdeathsig", "KILL", "unshare", "--mount"];
-    const { system, kubernetes } = this.#model;
+    const { system, kubernetes, controlGroup } = this.#model;
     const [program = "", ...args] = [
-      ...[...dies, "sh", BOOT, this.name, this.host.namespace, this.#directory, system],
+      ...[...dies, "sh", BOOT, this.name, this.host.namespace, controlGroup, this.#directory, system],
       ...(kubernetes ? [kubernetesDirectory, kubernetesToolsDirectory] : []),
     ];
     const container = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], detached: true });
@@ -152,7 +153,7 @@ export class Machine {
       this.#container = undefined;
       this.#init = 0;
       // Otherwise a kubelet would find the groups of its pods after a power cut.
-      removeControlGroups(this.host.namespace);
+      removeControlGroups(join(controlGroup, this.host.namespace));
       if (code === REBOOT) this.#boot();
     });
   }
@@ -191,19 +192,6 @@ function initOf(container: number): number {
   } catch {
     // It ended meanwhile, or has not begun.
     return 0;
-  }
-}
-
-function removeControlGroups(name: string): void {
-  for (const group of [`/sys/fs/cgroup/*/${name}`, `/sys/fs/cgroup/${name}`].flatMap((at) => globSync(at))) {
-    const inner = globSync("**/", { cwd: group }).map((path) => join(group, path));
-    for (const directory of new Set([group, ...inner].toSorted().toReversed())) {
-      try {
-        rmdirSync(directory);
-      } catch {
-        // Busy until the kernel has reaped its last process. An empty group that stays does no harm.
-      }
-    }
   }
 }
 

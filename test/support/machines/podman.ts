@@ -12,15 +12,23 @@ export const BUSYBOX_IMAGE = "localhost/busybox:test";
 
 const IMAGE_ARCHIVE = "/usr/share/containers/busybox.tar";
 const PACKAGES = [
-  ...["catatonit", "conmon", "crun", "golang-github-containers-common", "podman"],
-  ...["libassuan0", "libglib2.0-0", "libgpgme11", "libsubid4", "libyajl2"],
+  ...["catatonit", "conmon", "crun", "golang-github-containers-common", "netavark", "podman"],
+  ...[
+    "libassuan9",
+    "libatomic1",
+    "libglib2.0-0t64",
+    "libgpg-error0",
+    "libgpgme11t64",
+    "libsubid5",
+    "libyajl2",
+  ],
 ];
 const SETTINGS = {
   // Overlays cannot be stacked on the machine's own.
   "storage.conf":
     '[storage]\ndriver = "vfs"\nrunroot = "/run/containers/storage"\ngraphroot = "/var/lib/containers/storage"\n',
-  // systemd-nspawn blocks the keyring's system calls.
-  "containers.conf": "[containers]\nkeyring = false\n",
+  // systemd-nspawn blocks the keyring's system calls. The warning about cgroups v1 would end up in the output of jobs.
+  "containers.conf": '[containers]\nkeyring = false\n[engine]\nenv = ["PODMAN_IGNORE_CGROUPSV1_WARNING=1"]\n',
 };
 
 /**
@@ -51,12 +59,13 @@ function buildLayer(directory: string): string {
   const [layer, image] = [join(directory, "layer"), join(directory, "image")];
   const [busybox = "", ...packages] = downloadPackagesOf(RELEASE, ["busybox-static", ...PACKAGES], directory);
   for (const file of packages) execFileSync("dpkg-deb", ["--extract", file, layer]);
-  // It holds only podman's own units, and would hide the system's link to /usr/lib.
-  rmSync(join(layer, "lib"), { recursive: true, force: true });
+  // podman's own units are not needed.
+  rmSync(join(layer, "usr/lib/systemd"), { recursive: true, force: true });
   for (const [name, text] of Object.entries(SETTINGS))
     writeFileSync(join(layer, "etc/containers", name), text);
 
   execFileSync("dpkg-deb", ["--extract", busybox, image]);
+  renameSync(join(image, "usr/bin"), join(image, "bin"));
   const applets = execFileSync(join(image, "bin/busybox"), ["--list"], { encoding: "utf8" })
     .trim()
     .split("\n");

@@ -3,8 +3,10 @@ import { dirname, join } from "node:path";
 import { run } from "../../../scripts/processes.ts";
 import { buildCache } from "../build-cache.ts";
 
-/** Debian's release on the machines: the oldest that the product is for. */
-export const RELEASE = "bookworm";
+/** Debian 13, on which the current Raspberry Pi OS is based. Machines run it by default. */
+export const RELEASE = "trixie";
+/** Debian 12, the oldest release that the package supports. */
+export const OLDEST_RELEASE = "bookworm";
 const basicPackages = [
   ...[
     "ca-certificates",
@@ -26,15 +28,15 @@ const basicPackages = [
  * @param packages further ones of Debian's, as `etcd-server`
  * @returns its directory; nothing may be changed there
  */
-export async function debianSystem(packages: readonly string[] = []): Promise<string> {
+export async function debianSystem(packages: readonly string[] = [], release = RELEASE): Promise<string> {
   const included = [...new Set([...basicPackages, ...packages])].sort().join(",");
-  const directory = buildCache("machine", `${RELEASE} ${included}`, []);
+  const directory = buildCache("machine", `${release} ${included}`, []);
   if (existsSync(directory)) return directory;
   mkdirSync(dirname(directory), { recursive: true });
   const temporary = mkdtempSync(`${directory}-`);
   try {
     const system = join(temporary, "system");
-    const command = ["mmdebstrap", "--quiet", "--variant=minbase", `--include=${included}`, RELEASE, system];
+    const command = ["mmdebstrap", "--quiet", "--variant=minbase", `--include=${included}`, release, system];
     const code = await run(command, { stdio: ["ignore", "ignore", "inherit"] });
     if (code !== 0) throw new Error(`mmdebstrap ended with ${code}: see above`);
     // Each machine makes its own.

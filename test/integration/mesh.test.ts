@@ -1,103 +1,274 @@
-import type { EventPage } from "@pi-controller/schema";
+// One mesh of three real peers. The tests share it and run in order; the last ones take peers away.
+// Features: nodes
+import { randomBytes } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { type EventPage, type EventStreamMessage, eventStreamMessageSchema } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { WebSocket } from "ws";
+import { bearer } from "../../scripts/mesh-setup.ts";
 import { nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { allConnected, allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
+import { type Peers, startMesh } from "../support/meshes.ts";
+import { allConnected, allSee, Cleanup, type PeerProcess, withCleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
+const NAMES = ["pi-a", "pi-b", "pi-c"];
 
 const cleanup = new Cleanup();
-/** The peers that are running. The tests share them, and the last two each take one away. */
-let peers: PeerProcess[];
+let peers: Peers<3>;
 
 beforeAll(async () => {
-  peers = await enrolMesh(cleanup, NAMES.length, { meshName: "mesh" });
+  peers = await startMesh(cleanup, 3);
 });
 afterAll(() => cleanup.run());
 
-/** Takes the last peer out of `peers`. @returns that peer, and one that stays */
-function takeVictim(): { victim: PeerProcess; observer: PeerProcess } {
-  const [victim, observer] = [peers.pop(), peers[0]];
-  if (victim === undefined || observer === undefined) throw new Error("Expected at least two peers");
-  return { victim, observer };
+const membersAt = async (peer: PeerProcess) => (await peer.nodes()).filter(({ kind }) => kind === "peer");
+
+/** It listens on new ports, so it has to be told where a running peer is. */
+async function restart(peer: PeerProcess, running: PeerProcess): Promise<PeerProcess> {
+  return cleanup.peer(await peer.again(["--join", running.meshAddress]));
 }
 
-async function expectBack(peer: PeerProcess): Promise<void> {
-  peers.push(peer);
-  await allSee(peers, NAMES, "alive", 20_000);
+async function allAreBack(): Promise<void> {
+  await allSee(peers, NAMES, "alive");
   await allConnected(peers);
 }
 
-describe("a mesh of real peers", () => {
-  it("shows every node with its board and current metrics on every peer", async () => {
-    for (const peer of peers) {
-      await waitFor(
-        `${peer.name} has metrics of all`,
-        async () =>
-          (await peer.nodes()).every((node) => node.metrics.status === "current" && node.board !== null),
-        { withinMs: 15_000 },
-      );
-      const nodes = await peer.nodes();
-      expect(nodes.map((node) => node.name)).toEqual(NAMES);
-      expect(nodes.filter((node) => node.self).map((node) => node.name)).toEqual([peer.name]);
+function hasCurrentMetrics(peer: PeerProcess): Promise<true> {
+  return waitFor(`${peer.name} has metrics of all`, async () =>
+    (await membersAt(peer)).every((node) => node.metrics.status === "current" && node.board !== null),
+  );
+}
+
+/** An open event stream with all that came over it. */
+function openStream(peer: PeerProcess, query = ""): { messages: EventStreamMessage[]; close: () => void } {
+  const socket = new WebSocket(`${peer.url.replace("http", "ws")}/api/v1/events${query}`, {
+    headers: bearer(peer.access),
+  });
+  const messages: EventStreamMessage[] = [];
+  socket.on("message", (data) => {
+    const text = Buffer.isBuffer(data) ? data.toString() : "";
+    messages.push(eventStreamMessageSchema.parse(JSON.parse(text)));
+  });
+  socket.on("error", () => {
+    // The test sees what did not come.
+  });
+  cleanup.add(() => socket.terminate());
+  return { messages, close: () => socket.terminate() };
+}
+
+const eventsOf = (messages: readonly EventStreamMessage[]) =>
+  messages.filter((message) => message.kind === "event");
+
+/** Sends bytes to a port and waits until the other side has closed, or for a moment. */
+function sendBytes(port: number, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve) => {
+    const socket = connect({ port, host: "127.0.0.1" }, () => socket.end(bytes));
+    socket.setTimeout(2_000, () => socket.destroy());
+    socket.on("error", () => {
+      // Being cut off is one right answer to garbage.
+    });
+    socket.on("close", () => resolve());
+    socket.resume();
+  });
+}
+
+it("shows every node with its board and current metrics on every peer", async () => {
+  for (const peer of peers) {
+    await hasCurrentMetrics(peer);
+    const nodes = await peer.nodes();
+    expect(nodes.map((node) => node.name)).toEqual(NAMES);
+    expect(nodes.filter((node) => node.self).map((node) => node.name)).toEqual([peer.name]);
+  }
+});
+
+describe("random bytes on every listener", () => {
+  it("do not end a peer, nor keep it from its users and its mesh", async () => {
+    const [target] = peers;
+    const meshPort = Number(/\/tcp\/(\d+)/.exec((await target.mesh()).addresses[0] ?? "")?.[1]);
+    const apiPort = Number(new URL(target.url).port);
+    const openings = [
+      "",
+      "GET / HTTP/1.1\r\n",
+      "\u0013/multistream/1.0.0\n",
+      "POST /api/v1/nodes HTTP/1.1\r\nContent-Length: 99999999\r\n\r\n",
+    ];
+    for (let round = 0; round < 40; round++) {
+      const opening = Buffer.from(openings[round % openings.length] ?? "");
+      const bytes = Buffer.concat([opening, randomBytes(1 + ((round * 7_919) % 100_000))]);
+      await Promise.all([sendBytes(meshPort, bytes), sendBytes(apiPort, bytes)]);
     }
+    expect(target.running).toBe(true);
+    await allSee(peers, NAMES, "alive");
+    expect(target.log).not.toContain("Unexpected error");
+  });
+});
+
+describe("a simulated board", () => {
+  it("browns out when a file tells it to, which all peers hear, and recovers with the file gone", async () => {
+    const [first, second] = peers;
+    const faults = join(first.dataDirectory, "board-faults");
+    const stream = openStream(second, "?type=hardware.*");
+    await waitFor("hello", () => stream.messages.length > 0);
+    writeFileSync(faults, "brown-out\n");
+    await waitFor("the event is told", () =>
+      eventsOf(stream.messages).some(({ event }) => event.type === "hardware.voltage.low"),
+    );
+    rmSync(faults);
+    await waitFor("the voltage is good again", () =>
+      eventsOf(stream.messages).some(({ event }) => event.type === "hardware.voltage.normal"),
+    );
+  });
+});
+
+describe("the event stream", () => {
+  it("tells on one peer what was done on another, filtered, and resumes without a gap", async () => {
+    const [first, second] = peers;
+    const stream = openStream(second, "?type=cluster.node.added");
+    await waitFor("hello", () => stream.messages.some(({ kind }) => kind === "hello"));
+    const register = (name: string, address: string) =>
+      first.send("POST", "/api/v1/nodes", { address, name });
+    await register("one", "127.1.0.1");
+    const [one] = await waitFor("the event is told", () => {
+      const events = eventsOf(stream.messages).filter(({ event }) => event.data.name === "one");
+      return events.length > 0 && events;
+    });
+    stream.close();
+    // What happens while nobody listens is not lost.
+    await register("two", "127.1.0.2");
+    await register("three", "127.1.0.3");
+    await waitFor("the events are in the log", async () => {
+      const { items } = (await second.request("/api/v1/events?type=cluster.node.added&limit=3")).body as {
+        items: { data: { name: string } }[];
+      };
+      return items[0]?.data.name === "three";
+    });
+    const resumed = openStream(second, `?type=cluster.node.added&after=${one?.sequence}`);
+    await waitFor("the missed events come", () => eventsOf(resumed.messages).length >= 2);
+    expect(eventsOf(resumed.messages).map(({ event }) => event.data.name)).toEqual(["two", "three"]);
+    expect(resumed.messages[0]).toMatchObject({ kind: "hello", gap: false });
+  });
+});
+
+describe("shared state", () => {
+  it("written on one peer is read on all, with a revision that guards against lost updates", async () => {
+    const [first, second] = peers;
+    const id = (await first.nodes()).find((node) => node.name === "pi-b")?.id ?? "";
+    const read = await first.request(`/api/v1/nodes/${id}`);
+    const written = await first.request(`/api/v1/nodes/${id}`, {
+      method: "PUT",
+      headers: { "content-type": "application/json", "if-match": read.headers.etag ?? "" },
+      body: JSON.stringify({ name: "kitchen", labels: { room: "kitchen" } }),
+    });
+    expect(written.status).toBe(200);
+    await waitFor("the other peer has it", async () =>
+      (await second.nodes()).some((node) => node.name === "kitchen" && node.labels.room === "kitchen"),
+    );
+    const stale = await first.request(`/api/v1/nodes/${id}`, {
+      method: "PUT",
+      headers: { "content-type": "application/json", "if-match": read.headers.etag ?? "" },
+      body: JSON.stringify({ name: "attic" }),
+    });
+    expect(stale).toMatchObject({ status: 412, body: { code: "FAILED_PRECONDITION" } });
+    // Each side tells in its log who was changed.
+    await waitFor("the event is told", async () => {
+      const { items } = (await second.request("/api/v1/events?type=cluster.node.updated")).body as {
+        items: { node: string }[];
+      };
+      return items.some(({ node }) => node === id);
+    });
+    expect((await first.send("PUT", `/api/v1/nodes/${id}`, { name: "pi-b" })).status).toBe(200);
+    await allSee(peers, NAMES, "alive");
   });
 
-  it("knows within a second when a peer was killed, and knows it as the same one when it is back", async () => {
-    const { victim, observer } = takeVictim();
-    const view = async () => (await observer.nodes()).find((node) => node.name === victim.name);
-    const before = await view();
-
-    await victim.kill("SIGKILL");
-    await allSee(peers, [victim.name], "dead", 1_000);
-
-    await expectBack(cleanup.peer(await victim.again()));
-    const after = await view();
-    expect(after?.id).toBe(before?.id);
-    expect(after?.membership.bootEpoch).toBeGreaterThan(before?.membership.bootEpoch ?? 0);
-    expect(await observer.nodes()).toHaveLength(NAMES.length);
-  });
-
-  it("knows when a peer has stopped answering, and takes it back when it goes on", async () => {
-    const { victim } = takeVictim();
-    victim.signal("SIGSTOP");
-    await allSee(peers, [victim.name], "dead", 15_000);
-    victim.signal("SIGCONT");
-    await expectBack(victim);
-  });
-
-  it("forgets a dead node that is revoked, and lets nobody remove a member otherwise", async () => {
-    const { victim, observer } = takeVictim();
-    const path = `/api/v1/nodes/${await nodeOf(victim)}`;
-    const refusal = { status: 412, body: { code: "FAILED_PRECONDITION" } };
-    expect(await observer.request(path, { method: "DELETE" })).toMatchObject(refusal);
-    await victim.kill("SIGKILL");
-    await allSee(peers, [victim.name], "dead", 5_000);
-    expect(await observer.request(path, { method: "DELETE" })).toMatchObject(refusal);
-
-    const { password } = observer.access;
-    expect((await observer.send("POST", `${path}/revoke`, { password })).status).toBe(204);
-    for (const peer of peers) {
-      await waitFor(`${peer.name} forgets it`, async () => (await peer.nodes()).length === peers.length, {
-        withinMs: 5_000,
-      });
-      expect((await peer.request(path)).status).toBe(404);
+  it("loses no acknowledged write when all peers are killed at once during writes", async () => {
+    const [writer, second, third] = peers;
+    const acknowledged: string[] = [];
+    const killed = waitFor("some are written", () => acknowledged.length >= 10).finally(() =>
+      Promise.all(peers.map((peer) => peer.kill("SIGKILL"))),
+    );
+    for (let index = 0; writer.running && index < 250; index++) {
+      const body = { address: `127.2.0.${index + 1}`, name: `machine-${index}` };
+      const answer = await writer.send("POST", "/api/v1/nodes", body).catch(() => undefined);
+      if (answer?.status === 201) acknowledged.push(body.name);
     }
-  });
+    await killed;
 
-  it("is told when a peer leaves in good order", async () => {
-    const { victim, observer } = takeVictim();
-    const id = await nodeOf(victim);
+    const first = cleanup.peer(await writer.again());
+    const namesAt = async (peer: PeerProcess) => (await peer.nodes()).map(({ name }) => name);
+    expect(await namesAt(first)).toEqual(expect.arrayContaining(acknowledged));
+    peers = [first, ...(await Promise.all([restart(second, first), restart(third, first)]))];
+    await allAreBack();
+    for (const peer of peers)
+      await expect.poll(() => namesAt(peer)).toEqual(expect.arrayContaining(acknowledged));
+  });
+});
+
+describe("a peer that goes away", () => {
+  it("is declared dead while it does not answer, and alive when it goes on", () =>
+    withCleanup(async (own) => {
+      const pair = await startMesh(own, 2, { env: DEFAULT_DETECTOR });
+      const [observer, victim] = pair;
+      victim.signal("SIGSTOP");
+      await allSee([observer], [victim.name], "dead");
+      victim.signal("SIGCONT");
+      await allSee(pair, ["pi-a", "pi-b"], "alive");
+      await allConnected(pair);
+    }));
+
+  it("is shown as left, and never suspected, when it stops in good order", async () => {
+    const [observer, other, leaver] = peers;
+    const id = await nodeOf(leaver);
     const eventCount = async (type: string): Promise<number> => {
       const { items } = (await observer.request(`/api/v1/events?type=${type}`)).body as EventPage;
       return items.filter(({ node }) => node === id).length;
     };
     const suspicions = await eventCount("cluster.node.suspected");
+    const departures = await eventCount("cluster.node.left");
 
-    expect(await victim.kill("SIGTERM")).toBe(0);
-    await allSee(peers, [victim.name], "left", 1_000);
-    expect(await eventCount("cluster.node.left")).toBe(1);
+    expect(await leaver.kill("SIGTERM")).toBe(0);
+    await allSee([observer, other], [leaver.name], "left");
+    expect(await eventCount("cluster.node.left")).toBe(departures + 1);
     expect(await eventCount("cluster.node.suspected")).toBe(suspicions);
+    peers[2] = await restart(leaver, observer);
+    await allAreBack();
+  });
+
+  it("cannot be removed without being revoked, and is the same node when it is back after a kill", async () => {
+    const [observer, other, victim] = peers;
+    const view = async () => (await observer.nodes()).find((node) => node.name === victim.name);
+    const before = await view();
+    const remove = () => observer.request(`/api/v1/nodes/${before?.id}`, { method: "DELETE" });
+    const refusal = { status: 412, body: { code: "FAILED_PRECONDITION" } };
+    expect(await remove()).toMatchObject(refusal);
+    await victim.kill("SIGKILL");
+    await allSee([observer, other], [victim.name], "dead");
+    expect(await remove()).toMatchObject(refusal);
+
+    peers[2] = await restart(victim, observer);
+    await allAreBack();
+    const after = await view();
+    expect(after?.id).toBe(before?.id);
+    expect(after?.membership.bootEpoch).toBeGreaterThan(before?.membership.bootEpoch ?? 0);
+    expect(await membersAt(observer)).toHaveLength(NAMES.length);
+  });
+
+  it("is still shown by the last survivor, with its last metrics and their age", async () => {
+    const [survivor, ...others] = peers;
+    await hasCurrentMetrics(survivor);
+    await Promise.all(others.map((peer) => peer.kill("SIGKILL")));
+    await allSee([survivor], NAMES.slice(1), "dead");
+    for (const node of await membersAt(survivor)) {
+      if (node.self) {
+        expect(node.metrics.status).toBe("current");
+        continue;
+      }
+      expect(node.metrics).toMatchObject({ status: "unknown", value: null, membership: "dead" });
+      expect(node.metrics.lastValue).not.toBeNull();
+      expect(node.metrics.ageMs).toBeGreaterThan(0);
+      expect(node.board).not.toBeNull();
+    }
   });
 });

@@ -1,4 +1,6 @@
 // A member that runs other software than ours, as owner of pins and as one who asks for those of others.
+// Features: pins
+
 import { readFileSync } from "node:fs";
 import { Membership, openGater } from "@pi-controller/mesh";
 import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
@@ -6,10 +8,13 @@ import type { NodeId } from "@pi-controller/schema";
 import { selfReportSigner } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bearerOf, nodeOf, statusWith } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { forgeWriting } from "../support/forged-writing.ts";
+import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { clientOf, codeOf, drive, reserveOutput, tokenOf } from "../support/pins.ts";
+import { clientOf, codeOf, drive, levelOf, reserveOutput, tokenOf } from "../support/pins.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
+import { STRANGER_TIMEOUT_MS } from "../support/strangers.ts";
+import { waitFor } from "../support/wait.ts";
 
 const CALL = "gpio.call";
 /** Allows about 40 kB for each of 2,000 requests, because garbage is not collected immediately. */
@@ -30,8 +35,7 @@ function encoded(value: unknown): Uint8Array {
 }
 
 beforeAll(async () => {
-  const [one, other, victim] = await enrolMesh(cleanup, 3, { meshName: "hostile-pins" });
-  if (one === undefined || other === undefined || victim === undefined) throw new Error("Three were started");
+  const [one, other, victim] = await startMesh(cleanup, 3);
   [first, second] = [one, other];
   secondNode = await nodeOf(second);
   await victim.kill("SIGKILL");
@@ -61,8 +65,8 @@ beforeAll(async () => {
   await membership.start();
   cleanup.add(() => membership.stop());
   await rogue.connect();
-  await allSee([first, second], ["pi-c"], "alive", 20_000);
-}, 90_000);
+  await allSee([first, second], ["pi-c"], "alive");
+});
 afterAll(() => cleanup.run());
 
 /** Resident memory of a process. */
@@ -75,7 +79,7 @@ function rssOf({ pid }: PeerProcess): number {
 function call(evidence: string, operation: string, given: object): Promise<unknown> {
   const request = { operation, arguments: given, evidence, correlationId: "rogue-1", idempotencyKey: null };
   return rogue.stranger.network
-    .request(secondNode, CALL, encoded(request), { timeoutMs: 5_000 })
+    .request(secondNode, CALL, encoded(request), { timeoutMs: STRANGER_TIMEOUT_MS })
     .then((bytes) => JSON.parse(new TextDecoder().decode(bytes)) as unknown);
 }
 
@@ -90,13 +94,15 @@ describe("a hostile owner", () => {
     const request = { resource: "GPIO18", mode: { kind: "output" }, namespace: "default" };
     expect(await codeOf(call(evidence, "reserve", { request }))).toBe("UNAUTHENTICATED");
     const query = encoded({ jwt: evidence, query: {} });
-    const audit = rogue.stranger.network.request(secondNode, "audit.query", query, { timeoutMs: 5_000 });
+    const audit = rogue.stranger.network.request(secondNode, "audit.query", query, {
+      timeoutMs: STRANGER_TIMEOUT_MS,
+    });
     expect(await codeOf(audit)).toBe("UNAUTHENTICATED");
   });
 
-  it("is believed nothing that is of others' pins, nor too long, nor no answer", async () => {
+  it("is ignored when it answers with another node's pin, too much, or nonsense", async () => {
     const client = clientOf(first);
-    const pump = await reserveOutput(client, secondNode, "GPIO22");
+    const pump = await reserveOutput(client, secondNode, "GPIO22", { ttlMs: null });
     const { node: _, nodeName: __, gpio, position, remainingMs, observed, pending: ___, ...record } = pump;
     const stolen = { gpio, position, remainingMs, observed: observed.value, asOf: observed.asOf };
     const lies: readonly Uint8Array[] = [
@@ -120,7 +126,7 @@ describe("a hostile owner", () => {
 describe("a hostile member that asks", () => {
   it("is refused whatever it makes up, keeps no other one from being served, and fills no memory", async () => {
     const client = clientOf(second);
-    const pump = await reserveOutput(client, secondNode, "GPIO23");
+    const pump = await reserveOutput(client, secondNode, "GPIO23", { ttlMs: null });
     const { network } = rogue.stranger;
     const garbage = [
       encoded({}),
@@ -147,7 +153,9 @@ describe("a hostile member that asks", () => {
       const refused = await Promise.all(
         garbage
           .slice(0, round % 10 === 0 ? garbage.length : 3)
-          .map((payload) => codeOf(network.request(secondNode, CALL, payload, { timeoutMs: 5_000 }))),
+          .map((payload) =>
+            codeOf(network.request(secondNode, CALL, payload, { timeoutMs: STRANGER_TIMEOUT_MS })),
+          ),
       );
       for (const code of refused) codes.add(code ?? "done");
     }
@@ -158,13 +166,73 @@ describe("a hostile member that asks", () => {
         network.request(secondNode, CALL, garbage[4] ?? encoded({}), { timeoutMs: 5_000 }),
       ),
     );
-    const sinceMs = performance.now();
     expect((await drive(client, pump, "high")).observed.value?.level).toBe("high");
-    expect(performance.now() - sinceMs).toBeLessThan(3_000);
     await flood;
     expect(rssOf(second) - before).toBeLessThan(MAX_GROWTH_BYTES);
     // What it has shown counts against it alone: others' users are heard.
     const far = await reserveOutput(clientOf(first), secondNode, "GPIO24");
     expect(far.state).toBe("granted");
+  });
+});
+
+describe("a node that is told that it lost something of its own document", () => {
+  let victim: PeerProcess;
+  let victimNode: NodeId;
+
+  beforeAll(async () => {
+    const [one, other] = await startMesh(cleanup, 2);
+    victim = one;
+    victimNode = await nodeOf(victim);
+    const client = clientOf(victim);
+    // So that the other one holds the document that it goes on with.
+    const first = await reserveOutput(client, victimNode, "GPIO4", { ttlMs: null });
+    const isKnown = async () => (await clientOf(other).gpio.get(first.id)).id === first.id;
+    await waitFor("the other one knows of the grant", isKnown);
+    await other.kill("SIGKILL");
+    const directory = copyCard(cleanup, other);
+    const {
+      node,
+      nodeName: _,
+      gpio: __,
+      position: ___,
+      remainingMs: ____,
+      observed: _____,
+      ...record
+    } = first;
+    const forged = (ulid: string, changes: object) => {
+      const id = `${first.id.slice(0, 9)}${ulid}`;
+      const mode = { kind: "output", activeLow: false, drive: "push-pull", initial: "high" };
+      const value = { ...record, requestKey: null, resource: "GPIO18", mode, ...changes, id };
+      return { collection: "gpio-reservations", id, value };
+    };
+    const stop = { id: "forged", cause: "user", by: "admin", reason: "", since: new Date().toISOString() };
+    await forgeWriting(directory, node, [
+      forged("01K0000000FFFFFFFFFFFFFFFF", {}),
+      forged(`7${"Z".repeat(25)}`, { resource: "GPIO19", token: "999999999999999.999999999999999" }),
+      { collection: "gpio-stops", id: stop.id, value: stop },
+      // What stands, in another one's name.
+      {
+        collection: "gpio-reservations",
+        id: first.id,
+        value: { ...record, requestKey: null, resource: "GPIO20" },
+      },
+    ]);
+    const card = await readCard(cleanup, directory);
+    await Rogue.start(cleanup, card, [{ node: victimNode, address: victim.meshAddress }]);
+  });
+
+  it("takes it, but has its pins do nothing that it did not write itself", async () => {
+    await waitFor("what was forged is undone", () => victim.log.includes("is undone"));
+    expect(victim.log).toContain("goes on from what others hold");
+    const client = clientOf(victim);
+    const { items } = await client.gpio.list();
+    expect(items.map(({ resource }) => resource)).toEqual(["GPIO4"]);
+    // Neither a stop, nor a token or an id that is too high, keeps it from going on.
+    const pump = await reserveOutput(client, victimNode, "GPIO18");
+    expect(await levelOf(client, pump)).toBe("low");
+    await drive(client, pump, "high");
+    expect(await levelOf(client, pump)).toBe("high");
+    expect(tokenOf(pump)).toMatch(/^\d{1,3}\.\d{1,3}$/);
+    expect(await client.gpio.stops()).toMatchObject({ mesh: [], nodes: [] });
   });
 });

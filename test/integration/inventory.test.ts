@@ -1,15 +1,22 @@
+// Features: all
 import { multiaddr } from "@multiformats/multiaddr";
 import { type Inventory, MeshError } from "@pi-controller/schema";
 import { trustIntroduction } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { addUser, bearerOf, logIn, nodeOf, type Person } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { addUser, bearerOf, logIn, nodeOf } from "../support/acts.ts";
+import { startMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { copyCard, readCard, type StolenCard } from "../support/stolen-card.ts";
-import { type StrangerOptions, speak, startBareNode, startStranger } from "../support/strangers.ts";
-import { waitFor } from "../support/wait.ts";
+import {
+  STRANGER_TIMEOUT_MS,
+  type StrangerOptions,
+  speak,
+  startBareNode,
+  startStranger,
+} from "../support/strangers.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 /** All that a stranger may ask a member for. A line here is a decision: see docs/security.md. */
 const PUBLIC = [
@@ -55,14 +62,14 @@ let member: PeerProcess;
 let node: string;
 let card: StolenCard;
 let items: Inventory["items"];
-let nemo: Person;
+/** The session of a user without a role. */
+let cookie: string;
 
 beforeAll(async () => {
-  const [first, other] = await enrolMesh(cleanup, 2, { meshName: "inventory" });
-  if (first === undefined || other === undefined) throw new Error("Two peers were started");
+  const [first, other] = await startMesh(cleanup, 2);
   member = first;
   node = await nodeOf(member);
-  nemo = await addUser(member, "nemo", []);
+  ({ cookie } = await logIn(member, await addUser(member, "nemo", [])));
   await other.kill("SIGKILL");
   card = await readCard(cleanup, copyCard(cleanup, other));
   items = ((await member.request("/api/v1/inventory")).body as Inventory).items;
@@ -115,7 +122,6 @@ describe("the REST routes of a member", () => {
   });
 
   it("refuse users without a role, but for what is their own", async () => {
-    const { cookie } = await logIn(member, nemo);
     const allowed: string[] = [];
     for (const route of names("rest").filter((name) => !PUBLIC.includes(name) && !OWN.includes(name))) {
       const status = await statusOf(route, { cookie });
@@ -160,7 +166,6 @@ describe("the WebSockets of a member", () => {
       "/api/v1/journal/changes",
       "/api/v1/topology/changes",
     ]);
-    const { cookie } = await logIn(member, nemo);
     for (const path of sockets) {
       expect(await handshake(path, {})).toBe(401);
       expect(await handshake(path, bearerOf("nobody"))).toBe(401);
@@ -177,7 +182,7 @@ describe("the peer protocols of a member", () => {
     addressBook.add(node, [member.meshAddress]);
     const payload = new TextEncoder().encode("{}");
     const asked = names("request").map(async (method): Promise<[string, string]> => {
-      const answer = network.request(node, method, payload, { timeoutMs: 8_000 });
+      const answer = network.request(node, method, payload, { timeoutMs: STRANGER_TIMEOUT_MS });
       return answer.then(
         () => [method, "answered"],
         (error: unknown) => [method, error instanceof MeshError ? error.code : String(error)],
@@ -200,7 +205,7 @@ describe("the peer protocols of a member", () => {
     addressBook.add(node, [member.meshAddress]);
     const untilMs = performance.now() + forMs;
     while (performance.now() < untilMs && !heard) {
-      await network.dial({ peer: node }, 2_000);
+      await network.dial({ peer: node }, Math.min(forMs, STRANGER_TIMEOUT_MS));
       const news = { address: `127.7.0.${++told}`, name: `news-${told}` };
       expect((await member.send("POST", "/api/v1/nodes", news)).status).toBe(201);
       await new Promise((resolve) => setTimeout(resolve, 200));
@@ -231,12 +236,10 @@ describe("the peer protocols of a member", () => {
     const { meshSecret, privateKey, trust } = card;
     expect(names("gossip").length).toBeGreaterThan(2);
     const introduction = trustIntroduction({ trust });
-    expect(await hears({ meshSecret, privateKey, introduction }, 15_000)).toBe(true);
+    expect(await hears({ meshSecret, privateKey, introduction }, PATIENCE_MS)).toBe(true);
     expect(await hears({}, 2_000)).toBe(false);
     expect(await hears({ meshSecret }, 2_000)).toBe(false);
-    await waitFor("nobody is connected", async () => (await member.mesh()).connections.length === 0, {
-      withinMs: 10_000,
-    });
+    await waitFor("nobody is connected", async () => (await member.mesh()).connections.length === 0);
   });
 
   it("are requests, gossip and what gossip needs, and nothing else of libp2p's", async () => {

@@ -25,7 +25,7 @@ import { setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { nodeOf } from "./acts.ts";
 import type { Cleanup, PeerProcess } from "./peer-process.ts";
 import type { Rogue, StolenCard } from "./stolen-card.ts";
-import { startStranger } from "./strangers.ts";
+import { STRANGER_TIMEOUT_MS, startStranger } from "./strangers.ts";
 
 /** Has the attacker run the enrolment protocol with a pending node whose code they know. */
 export async function expectNotAdmitted(
@@ -40,7 +40,7 @@ export async function expectNotAdmitted(
   asker.addressBook.add(node, [pending.meshAddress]);
   const { meshId } = trust;
   const send = (method: string, message: object) =>
-    asker.network.request(node, method, encodeMessage(message), { timeoutMs: 5_000 });
+    asker.network.request(node, method, encodeMessage(message), { timeoutMs: STRANGER_TIMEOUT_MS });
   const ask = async (method: string, message: object) => {
     const answer = await send(method, message).catch(async (error: unknown) => {
       // The first request on a new connection may come before that node knows where it is from.
@@ -149,7 +149,7 @@ export async function isLetIn(
       JSON.stringify({ kind: "hello", meshId: card.trust.meshId, hash: "" }),
     );
     outcomes.push(
-      await network.request(node, "trust.introduction", hello, { timeoutMs: 3_000 }).then(
+      await network.request(node, "trust.introduction", hello, { timeoutMs: STRANGER_TIMEOUT_MS }).then(
         () => true,
         () => false,
       ),

@@ -26,7 +26,7 @@ import {
   type UserId,
 } from "@pi-controller/trust";
 import type { Cleanup, PeerProcess } from "./peer-process.ts";
-import { type Stranger, startStranger } from "./strangers.ts";
+import { STRANGER_TIMEOUT_MS, type Stranger, startStranger } from "./strangers.ts";
 
 /** All that is on a card, read. */
 export interface StolenCard {
@@ -109,7 +109,7 @@ export class Rogue {
   async connect(): Promise<readonly string[]> {
     return Promise.all(
       this.#victims.map(
-        async ({ node }) => (await this.stranger.network.dial({ peer: node }, 5_000)).outcome,
+        async ({ node }) => (await this.stranger.network.dial({ peer: node }, STRANGER_TIMEOUT_MS)).outcome,
       ),
     );
   }
@@ -121,7 +121,7 @@ export class Rogue {
     });
     const news = new TextEncoder().encode(JSON.stringify({ envelopes }));
     for (const { node } of this.#victims) {
-      await this.stranger.network.request(node, "trust.news", news, { timeoutMs: 5_000 });
+      await this.stranger.network.request(node, "trust.news", news, { timeoutMs: STRANGER_TIMEOUT_MS });
     }
   }
 }

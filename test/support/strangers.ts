@@ -8,6 +8,9 @@ import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { createLibp2p, type Libp2p } from "libp2p";
 import type { Cleanup } from "./peer-process.ts";
 
+/** For dials and requests. It is long enough that a busy machine is not mistaken for a refusal. */
+export const STRANGER_TIMEOUT_MS = 30_000;
+
 type PrivateKey = Awaited<ReturnType<typeof temporaryKey>>;
 
 export interface StrangerOptions {
@@ -91,7 +94,7 @@ export async function speak(
 ): Promise<Spoken> {
   // A peer that was asked for what it does not speak may close the connection.
   await Promise.all(node.getConnections().map((connection) => connection.close().catch(() => undefined)));
-  const signal = AbortSignal.timeout(5_000);
+  const signal = AbortSignal.timeout(STRANGER_TIMEOUT_MS);
   const connection = await node.dial(address, { signal, force: true }).catch(() => undefined);
   if (connection === undefined) return "no connection";
   try {

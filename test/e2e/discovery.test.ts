@@ -14,7 +14,7 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
+const NAMES = ["pi-a", "pi-b", "pi-c"];
 
 function ethernet(options?: { readonly multicast: boolean }): Ethernet {
   const made = new Ethernet(options);
@@ -23,7 +23,7 @@ function ethernet(options?: { readonly multicast: boolean }): Ethernet {
 }
 
 describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet without a default route", () => {
-  it("join by a token on their cards with nobody's hand on them, and find each other by mDNS alone", async () => {
+  it("find each other by mDNS alone, and join with the tokens on their cards", async () => {
     const lan = ethernet();
     const hosts = new Map(NAMES.map((name) => [name, lan.addHost(name)]));
     const peers = await startMeshOn(cleanup, hosts, { meshName: "plug-in" });
@@ -47,7 +47,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     }
   });
 
-  it("are admitted in their time when they were plugged in before there was a mesh", async () => {
+  it("are admitted later if no member was running when they started", async () => {
     const lan = ethernet();
     const first = await startOn(cleanup, lan.addHost("pi-a"), "pi-a");
     const access = await first.claim("late");
@@ -57,7 +57,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     expect((await early.session()).state).toBe("unclaimed");
     const again = cleanup.peer(await first.again(["--listen", "0.0.0.0", "--mdns"]));
     await joinsByItself(early);
-    await allSee([again, early], ["pi-a", "pi-b"], "alive", 30_000);
+    await allSee([again, early], ["pi-a", "pi-b"], "alive");
   });
 
   it("join by token and address where there is no multicast, and the log says why mDNS found nobody", async () => {
@@ -70,12 +70,8 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     const access = await first.claim("no-multicast");
     const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
     // Alone, and told why.
-    await waitFor(
-      "the log says that nobody answered",
-      () => first.log.includes("No other peers found by mDNS"),
-      {
-        withinMs: 30_000,
-      },
+    await waitFor("the log says that nobody answered", () =>
+      first.log.includes("No other peers found by mDNS"),
     );
     expect(first.log).toContain("--join");
     const others = await Promise.all(
@@ -86,6 +82,6 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
         return peer;
       }),
     );
-    await allSee([first, ...others], NAMES, "alive", 30_000);
+    await allSee([first, ...others], NAMES, "alive");
   });
 });

@@ -1,4 +1,5 @@
 // Two peers, mosquitto and Home Assistant in one network namespace. The tests build on each other.
+// Features: mqtt, devices, sensors
 import { globSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf, revoke } from "../support/acts.ts";
 import { HomeAssistant } from "../support/home-assistant.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { MESH_NAME, startMesh } from "../support/meshes.ts";
 import { BROKER, LIMITED_USER, Mosquitto } from "../support/mosquitto.ts";
 import { isolatedHost } from "../support/namespaces.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
@@ -17,8 +18,7 @@ import { encodingsOf } from "../support/secrets.ts";
 import { setSensors } from "../support/sensors.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 90_000 };
-const BASE = "pi-controller/house";
+const BASE = `pi-controller/${MESH_NAME}`;
 const DEVICES_OF_A = {
   pump: { kind: "switch", gpio: 17, displayName: 'Pump "{{ 1 }}"', room: "Küche" },
   gate: { kind: "switch", gpio: 27, pulseMs: 200 },
@@ -52,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     // The first tests run while it starts.
     homeAssistantReady = homeAssistant.setUp();
     homeAssistantReady.catch(() => undefined);
-    [a, b] = (await enrolMesh(cleanup, 2, { meshName: "house", host })) as [PeerProcess, PeerProcess];
+    [a, b] = await startMesh(cleanup, 2, { host });
     peers.push(a, b);
     setSensors(a, "bme280 temperature=21.5");
     for (const [name, settings] of Object.entries(DEVICES_OF_A)) await addDevice(a, name, settings);
@@ -85,7 +85,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       const entities = await homeAssistant.entities();
       return Object.fromEntries(Object.keys(expected).map((id) => [id, entities[id]?.state]));
     };
-    await expect.poll(states, { timeout: PATIENTLY.withinMs, interval: 200 }).toEqual(expected);
+    await expect.poll(states, { interval: 500 }).toEqual(expected);
   }
 
   /** Repeats the action, because a peer that a busy machine has stalled rightly drops it. */
@@ -98,7 +98,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       await homeAssistant.perform(action, data);
       return (await homeAssistant.entities())[data.entity_id]?.state === state;
     };
-    await waitFor(`${data.entity_id} is ${state}`, hasWorked, { ...PATIENTLY, everyMs: 200 });
+    await waitFor(`${data.entity_id} is ${state}`, hasWorked, { everyMs: 500 });
   }
 
   it("says why a connection fails, and saves nothing", async () => {
@@ -115,7 +115,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     for (const [change, cause] of failures) {
       const detail = async () =>
         JSON.stringify((await a.send("PUT", "/api/v1/mqtt", { ...connection(), ...change })).body);
-      await expect.poll(detail, { timeout: PATIENTLY.withinMs }).toMatch(cause);
+      await expect.poll(detail).toMatch(cause);
     }
     expect(await overview()).toEqual({ connection: null, nodes: [] });
   });
@@ -124,11 +124,11 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     await broker.publish(`${BASE}/devices/pump/set`, "ON", "--retain");
     await b.kill("SIGTERM");
     const isSaved = async () => (await a.send("PUT", "/api/v1/mqtt", connection())).status === 200;
-    await waitFor("the connection is saved", isSaved, PATIENTLY);
+    await waitFor("the connection is saved", isSaved);
     b = cleanup.peer(await b.again(["--join", a.meshAddress]));
     peers.push(b);
     const states = async () => (await overview()).nodes.map(({ devices, state }) => `${state} ${devices}`);
-    await expect.poll(states, { timeout: PATIENTLY.withinMs }).toEqual(["connected 10", "connected 1"]);
+    await expect.poll(states).toEqual(["connected 10", "connected 1"]);
     await broker.publish(`${BASE}/devices/lamp/set`, "ON", "--retain");
     await expect.poll(lastRefusal).toMatchObject({ device: "lamp", reason: "Retained commands are ignored" });
     expect([(await stateOf("pump")).values, (await stateOf("lamp")).values]).toEqual([
@@ -211,7 +211,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       frozen.signal("SIGSTOP");
       const frozenAtMs = performance.now();
       await homeAssistant.perform(action, { entity_id: entity });
-      await waitFor("the command is late", () => performance.now() - frozenAtMs > 3_200, PATIENTLY);
+      await waitFor("the command is late", () => performance.now() - frozenAtMs > 3_200);
       frozen.signal("SIGCONT");
       // Commands arrive in order, so the late one has been handled once a later one works.
       await performUntil("number.set_value", { entity_id: "number.vent", value: angle }, String(angle));
@@ -251,7 +251,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       await broker.publish(`${BASE}/devices/pump/set`, "OFF");
       return (await lastRefusal())?.reason.includes("mqtt:monitor has no permission");
     };
-    await waitFor("the command is refused", isRefused, PATIENTLY);
+    await waitFor("the command is refused", isRefused);
     expect((await stateOf("pump")).values).toEqual({ on: 1 });
   });
 
@@ -283,8 +283,8 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     });
     expect(await a.request("/api/v1/mqtt", { method: "DELETE" })).toMatchObject({ status: 204 });
     const remaining = () => homeAssistant.evaluate("integration_entities('mqtt')");
-    await expect.poll(remaining, { timeout: PATIENTLY.withinMs }).toEqual([]);
-    await expect.poll(() => broker.retainedTopics(), { timeout: PATIENTLY.withinMs }).toEqual([]);
+    await expect.poll(remaining).toEqual([]);
+    await expect.poll(() => broker.retainedTopics()).toEqual([]);
   });
 
   it("has logged no warning about our entities", () => {

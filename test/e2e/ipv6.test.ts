@@ -19,14 +19,10 @@ function ethernet(): Ethernet {
 
 /** Waits until a member has found a node by multicast, and admits it with the code that it shows. */
 async function approveFound(member: PeerProcess, found: PeerProcess): Promise<void> {
-  const { id } = await waitFor(
-    `${member.name} finds ${found.name}`,
-    async () => {
-      const { items } = (await member.request("/api/v1/pending-nodes")).body as PendingNodeList;
-      return items.find(({ name }) => name === found.name);
-    },
-    { withinMs: 30_000 },
-  );
+  const { id } = await waitFor(`${member.name} finds ${found.name}`, async () => {
+    const { items } = (await member.request("/api/v1/pending-nodes")).body as PendingNodeList;
+    return items.find(({ name }) => name === found.name);
+  });
   const code = await setupCodeIn(found.dataDirectory);
   const answer = await member.send("POST", `/api/v1/pending-nodes/${id}/approve`, {
     code,
@@ -43,7 +39,7 @@ async function meetOn(one: Host, other: Host): Promise<readonly [PeerProcess, Pe
   await first.claim("ipv6");
   const second = await startOn(cleanup, other, "pi-b");
   await approveFound(first, second);
-  await allSee([first, second], ["pi-a", "pi-b"], "alive", 30_000);
+  await allSee([first, second], ["pi-a", "pi-b"], "alive");
   await allConnected([first, second]);
   return [first, second];
 }

@@ -1,4 +1,5 @@
 // The runner of jobs on a machine with the Debian package: real systemd, root helper, cgroups and podman.
+// Features: jobs, pins
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { GpioView } from "@pi-controller/hardware/schemas";
@@ -42,8 +43,6 @@ import { BUSYBOX_IMAGE, importTestImage, withPodman } from "../support/machines/
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const SYSTEM_WITHIN_MS = 900_000;
-const PATIENTLY = { withinMs: RUN_WITHIN_MS, everyMs: 100 };
 const MIB = 2 ** 20;
 const SETTINGS = "/etc/pi-controller/jobs.yaml";
 
@@ -66,297 +65,291 @@ const inContainer = (commands: string): Program => ({
   args: ["sh", "-c", commands],
 });
 
-describe.skipIf(skipWithout(capabilities.machines))(
-  "runs on a machine with systemd",
-  { timeout: 2 * RUN_WITHIN_MS },
-  () => {
-    let machine: Machine;
-    let command: Command;
-    let password: string;
-    let runner: Runner;
+describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with systemd", () => {
+  let machine: Machine;
+  let command: Command;
+  let password: string;
+  let runner: Runner;
 
-    const rootClient: RootClientFactory = (set) =>
-      helperClient(set, {
-        socket: machine.path(HELPER_SOCKET),
-        access: {
-          async run(program, args) {
-            const { code: exitCode, ...output } = await machine.attempt([program, ...args]);
-            return { exitCode, ...output };
-          },
-          exists: async (path) => existsSync(machine.path(path)),
-          read: async (path) =>
-            existsSync(machine.path(path)) ? readFileSync(machine.path(path), "utf8") : undefined,
+  const rootClient: RootClientFactory = (set) =>
+    helperClient(set, {
+      socket: machine.path(HELPER_SOCKET),
+      access: {
+        async run(program, args) {
+          const { code: exitCode, ...output } = await machine.attempt([program, ...args]);
+          return { exitCode, ...output };
         },
-      });
-    const newRunner = () =>
-      new SupervisedRunner({
-        clock,
-        logger: silentLogger,
-        launcher: new SystemdLauncher(rootClient(jobActions), machine.path("/")),
-      });
-    const underTest = (shell: RunnerUnderTest["shell"]) => (): RunnerUnderTest => ({
-      runner,
-      restart: newRunner,
-      monotonic: () => clock.monotonic(),
-      settle: (work) => work,
-      shell,
+        exists: async (path) => existsSync(machine.path(path)),
+        read: async (path) =>
+          existsSync(machine.path(path)) ? readFileSync(machine.path(path), "utf8") : undefined,
+      },
     });
-    /** Starts a run, and waits until it has printed "ready". */
-    async function serve(request: Omit<RunRequest, "id">): Promise<string> {
-      const id = newRunId();
-      await runner.start({ id, ...request });
-      expect(await outputOf(runner, id, /ready/)).toMatchObject({ stdout: expect.stringContaining("ready") });
-      return id;
-    }
-    const unitOf = (id: string) => `pi-controller-job-${id}.service`;
-    const show = (unit: string, property: string) =>
-      machine.run(["systemctl", "show", "--value", `--property=${property}`, unit]);
-    const sleepers = async () => (await machine.attempt(["pgrep", "--full", "^sleep 601"])).stdout;
-    const submit = async (script: string, needs = {}) =>
-      (await command<Job>("POST", "jobs", { script, needs, placement: { kind: "all" } })).id;
-    const reservations = async () => (await command<{ items: GpioView[] }>("GET", "gpio")).items;
-    const isHigh = async () => (await reservations())[0]?.observed.value?.level === "high";
-    async function ended(id: string): Promise<Job> {
-      const report = async () => {
-        const job = await command<Job>("GET", `jobs/${id}`);
-        return hasJobEnded(job) && job;
-      };
-      return waitFor("the job has ended", report, PATIENTLY);
-    }
-
-    beforeAll(async () => {
-      const [packageFile = ""] = await makePackages([ownArchitecture()]);
-      const lan = await MachineLan.start(cleanup, {
-        system: withPodman(await installedSystem(cleanup, packageFile)),
-      });
-      machine = await lan.boot("pi-a", FILES);
-      const [code] = await Promise.all([
-        waitFor("a set-up code", () => shownCode(machine), PATIENTLY),
-        importTestImage(machine),
-      ]);
-      const ask = askItself(machine);
-      const access = await claimMesh(ask, { code, meshName: "garden" });
-      password = access.password;
-      command = commandOver(ask, access);
-      runner = newRunner();
-    }, SYSTEM_WITHIN_MS);
-
-    describe.each([
-      ["units", onHost],
-      ["containers", inContainer],
-    ])("%s", (name, shell) => {
-      describeRunnerContract(name, underTest(shell));
-      describeProcessContract(name, underTest(shell));
-
-      it("has systemd kill everything at the deadline, even if the supervisor is frozen", async () => {
-        const id = await serve({
-          program: shell("trap '' TERM; setsid sleep 601 & echo ready; wait"),
-          deadlineMs: clock.monotonic() + 10 * RUN_WITHIN_MS,
-        });
-        await waitFor("the run has left its session", async () => (await sleepers()) !== "", PATIENTLY);
-        const watchdog = await show(unitOf(id), "WatchdogUSec");
-        await runner.extend(id, clock.monotonic() + 3_000);
-        await waitFor(
-          "systemd has the new deadline",
-          async () => (await show(unitOf(id), "WatchdogUSec")) !== watchdog,
-          PATIENTLY,
-        );
-        await machine.attempt(["systemctl", "kill", "--kill-whom=main", "--signal=STOP", unitOf(id)]);
-        // On a very busy computer, the supervisor may have come first.
-        if (existsSync(machine.path(`/run/pi-controller-jobs/${id}/status`))) {
-          await machine.attempt(["systemctl", "kill", "--signal=CONT", unitOf(id)]);
-        }
-        // Before `runner.wait`, which would also stop the unit.
-        await waitFor("the run's processes are gone", async () => (await sleepers()) === "", PATIENTLY);
-        // With cgroups v1 in a container, systemd may not notice that until it reloads, or its stop timeout is over.
-        await machine.run(["systemctl", "daemon-reload"]);
-        expect(await runner.wait(id)).toMatchObject({ reason: "deadline" });
-        expect(await outputOf(runner, id)).toMatchObject({ stdout: "ready\n" });
-        expect(await machine.run(["journalctl", `--unit=${unitOf(id)}`])).not.toContain("timed out");
-        const containers = () => machine.run(["podman", "ps", "--all", "--quiet", `--filter=name=${id}$`]);
-        await waitFor("its container is removed", async () => (await containers()) === "", PATIENTLY);
-      });
-
-      it("kills a run that takes too much memory", async () => {
-        // Bounded, in case the limit does not work.
-        const program = shell("exec dd if=/dev/zero of=/dev/null bs=200M count=1");
-        expect(await runToEnd(runner, { program, limits: { memoryBytes: 32 * MIB } })).toMatchObject({
-          reason: "out-of-memory",
-        });
-      });
-
-      it("limits a run's files", async () => {
-        const directories = `${name === "units" ? "." : "/work"} /tmp /var/tmp /dev/shm /var/lib`;
-        const program = shell(
-          `for d in ${directories}; do head -c 3000000 /dev/zero > $d/f || echo refused; done`,
-        );
-        expect(await runToEnd(runner, { program, limits: { diskBytes: MIB } })).toMatchObject({
-          stdout: "refused\n".repeat(5),
-        });
-      });
-
-      it("limits a run's processes, and leaves none behind", async () => {
-        const program = shell("for i in $(seq 200); do sleep 601 & done; echo unlimited");
-        const { exitCode, stdout } = await runToEnd(runner, { program, limits: { tasks: 20 } });
-        // Either the shell cannot fork, or podman cannot start a thread.
-        expect(exitCode).not.toBe(0);
-        expect(stdout).toBe("");
-        expect(await sleepers()).toBe("");
-      });
-
-      it("shows a secret to no other run, and on no command line", async () => {
-        const secret = `secret-${newRunId()}`;
-        const id = await serve({ program: shell("echo ready; exec sleep 600"), secrets: { TOKEN: secret } });
-        onTestFinished(() => runner.remove(id));
-        const places = "/proc/[0-9]*/environ /run/pi-controller-jobs/*/* /var/lib/pi-controller-jobs/*/*";
-        const other = await runToEnd(runner, { program: onHost(`cat ${places}`), env: { OWN: "visible" } });
-        expect(other.stdout).toContain("OWN=visible");
-        const shown = await machine.run([
-          "sh",
-          "-c",
-          `systemctl show ${unitOf(id)}; ps -eww -o args; journalctl`,
-        ]);
-        expect(other.stdout + shown).not.toContain(secret);
-      });
+  const newRunner = () =>
+    new SupervisedRunner({
+      clock,
+      logger: silentLogger,
+      launcher: new SystemdLauncher(rootClient(jobActions), machine.path("/")),
     });
+  const underTest = (shell: RunnerUnderTest["shell"]) => (): RunnerUnderTest => ({
+    runner,
+    restart: newRunner,
+    monotonic: () => clock.monotonic(),
+    settle: (work) => work,
+    shell,
+  });
+  /** Starts a run, and waits until it has printed "ready". */
+  async function serve(request: Omit<RunRequest, "id">): Promise<string> {
+    const id = newRunId();
+    await runner.start({ id, ...request });
+    expect(await outputOf(runner, id, /ready/)).toMatchObject({ stdout: expect.stringContaining("ready") });
+    return id;
+  }
+  const unitOf = (id: string) => `pi-controller-job-${id}.service`;
+  const show = (unit: string, property: string) =>
+    machine.run(["systemctl", "show", "--value", `--property=${property}`, unit]);
+  const sleepers = async () => (await machine.attempt(["pgrep", "--full", "^sleep 601"])).stdout;
+  const submit = async (script: string, needs = {}) =>
+    (await command<Job>("POST", "jobs", { script, needs, placement: { kind: "all" } })).id;
+  const reservations = async () => (await command<{ items: GpioView[] }>("GET", "gpio")).items;
+  const isHigh = async () => (await reservations())[0]?.observed.value?.level === "high";
+  async function ended(id: string): Promise<Job> {
+    const report = async () => {
+      const job = await command<Job>("GET", `jobs/${id}`);
+      return hasJobEnded(job) && job;
+    };
+    return waitFor("the job has ended", report);
+  }
 
-    it("keeps a run away from the peer, the helper, devices and its supervisor", async () => {
-      const attempts = {
-        keys: "ls /var/lib/pi-controller",
-        helper: `test -w ${HELPER_SOCKET}`,
-        "set-up code": "ls /run/pi-controller",
-        devices: "test -e /dev/gpiochip9",
-        deadline: "echo stop > ../control",
-        supervisor: "kill -0 $PPID",
-        system: "touch /etc/new",
-        namespaces: "unshare --user true",
-      };
-      await machine.run(["ln", "--symbolic", "null", "/dev/gpiochip9"]);
-      onTestFinished(async () => void (await machine.run(["rm", "/dev/gpiochip9"])));
-      const tries = Object.entries(attempts).map(
-        ([what, attempt]) => `(${attempt}) >/dev/null && echo ${what}`,
-      );
-      const { stdout } = await runToEnd(runner, {
-        program: onHost([...tries, "id -un; id -Gn; nice"].join("\n")),
+  beforeAll(async () => {
+    const [packageFile = ""] = await makePackages([ownArchitecture()]);
+    const lan = await MachineLan.start(cleanup, {
+      system: withPodman(await installedSystem(cleanup, packageFile)),
+    });
+    machine = await lan.boot("pi-a", FILES);
+    const [code] = await Promise.all([
+      waitFor("a set-up code", () => shownCode(machine)),
+      importTestImage(machine),
+    ]);
+    const ask = askItself(machine);
+    const access = await claimMesh(ask, { code, meshName: "garden" });
+    password = access.password;
+    command = commandOver(ask, access);
+    runner = newRunner();
+  });
+
+  describe.each([
+    ["units", onHost],
+    ["containers", inContainer],
+  ])("%s", (name, shell) => {
+    describeRunnerContract(name, underTest(shell));
+    describeProcessContract(name, underTest(shell));
+
+    it("has systemd kill everything at the deadline, even if the supervisor is frozen", async () => {
+      const id = await serve({
+        program: shell("trap '' TERM; setsid sleep 601 & echo ready; wait"),
+        deadlineMs: clock.monotonic() + 10 * RUN_WITHIN_MS,
       });
-      expect(stdout).toBe("pi-controller-job\npi-controller-job\n10\n");
-      expect(await show("pi_controller_jobs.slice", "MemoryMax")).toMatch(/^\d+$/);
-    });
-
-    it("blames memory when a run's files take all of it", async () => {
-      const program = onHost("exec dd if=/dev/zero of=file bs=4M count=25");
-      const limits = { memoryBytes: 16 * MIB, diskBytes: 100 * MIB };
-      expect(await runToEnd(runner, { program, limits })).toMatchObject({ reason: "out-of-memory" });
-    });
-
-    it("runs as root only while a file that nobody else can write allows it", async () => {
-      onTestFinished(async () => void (await machine.run(["rm", SETTINGS])));
-      const request = { program: onHost("id -u; id -g"), asRoot: true };
-      writeFileSync(machine.path(SETTINGS), "allow-root: true\n", { mode: 0o644 });
-      expect(await runner.capabilities()).toEqual({
-        allowsRoot: true,
-        enforcesLimits: true,
-        hasPodman: true,
-      });
-      expect(await runToEnd(runner, request)).toMatchObject({ stdout: "0\n0\n" });
-      await machine.run(["chown", "pi-controller", SETTINGS]);
-      await expect(runToEnd(runner, request)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
-    });
-
-    it("keeps the peer and its pins working while jobs eat memory, disk and processes, and print without end", async () => {
-      const holder = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
-      await waitFor("the job has set its pin", isHigh, PATIENTLY);
-      const peerProcess = await show("pi-controller", "MainPID");
-
-      const printer = await submit("exec yes");
-      // Each asks for more than the default limit, but not for so much that it would hurt this computer.
-      const eaters = [
-        await submit("exec dd if=/dev/zero of=/dev/null bs=300M count=1"),
-        await submit("head -c 150M /dev/zero > file"),
-        await submit("for i in $(seq 300); do sleep 601 & done"),
-      ];
-      expect(await Promise.all(eaters.map(ended))).toMatchObject([
-        { state: "failed", reason: expect.stringContaining("memory") },
-        { state: "failed", latestRuns: [{ exitCode: 1 }] },
-        { state: "failed", latestRuns: [{ exitCode: 2 }] },
-      ]);
-      const isDiscarding = async () => {
-        const [run] = (await command<Job>("GET", `jobs/${printer}`)).latestRuns;
-        return run?.state === "running" && (await runner.readOutput(run.id, 200_000, 0)).skippedBytes > 0;
-      };
-      await waitFor("output is discarded", isDiscarding, PATIENTLY);
-
-      expect(await show("pi-controller", "MainPID")).toBe(peerProcess);
-      expect(await isHigh()).toBe(true);
-      for (const id of [printer, holder]) await command("POST", `jobs/${id}/cancel`, {});
-      const { latestRuns } = await ended(printer);
-      expect(await runner.storedBytes(latestRuns[0]?.id ?? "")).toBeLessThan(2.1 * MIB);
-      await waitFor("the pin is free", async () => (await reservations()).length === 0, PATIENTLY);
-    });
-
-    it("lends a job its pin across a restart of the peer, and frees it when the job ends", async () => {
-      const id = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
-      await waitFor("the job has set its pin", isHigh, PATIENTLY);
-
-      // This puts the pin back at its initial level.
-      await machine.run(["systemctl", "restart", "pi-controller"]);
+      await waitFor("the run has left its session", async () => (await sleepers()) !== "");
+      const watchdog = await show(unitOf(id), "WatchdogUSec");
+      await runner.extend(id, clock.monotonic() + 3_000);
       await waitFor(
-        "the job has been signalled",
-        async () =>
-          (await command<{ signalled: number }>("POST", `jobs/${id}/signal`, { signal: "SIGINT" }))
-            .signalled > 0,
-        PATIENTLY,
+        "systemd has the new deadline",
+        async () => (await show(unitOf(id), "WatchdogUSec")) !== watchdog,
       );
-      await waitFor("the job has set its pin again", isHigh, PATIENTLY);
-
-      await command("POST", `jobs/${id}/cancel`, {});
-      await waitFor("the pin is free", async () => (await reservations()).length === 0, PATIENTLY);
+      await machine.attempt(["systemctl", "kill", "--kill-whom=main", "--signal=STOP", unitOf(id)]);
+      // On a very busy computer, the supervisor may have come first.
+      if (existsSync(machine.path(`/run/pi-controller-jobs/${id}/status`))) {
+        await machine.attempt(["systemctl", "kill", "--signal=CONT", unitOf(id)]);
+      }
+      // Before `runner.wait`, which would also stop the unit.
+      await waitFor("the run's processes are gone", async () => (await sleepers()) === "");
+      // With cgroups v1 in a container, systemd may not notice that until it reloads, or its stop timeout is over.
+      await machine.run(["systemctl", "daemon-reload"]);
+      expect(await runner.wait(id)).toMatchObject({ reason: "deadline" });
+      expect(await outputOf(runner, id)).toMatchObject({ stdout: "ready\n" });
+      expect(await machine.run(["journalctl", `--unit=${unitOf(id)}`])).not.toContain("timed out");
+      const containers = () => machine.run(["podman", "ps", "--all", "--quiet", `--filter=name=${id}$`]);
+      await waitFor("its container is removed", async () => (await containers()) === "");
     });
 
-    it("gives the peer an unprivileged terminal, whose last output outlives the shell but stays off the disk", async () => {
-      const { items } = await command<NodePage>("GET", "nodes");
-      const terminals = `nodes/${items[0]?.id}/terminals`;
-      const { id, key } = await command<TerminalSession>("POST", terminals, {
-        columns: 90,
-        rows: 20,
-        password,
+    it("kills a run that takes too much memory", async () => {
+      // Bounded, in case the limit does not work.
+      const program = shell("exec dd if=/dev/zero of=/dev/null bs=200M count=1");
+      expect(await runToEnd(runner, { program, limits: { memoryBytes: 32 * MIB } })).toMatchObject({
+        reason: "out-of-memory",
       });
-      const data = btoa("id -un; stty size; exit 5\r");
-      await command("POST", `${terminals}/${id}/send`, { key, offset: 0, data });
-      await runner.wait(`terminal-${id}`);
-      const output = await command<TerminalOutput>("POST", `${terminals}/${id}/read`, { key, offset: 0 });
-      expect(atob(output.data)).toMatch(/pi-controller-job\r\n20 90\r\n/);
-      const stored = await machine.attempt(["grep", "-rl", "stty size", "/var/lib/pi-controller-jobs"]);
-      expect(stored).toMatchObject({ code: 1, stdout: "" });
     });
 
-    it("leaves no container on the card after a power cut", async () => {
-      const containers = () => machine.run(["podman", "ps", "--all", "--format={{.Names}}"]);
-      const id = await serve({ program: inContainer("echo ready; exec sleep 600") });
-      await machine.run(["podman", "create", "--name=bystander", "--network=host", BUSYBOX_IMAGE, "true"]);
-      await machine.pullPlug();
-      await machine.powerOn();
-      runner = newRunner();
-      expect(await containers()).toContain(id);
-      expect(await runner.wait(id)).toMatchObject({ reason: "lost" });
-      expect(await containers()).toBe("bystander");
+    it("limits a run's files", async () => {
+      const directories = `${name === "units" ? "." : "/work"} /tmp /var/tmp /dev/shm /var/lib`;
+      const program = shell(
+        `for d in ${directories}; do head -c 3000000 /dev/zero > $d/f || echo refused; done`,
+      );
+      expect(await runToEnd(runner, { program, limits: { diskBytes: MIB } })).toMatchObject({
+        stdout: "refused\n".repeat(5),
+      });
     });
 
-    it("keeps results and output across a reboot, and reports what was running as lost", async () => {
-      const finished = await runToEnd(runner, { program: onHost("exit 4") });
-      const running = await serve({ program: onHost("echo ready; exec sleep 600") });
-      await machine.reboot();
-      runner = newRunner();
-      expect(await runner.wait(finished.id)).toMatchObject({ exitCode: 4 });
-      expect(await runner.wait(running)).toMatchObject({ reason: "lost" });
-      expect(await outputOf(runner, running)).toMatchObject({ stdout: "ready\n" });
-    });
-
-    it("ends and deletes all runs when the machine leaves its mesh", async () => {
-      await serve({ program: onHost("echo ready; exec sleep 601") });
-      await jobActions.cleanUp(rootClient, silentLogger);
+    it("limits a run's processes, and leaves none behind", async () => {
+      const program = shell("for i in $(seq 200); do sleep 601 & done; echo unlimited");
+      const { exitCode, stdout } = await runToEnd(runner, { program, limits: { tasks: 20 } });
+      // Either the shell cannot fork, or podman cannot start a thread.
+      expect(exitCode).not.toBe(0);
+      expect(stdout).toBe("");
       expect(await sleepers()).toBe("");
-      expect(await runner.list()).toEqual([]);
     });
-  },
-);
+
+    it("shows a secret to no other run, and on no command line", async () => {
+      const secret = `secret-${newRunId()}`;
+      const id = await serve({ program: shell("echo ready; exec sleep 600"), secrets: { TOKEN: secret } });
+      onTestFinished(() => runner.remove(id));
+      const places = "/proc/[0-9]*/environ /run/pi-controller-jobs/*/* /var/lib/pi-controller-jobs/*/*";
+      const other = await runToEnd(runner, { program: onHost(`cat ${places}`), env: { OWN: "visible" } });
+      expect(other.stdout).toContain("OWN=visible");
+      const shown = await machine.run([
+        "sh",
+        "-c",
+        `systemctl show ${unitOf(id)}; ps -eww -o args; journalctl`,
+      ]);
+      expect(other.stdout + shown).not.toContain(secret);
+    });
+  });
+
+  it("keeps a run away from the peer, the helper, devices and its supervisor", async () => {
+    const attempts = {
+      keys: "ls /var/lib/pi-controller",
+      helper: `test -w ${HELPER_SOCKET}`,
+      "set-up code": "ls /run/pi-controller",
+      devices: "test -e /dev/gpiochip9",
+      deadline: "echo stop > ../control",
+      supervisor: "kill -0 $PPID",
+      system: "touch /etc/new",
+      namespaces: "unshare --user true",
+    };
+    await machine.run(["ln", "--symbolic", "null", "/dev/gpiochip9"]);
+    onTestFinished(async () => void (await machine.run(["rm", "/dev/gpiochip9"])));
+    const tries = Object.entries(attempts).map(
+      ([what, attempt]) => `(${attempt}) >/dev/null && echo ${what}`,
+    );
+    const { stdout } = await runToEnd(runner, {
+      program: onHost([...tries, "id -un; id -Gn; nice"].join("\n")),
+    });
+    expect(stdout).toBe("pi-controller-job\npi-controller-job\n10\n");
+    expect(await show("pi_controller_jobs.slice", "MemoryMax")).toMatch(/^\d+$/);
+  });
+
+  it("blames memory when a run's files take all of it", async () => {
+    const program = onHost("exec dd if=/dev/zero of=file bs=4M count=25");
+    const limits = { memoryBytes: 16 * MIB, diskBytes: 100 * MIB };
+    expect(await runToEnd(runner, { program, limits })).toMatchObject({ reason: "out-of-memory" });
+  });
+
+  it("runs as root only while a file that nobody else can write allows it", async () => {
+    onTestFinished(async () => void (await machine.run(["rm", SETTINGS])));
+    const request = { program: onHost("id -u; id -g"), asRoot: true };
+    writeFileSync(machine.path(SETTINGS), "allow-root: true\n", { mode: 0o644 });
+    expect(await runner.capabilities()).toEqual({
+      allowsRoot: true,
+      enforcesLimits: true,
+      hasPodman: true,
+    });
+    expect(await runToEnd(runner, request)).toMatchObject({ stdout: "0\n0\n" });
+    await machine.run(["chown", "pi-controller", SETTINGS]);
+    await expect(runToEnd(runner, request)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  });
+
+  it("keeps the peer and its pins working while jobs eat memory, disk and processes, and print without end", async () => {
+    const holder = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
+    await waitFor("the job has set its pin", isHigh);
+    const peerProcess = await show("pi-controller", "MainPID");
+
+    const printer = await submit("exec yes");
+    // Each asks for more than the default limit, but not for so much that it would hurt this computer.
+    const eaters = [
+      await submit("exec dd if=/dev/zero of=/dev/null bs=300M count=1"),
+      await submit("head -c 150M /dev/zero > file"),
+      await submit("for i in $(seq 300); do sleep 601 & done"),
+    ];
+    expect(await Promise.all(eaters.map(ended))).toMatchObject([
+      { state: "failed", reason: expect.stringContaining("memory") },
+      { state: "failed", latestRuns: [{ exitCode: 1 }] },
+      { state: "failed", latestRuns: [{ exitCode: 2 }] },
+    ]);
+    const isDiscarding = async () => {
+      const [run] = (await command<Job>("GET", `jobs/${printer}`)).latestRuns;
+      return run?.state === "running" && (await runner.readOutput(run.id, 200_000, 0)).skippedBytes > 0;
+    };
+    await waitFor("output is discarded", isDiscarding);
+
+    expect(await show("pi-controller", "MainPID")).toBe(peerProcess);
+    expect(await isHigh()).toBe(true);
+    for (const id of [printer, holder]) await command("POST", `jobs/${id}/cancel`, {});
+    const { latestRuns } = await ended(printer);
+    expect(await runner.storedBytes(latestRuns[0]?.id ?? "")).toBeLessThan(2.1 * MIB);
+    await waitFor("the pin is free", async () => (await reservations()).length === 0);
+  });
+
+  it("lends a job its pin across a restart of the peer, and frees it when the job ends", async () => {
+    const id = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
+    await waitFor("the job has set its pin", isHigh);
+
+    // This puts the pin back at its initial level.
+    await machine.run(["systemctl", "restart", "pi-controller"]);
+    await waitFor(
+      "the job has been signalled",
+      async () =>
+        (await command<{ signalled: number }>("POST", `jobs/${id}/signal`, { signal: "SIGINT" })).signalled >
+        0,
+    );
+    await waitFor("the job has set its pin again", isHigh);
+
+    await command("POST", `jobs/${id}/cancel`, {});
+    await waitFor("the pin is free", async () => (await reservations()).length === 0);
+  });
+
+  it("gives the peer an unprivileged terminal, whose last output outlives the shell but stays off the disk", async () => {
+    const { items } = await command<NodePage>("GET", "nodes");
+    const terminals = `nodes/${items[0]?.id}/terminals`;
+    const { id, key } = await command<TerminalSession>("POST", terminals, {
+      columns: 90,
+      rows: 20,
+      password,
+    });
+    const data = btoa("id -un; stty size; exit 5\r");
+    await command("POST", `${terminals}/${id}/send`, { key, offset: 0, data });
+    await runner.wait(`terminal-${id}`);
+    const output = await command<TerminalOutput>("POST", `${terminals}/${id}/read`, { key, offset: 0 });
+    expect(atob(output.data)).toMatch(/pi-controller-job\r\n20 90\r\n/);
+    const stored = await machine.attempt(["grep", "-rl", "stty size", "/var/lib/pi-controller-jobs"]);
+    expect(stored).toMatchObject({ code: 1, stdout: "" });
+  });
+
+  it("leaves no container on the card after a power cut", async () => {
+    const containers = () => machine.run(["podman", "ps", "--all", "--format={{.Names}}"]);
+    const id = await serve({ program: inContainer("echo ready; exec sleep 600") });
+    await machine.run(["podman", "create", "--name=bystander", "--network=host", BUSYBOX_IMAGE, "true"]);
+    await machine.pullPlug();
+    await machine.powerOn();
+    runner = newRunner();
+    expect(await containers()).toContain(id);
+    expect(await runner.wait(id)).toMatchObject({ reason: "lost" });
+    expect(await containers()).toBe("bystander");
+  });
+
+  it("keeps results and output across a reboot, and reports what was running as lost", async () => {
+    const finished = await runToEnd(runner, { program: onHost("exit 4") });
+    const running = await serve({ program: onHost("echo ready; exec sleep 600") });
+    await machine.reboot();
+    runner = newRunner();
+    expect(await runner.wait(finished.id)).toMatchObject({ exitCode: 4 });
+    expect(await runner.wait(running)).toMatchObject({ reason: "lost" });
+    expect(await outputOf(runner, running)).toMatchObject({ stdout: "ready\n" });
+  });
+
+  it("ends and deletes all runs when the machine leaves its mesh", async () => {
+    await serve({ program: onHost("echo ready; exec sleep 601") });
+    await jobActions.cleanUp(rootClient, silentLogger);
+    expect(await sleepers()).toBe("");
+    expect(await runner.list()).toEqual([]);
+  });
+});

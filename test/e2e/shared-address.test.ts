@@ -1,3 +1,4 @@
+// Features: mesh-address
 import { execFileSync } from "node:child_process";
 import { directClient, type RootAccess } from "@pi-controller/hosts";
 import { addressActions, type SharedAddress } from "@pi-controller/mesh-address/root";

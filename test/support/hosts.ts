@@ -4,14 +4,12 @@ import { becomesMember, createJoinToken, type MeshAccess } from "../../scripts/m
 import type { Host } from "./namespaces.ts";
 import { allConnected, allSee, type Cleanup, PeerProcess } from "./peer-process.ts";
 
-const ALIVE_WITHIN_MS = 30_000;
-/** Whole meshes start at a time, on two cores perhaps. */
-const START_WITHIN_MS = 90_000;
 /** More at a time would wait for each other on a small machine. */
 const STARTED_TOGETHER = 3;
 
 export interface HostPeerOptions {
   readonly flags?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
   /** Text of a join token, which it finds as if the flasher had put it there. */
   readonly joinToken?: string;
   /** Credentials for the mesh that the peer will join. */
@@ -23,7 +21,7 @@ export async function startOn(
   cleanup: Cleanup,
   host: Host,
   name: string,
-  { flags = [], joinToken, access }: HostPeerOptions = {},
+  { flags = [], env = {}, joinToken, access }: HostPeerOptions = {},
 ): Promise<PeerProcess> {
   const directory = cleanup.temporaryDirectory();
   const tokenFile = join(directory, "join-token");
@@ -36,6 +34,7 @@ export async function startOn(
       ...(joinToken === undefined ? [] : ["--join-token-file", tokenFile]),
       ...flags,
     ],
+    env,
     wrapper: host.wrapper,
     fetchJson: host.fetchJson,
     ...(access === undefined ? {} : { access }),
@@ -56,17 +55,16 @@ export async function joinsByItself(peer: PeerProcess): Promise<void> {
 export async function startMeshOn(
   cleanup: Cleanup,
   hosts: ReadonlyMap<string, Host>,
-  options: { readonly meshName: string; readonly flags?: readonly string[] },
+  { meshName, ...options }: { readonly meshName: string } & Pick<HostPeerOptions, "env" | "flags">,
 ): Promise<PeerProcess[]> {
   const [firstEntry, ...others] = hosts;
   if (firstEntry === undefined) throw new Error("There is no host");
   const [firstName, firstHost] = firstEntry;
-  const flags = options.flags ?? [];
-  const first = await startOn(cleanup, firstHost, firstName, { flags });
-  const access = await first.claim(options.meshName);
+  const first = await startOn(cleanup, firstHost, firstName, options);
+  const access = await first.claim(meshName);
   const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
   const join = async ([name, host]: readonly [string, Host]) => {
-    const peer = await startOn(cleanup, host, name, { flags, joinToken, access });
+    const peer = await startOn(cleanup, host, name, { ...options, joinToken, access });
     await joinsByItself(peer);
     return peer;
   };
@@ -74,7 +72,7 @@ export async function startMeshOn(
   for (let begin = 0; begin < others.length; begin += STARTED_TOGETHER) {
     peers.push(...(await Promise.all(others.slice(begin, begin + STARTED_TOGETHER).map(join))));
   }
-  await allSee(peers, [...hosts.keys()], "alive", ALIVE_WITHIN_MS);
+  await allSee(peers, [...hosts.keys()], "alive");
   await allConnected(peers);
   return peers;
 }

@@ -1,10 +1,13 @@
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
+import type { Socket } from "node:net";
+import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import type { Host } from "./namespaces.ts";
 import type { JsonRequest } from "./peer-process.ts";
 
 const run = promisify(execFile);
 const WITHIN_MS = 90_000;
+const IDLE_MS = 20_000;
 
 /** Runs on a host: opens a TLS connection and prints what came of it. */
 const CONNECT = `
@@ -22,7 +25,7 @@ const CONNECT = `
     });
   });
   socket.on("error", (error) => tell({ protocol: null, problem: error.code ?? error.message }));
-  setTimeout(() => tell({ protocol: null, problem: "no answer" }), 10000);
+  setTimeout(() => tell({ protocol: null, problem: "no answer" }), 60000);
 `;
 
 export interface TlsAttempt {
@@ -50,17 +53,28 @@ export async function connectTls(from: Host, attempt: TlsAttempt): Promise<TlsOu
   return JSON.parse(await runNode(from, ["-e", CONNECT, JSON.stringify(attempt)])) as TlsOutcome;
 }
 
-/** Runs on a host: makes one request, follows no redirect and takes any certificate. */
+/** Runs on a host: makes the requests on its standard input, each on a new connection. It follows no redirect and takes any certificate. */
 const ASK = `
-  const { url, method, headers, body } = JSON.parse(process.argv[1]);
-  const { request } = require(url.startsWith("https:") ? "node:https" : "node:http");
-  const sending = request(url, { method, headers, rejectUnauthorized: false }, async (answer) => {
-    let text = "";
-    for await (const chunk of answer) text += chunk;
-    console.log(JSON.stringify({ status: answer.statusCode, headers: answer.headers, text }));
-    process.exit(0);
+  const lines = require("node:readline").createInterface({ input: process.stdin });
+  lines.on("close", () => process.exit(0));
+  lines.on("line", (line) => {
+    const { id, url, method, headers, body, timeoutMs } = JSON.parse(line);
+    const { Agent, request } = require(url.startsWith("https:") ? "node:https" : "node:http");
+    const agent = new Agent({ keepAlive: true });
+    new Promise((resolve, reject) => {
+      const options = { agent, method, headers, rejectUnauthorized: false, signal: AbortSignal.timeout(timeoutMs) };
+      request(url, options, resolve).on("error", reject).end(body);
+    })
+      .then(async (answer) => {
+        const text = await require("node:stream/consumers").text(answer);
+        return { answer: { status: answer.statusCode, headers: answer.headers, text } };
+      })
+      .catch((error) => ({ error: url + ": " + error.message }))
+      .then((outcome) => {
+        agent.destroy();
+        console.log(JSON.stringify({ id, outcome }));
+      });
   });
-  sending.end(body);
 `;
 
 export interface HostAnswer {
@@ -69,12 +83,68 @@ export interface HostAnswer {
   readonly text: string;
 }
 
-/** Asks a peer from a host, over the network between the two. */
-export async function askFrom(from: Host, url: string, request: JsonRequest = {}): Promise<HostAnswer> {
-  return JSON.parse(await runNode(from, ["-e", ASK, JSON.stringify({ url, ...request })])) as HostAnswer;
+type Outcome = { readonly answer: HostAnswer } | { readonly error: string };
+
+const clients = new Map<Host, HostClient>();
+
+/** The process that makes a host's requests, because starting Node for each one is too costly in a poll. It ends when it is idle. */
+class HostClient {
+  readonly #input: NodeJS.WritableStream;
+  readonly #output: Socket;
+  readonly #waiting = new Map<number, (outcome: Outcome) => void>();
+  readonly #idleTimer: NodeJS.Timeout;
+  #nextId = 1;
+
+  constructor(host: Host) {
+    const [program = "", ...args] = [...host.wrapper, process.execPath, "-e", ASK];
+    const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
+    child.unref();
+    // A failed write is followed by "close", which fails the request.
+    this.#input = child.stdin.on("error", () => {});
+    this.#output = child.stdout as Socket;
+    const retire = () => {
+      if (clients.get(host) === this) clients.delete(host);
+      this.#input.end();
+    };
+    this.#idleTimer = setTimeout(() => {
+      if (this.#waiting.size === 0) retire();
+    }, IDLE_MS).unref();
+    createInterface({ input: child.stdout })
+      .on("line", (line) => {
+        const { id, outcome } = JSON.parse(line) as { id: number; outcome: Outcome };
+        this.#waiting.get(id)?.(outcome);
+      })
+      .on("close", () => {
+        retire();
+        for (const settle of this.#waiting.values())
+          settle({ error: `The client on ${host.namespace} has ended` });
+      });
+  }
+
+  async ask(url: string, request: JsonRequest): Promise<HostAnswer> {
+    const id = this.#nextId++;
+    this.#output.ref();
+    const outcome = await new Promise<Outcome>((resolve) => {
+      this.#waiting.set(id, resolve);
+      this.#input.write(`${JSON.stringify({ id, url, timeoutMs: WITHIN_MS, ...request })}\n`);
+    });
+    this.#waiting.delete(id);
+    this.#idleTimer.refresh();
+    // An idle client must not keep a benchmark from exiting.
+    if (this.#waiting.size === 0) this.#output.unref();
+    if ("error" in outcome) throw new Error(outcome.error);
+    return outcome.answer;
+  }
 }
 
-/** Whether a TCP port accepts connections. Far cheaper than `askFrom`, for polling while something else is being timed. */
+/** Asks a peer from a host, over the network between the two. */
+export function askFrom(from: Host, url: string, request: JsonRequest = {}): Promise<HostAnswer> {
+  const client = clients.get(from) ?? new HostClient(from);
+  clients.set(from, client);
+  return client.ask(url, request);
+}
+
+/** Whether a TCP port accepts connections. Unlike `askFrom`, it costs the other side no TLS handshake. */
 export async function isListening(from: Host, address: string, port: number): Promise<boolean> {
   const connect = ["timeout", "1", "bash", "-c", `: <> /dev/tcp/${address}/${port}`];
   const [program = "", ...args] = [...from.wrapper, ...connect];

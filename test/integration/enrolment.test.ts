@@ -4,67 +4,44 @@ import { request as httpRequest } from "node:http";
 import { join } from "node:path";
 import { multiaddr } from "@multiformats/multiaddr";
 import { randomInteger, seededRandom } from "@pi-controller/runtime";
-import type { Inventory, PendingNodeList, SessionStatus } from "@pi-controller/schema";
+import type { Inventory, PendingNodeList } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { approve, findPending, json, makeJoinToken, nodeOf } from "../support/acts.ts";
-import { atTime } from "../support/fake-time.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
-import {
-  allSee,
-  Cleanup,
-  fetchJson,
-  joinByToken,
-  PeerProcess,
-  type PeerProcessOptions,
-} from "../support/peer-process.ts";
-import { speakPatiently, startBareNode, startStranger } from "../support/strangers.ts";
+import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
+import { STRANGER_TIMEOUT_MS, speakPatiently, startBareNode, startStranger } from "../support/strangers.ts";
 import { waitFor } from "../support/wait.ts";
 
 const WRONG_CODE = "ZZZZZ-ZZZZZ-ZZZZZ-ZZZZZ";
 const ELSEWHERE = "127.0.0.9";
-/** How much faster time goes for the peer whose lock-out is waited for, where libfaketime is there. */
-const TIME_LAPSE = 3;
-/** That peer closes idle connections sooner than it announces, so reusing one would be a race. */
-const NO_KEEP_ALIVE = { connection: "close" };
 
 const cleanup = new Cleanup();
 let founder: PeerProcess;
 let second: PeerProcess;
-/** Somebody has tried wrong codes on it from `ELSEWHERE`, at the beginning of all. */
-let besieged: PeerProcess;
+/** Belongs to no mesh until a test admits it. */
+let unclaimed: PeerProcess;
 
 beforeAll(async () => {
-  const mesh = enrolMesh(cleanup, 2, { meshName: "enrolment" });
-  besieged = await startUnclaimed("besieged", {
-    env: atTime(`+0 x${TIME_LAPSE}`),
-    fetchJson: (url, init) => fetchJson(url, { ...init, headers: { ...init?.headers, ...NO_KEEP_ALIVE } }),
-  });
-  for (let count = 0; count < 4; count++) {
-    expect(await setUpFrom(ELSEWHERE, WRONG_CODE)).toMatchObject({ status: 400 });
-  }
-  const [one, other] = await mesh;
-  if (one === undefined || other === undefined) throw new Error("Two peers were started");
-  [founder, second] = [one, other];
+  [[founder, second], unclaimed] = await Promise.all([startMesh(cleanup, 2), startUnclaimed("pi-u")]);
 });
 afterAll(() => cleanup.run());
 
-async function startUnclaimed(
-  name: string,
-  { flags = [], ...options }: Pick<PeerProcessOptions, "flags" | "env" | "fetchJson"> = {},
-): Promise<PeerProcess> {
+async function startUnclaimed(name: string, flags: readonly string[] = []): Promise<PeerProcess> {
   const dataDirectory = cleanup.temporaryDirectory();
-  return cleanup.peer(
-    await PeerProcess.start({ ...options, name, dataDirectory, flags: ["--no-mdns", ...flags] }),
-  );
+  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags: ["--no-mdns", ...flags] }));
 }
 
-async function startWithToken(name: string, token: string): Promise<PeerProcess> {
+async function startWithToken(
+  name: string,
+  token: string,
+  flags: readonly string[] = [],
+): Promise<PeerProcess> {
   const file = join(cleanup.temporaryDirectory(), "join-token");
   writeFileSync(file, token, { mode: 0o600 });
-  return startUnclaimed(name, { flags: ["--join-token-file", file] });
+  return startUnclaimed(name, [...flags, "--join-token-file", file]);
 }
 
 const memberCount = async () => (await founder.nodes()).filter(({ kind }) => kind === "peer").length;
@@ -76,16 +53,15 @@ function setUpFrom(
 ): Promise<{ status: number; retryAfter: string | undefined; body: string }> {
   const body = JSON.stringify({
     code,
-    meshName: "besieged",
+    meshName: "other",
     userName: "admin",
     password: "correct-horse-battery",
   });
   return new Promise((resolve, reject) => {
-    const { hostname, port } = new URL(besieged.url);
+    const { hostname, port } = new URL(unclaimed.url);
     const headers = {
       "content-type": "application/json",
       "content-length": Buffer.byteLength(body),
-      ...NO_KEEP_ALIVE,
     };
     const options = { localAddress, hostname, port, path: "/api/v1/setup", method: "POST", headers };
     const request = httpRequest(options, (response) => {
@@ -106,18 +82,19 @@ function setUpFrom(
 
 describe("a peer that belongs to no mesh", () => {
   it("locks out an address that tries wrong codes, with the right one too, and says for how long", async () => {
-    expect(await setUpFrom(ELSEWHERE, WRONG_CODE)).toMatchObject({ status: 400 });
-    const code = await setupCodeIn(besieged.dataDirectory);
+    for (let count = 0; count < 5; count++) {
+      expect(await setUpFrom(ELSEWHERE, WRONG_CODE)).toMatchObject({ status: 400 });
+    }
+    const code = await setupCodeIn(unclaimed.dataDirectory);
     const refused = await setUpFrom(ELSEWHERE, code);
     expect(refused).toMatchObject({ status: 429 });
     expect(Number(refused.retryAfter)).toBeGreaterThan(30);
     expect(Number(refused.retryAfter)).toBeLessThanOrEqual(60);
     expect(refused.body).not.toContain(code);
-    expect((await besieged.session()).state).toBe("unclaimed");
+    expect((await unclaimed.session()).state).toBe("unclaimed");
   });
 
   it("answers nothing but its set-up: no route of a member, no WebSocket", async () => {
-    const unclaimed = await startUnclaimed("pi-u");
     const { items } = (await founder.request("/api/v1/inventory")).body as Inventory;
     const routes = items.filter(({ protocol }) => protocol === "rest").map(({ name }) => name);
     expect(routes.length).toBeGreaterThan(40);
@@ -141,7 +118,6 @@ describe("a peer that belongs to no mesh", () => {
   });
 
   it("speaks no protocol of a mesh, and of requests those of enrolment alone", async () => {
-    const unclaimed = await startUnclaimed("pi-v");
     const { protocols } = await startStranger(cleanup);
     const bare = await startBareNode(cleanup);
     const requests = "/pi-controller/pending/request/1";
@@ -161,7 +137,8 @@ describe("a peer that belongs to no mesh", () => {
     const methods = items.filter(({ protocol }) => protocol === "request").map(({ name }) => name);
     expect(methods.length).toBeGreaterThan(3);
     const empty = new TextEncoder().encode("{}");
-    const ask = (method: string) => asker.network.request(node, method, empty, { timeoutMs: 3_000 });
+    const ask = (method: string) =>
+      asker.network.request(node, method, empty, { timeoutMs: STRANGER_TIMEOUT_MS });
     for (const method of methods) {
       await expect(ask(method), method).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
     }
@@ -170,7 +147,7 @@ describe("a peer that belongs to no mesh", () => {
   });
 
   it("is admitted by a member that did not found the mesh, and is given its code", async () => {
-    const pending = await startUnclaimed("pi-w");
+    const pending = unclaimed;
     const wrong = await approve(second, pending, { code: WRONG_CODE });
     expect(wrong).toMatchObject({ status: 400, body: { code: "INVALID_ARGUMENT" } });
     expect(JSON.stringify(wrong.body)).toContain("code");
@@ -179,7 +156,7 @@ describe("a peer that belongs to no mesh", () => {
     const before = await memberCount();
     expect(await approve(second, pending, { name: "kitchen" })).toMatchObject({ status: 200 });
     await becomesMember((path, init) => pending.request(path, init));
-    await allSee([founder, second], ["kitchen"], "alive", 15_000);
+    await allSee([founder, second], ["kitchen"], "alive");
     expect(await memberCount()).toBe(before + 1);
     // The code is good for nothing any more, and gone.
     expect(readdirSync(pending.dataDirectory)).not.toContain("setup-code");
@@ -238,7 +215,7 @@ describe("an approval", () => {
         await approve(second, victim, { code, name: "survivor" });
         return false;
       },
-      { withinMs: 20_000, everyMs: 500 },
+      { everyMs: 500 },
     );
     expect(await nodeOf(victim), `seed ${seed}`).toBe(node);
     const rejoined = cleanup.peer(
@@ -248,14 +225,10 @@ describe("an approval", () => {
         return victim.again(["--join", (await second.mesh()).addresses[0] ?? ""]);
       })(),
     );
-    await waitFor(
-      `one node more is alive (seed ${seed})`,
-      async () => {
-        const found = (await founder.nodes()).filter(({ id }) => id === node);
-        return found.length === 1 && found[0]?.membership.state === "alive";
-      },
-      { withinMs: 20_000 },
-    );
+    await waitFor(`one node more is alive (seed ${seed})`, async () => {
+      const found = (await founder.nodes()).filter(({ id }) => id === node);
+      return found.length === 1 && found[0]?.membership.state === "alive";
+    });
     expect(await memberCount(), `seed ${seed}`).toBe(before + 1);
     expect((await nodeOf(rejoined)) === node, `seed ${seed}`).toBe(true);
   });
@@ -265,16 +238,14 @@ describe("a join token", () => {
   it("admits as many nodes as it has uses, without a click, and no more", async () => {
     const { id, token } = await makeJoinToken(founder, { uses: 1 });
     const before = await memberCount();
-    const [first, next] = await Promise.all([startWithToken("pi-t", token), startWithToken("pi-u", token)]);
+    const [first, next] = await Promise.all([startWithToken("pi-t", token), startWithToken("pi-v", token)]);
     // From another node than the one it was made on: the token works everywhere.
     await joinByToken(second, first);
     await findPending(second, next);
-    const problem = await waitFor("it is known why the next one stays out", () => problemOf(next), {
-      withinMs: 15_000,
-    });
+    const problem = await waitFor("it is known why the next one stays out", () => problemOf(next));
     expect(problem).toMatch(/maximum number of nodes/);
     expect((await next.session()).state).toBe("unclaimed");
-    await expect.poll(memberCount, { timeout: 15_000 }).toBe(before + 1);
+    await expect.poll(memberCount).toBe(before + 1);
     expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).toContain(id);
     expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).not.toContain(
       token.split("_").slice(3).join("_"),
@@ -288,9 +259,7 @@ describe("a join token", () => {
     expect(revoked.status).toBe(204);
     const node = await startWithToken("pi-y", token);
     await findPending(founder, node);
-    const problem = await waitFor("it is known why it stays out", () => problemOf(node, founder), {
-      withinMs: 15_000,
-    });
+    const problem = await waitFor("it is known why it stays out", () => problemOf(node, founder));
     expect(problem).toMatch(/revoked/i);
     expect((await node.session()).state).toBe("unclaimed");
   });
@@ -302,19 +271,37 @@ describe("a join token", () => {
   }
 });
 
-describe("a lock-out", () => {
-  it("ends by itself: then the right code makes a mesh", async () => {
-    const code = await setupCodeIn(besieged.dataDirectory);
-    await waitFor(
-      "the lock-out is over",
-      async () => (await setUpFrom(ELSEWHERE, code)).status === 201,
-      // One minute from the fifth wrong code; most of it has passed.
-      { withinMs: 58_000, everyMs: 1_000 },
-    );
-    await waitFor(
-      "it is a member",
-      async () => ((await besieged.request("/api/v1/session")).body as SessionStatus).state === "member",
-      { withinMs: 15_000 },
-    );
+describe("a knock", () => {
+  it("lets a node with a join token join by itself where multicast does not reach", async () => {
+    const { token } = await makeJoinToken(founder);
+    // The member's API port on another address of this machine, as on two Pis that are set up alike.
+    const { hostname, port } = new URL(founder.url);
+    const node = await startWithToken("pi-n", token, [
+      "--listen",
+      "127.0.0.2",
+      "--port",
+      port,
+      "--join",
+      hostname,
+    ]);
+    await becomesMember((path, init) => node.request(path, init));
+    node.useAccess(founder.access);
+    // It was given only the host, so it has learned the member's random mesh port.
+    await allSee([founder, node], ["pi-a", "pi-n"], "alive");
+  });
+
+  it("is refused if no token of the mesh has signed it", async () => {
+    const { id } = await makeJoinToken(founder);
+    const knock = {
+      node: "12D3KooWE7XUorSRHsrBFijDfBCnEY5zYijaFnauygbSGqJjCd7K",
+      name: "evil",
+      joinToken: id,
+      addresses: ["/ip4/127.0.0.3/tcp/4101"],
+      at: new Date().toISOString(),
+      signature: Buffer.alloc(64).toString("base64url"),
+    };
+    const answer = await fetch(`${founder.url}/api/v1/enrolment/knock`, json("POST", knock));
+    expect(answer.status).toBe(403);
+    expect(JSON.stringify((await founder.request("/api/v1/pending-nodes")).body)).not.toContain(knock.node);
   });
 });

@@ -1,3 +1,4 @@
+// Features: alerts, pins
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -13,7 +14,7 @@ import { stopAllPins } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { startNtfy, startSmtp, startWebhook } from "../support/alert-receivers.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { createCertificate } from "../support/s3-servers.ts";
@@ -23,7 +24,6 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-const PATIENT = { withinMs: 90_000, everyMs: 200 };
 const SECRETS = {
   hook: "hook-4f1c9b7e2d",
   signing: "signing-secret-8a3e5c71",
@@ -37,8 +37,8 @@ async function startScene() {
   const [trusted, untrusted] = [createCertificate(cleanup), createCertificate(cleanup)];
   const smtp = (security: "starttls" | "tls" | "none", files = trusted) =>
     startSmtp(cleanup, { ...files, security, password: SECRETS.smtp });
-  const env = Array.from({ length: 3 }, () => ({ SSL_CERT_FILE: trusted.certificate }));
-  const peers = await enrolMesh(cleanup, 3, { meshName: "home", env });
+  const env = { SSL_CERT_FILE: trusted.certificate };
+  const peers = await startMesh(cleanup, 3, { env });
   const [webhook, ntfy, mail, tlsMail, plainMail, untrustedMail] = await Promise.all([
     startWebhook(cleanup, SECRETS.hook, SECRETS.signing),
     startNtfy(cleanup, SECRETS.topic, SECRETS.token),
@@ -68,7 +68,7 @@ async function startScene() {
   return { peers, webhook, ntfy, mail, tlsMail, plainMail, untrustedMail, channels, emailAt };
 }
 
-describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 240_000 }, () => {
+describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
   let scene: Awaited<ReturnType<typeof startScene>>;
   /** In the order in which they send. */
   let senders: PeerProcess[];
@@ -81,19 +81,15 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
     (await scene.mail.messages()).map(({ subject }) => subject),
   ];
   const allHave = (title: RegExp) =>
-    waitFor(
-      `all receivers have ${title}`,
-      async () => {
-        for (const each of await titles()) expect(each).toContainEqual(expect.stringMatching(title));
-        return true;
-      },
-      PATIENT,
-    );
+    waitFor(`all receivers have ${title}`, async () => {
+      for (const each of await titles()) expect(each).toContainEqual(expect.stringMatching(title));
+      return true;
+    });
 
   beforeAll(async () => {
     scene = await startScene();
     senders = scene.peers;
-  }, 240_000);
+  });
 
   it("tells the real cause when a test fails", async () => {
     const { channels, emailAt, plainMail, tlsMail, untrustedMail } = scene;
@@ -104,7 +100,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
       await at(0).call(deleteChannel, { name: "trial" });
       const isGone = async (peer: PeerProcess) =>
         (await clientOf(peer).call(listChannels, {})).items.length === 0;
-      for (const peer of senders) await waitFor("the channel is gone", () => isGone(peer), PATIENT);
+      for (const peer of senders) await waitFor("the channel is gone", () => isGone(peer));
       return problem;
     };
     expect(await problemOf({ ...channels.hook, signingSecret: "not-the-signing-secret" })).toMatch(
@@ -137,7 +133,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
         (await at(2).call(listChannels, {})).items.some(
           (each) => each.name === name && each.senders.length > 0,
         );
-      await waitFor("the other node knows the channel", isKnown, PATIENT);
+      await waitFor("the other node knows the channel", isKnown);
       expect(await at(2).call(testChannel, { name })).toMatchObject({ problem: null });
     }
     await allHave(new RegExp(TEST_TITLE));
@@ -147,13 +143,12 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
   it("sends each receiver exactly one message when the node that set them up and sends is killed", async () => {
     const knowsAllSenders = async (rank: number) =>
       (await at(rank).call(listChannels, {})).items.every((channel) => channel.senders.length === 3);
-    for (const rank of [1, 2])
-      await waitFor("the senders know each other", () => knowsAllSenders(rank), PATIENT);
+    for (const rank of [1, 2]) await waitFor("the senders know each other", () => knowsAllSenders(rank));
     await senders[0]?.kill("SIGKILL");
     await allHave(/is down/);
     const isSettled = async (rank: number) =>
       (await at(rank).call(listChannels, {})).items.every(({ waiting }) => waiting === 0);
-    for (const rank of [1, 2]) await waitFor("nothing is waiting", () => isSettled(rank), PATIENT);
+    for (const rank of [1, 2]) await waitFor("nothing is waiting", () => isSettled(rank));
     const expected = [TEST_TITLE, `${senders[0]?.name} is down`];
     expect(await titles()).toEqual([expected, expected, expected]);
   });
@@ -163,14 +158,10 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", { timeout: 2
     await at(2).call(sendAlert, { title, text: "$(reboot)\n.\nQUIT", severity: "critical" });
     await allHave(/^Küche/);
     await at(2).call(stopAllPins, { reason: "smoke" });
-    const alerts = await waitFor(
-      "the stop has been reported",
-      async () => {
-        const { items } = await at(2).call(listAlerts, {});
-        return items.length >= 3 && items.every(({ delivered }) => delivered.length === 3) && items;
-      },
-      PATIENT,
-    );
+    const alerts = await waitFor("the stop has been reported", async () => {
+      const { items } = await at(2).call(listAlerts, {});
+      return items.length >= 3 && items.every(({ delivered }) => delivered.length === 3) && items;
+    });
     expect(alerts).toMatchObject([
       { title: "Emergency stop on all nodes" },
       { topic: "rules" },

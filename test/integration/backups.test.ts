@@ -1,3 +1,4 @@
+// Features: backups, clusters, devices, pins
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BackupList, BackupView, ReplacementResult } from "@pi-controller/backups";
@@ -6,7 +7,7 @@ import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import type { OperationView } from "@pi-controller/operations";
 import type { GpioPage, GpioView } from "@pi-controller/pins/contract";
 import type { UserView } from "@pi-controller/schema";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   type ApiRequest,
   bearer,
@@ -17,13 +18,12 @@ import {
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { addUser, json, logIn, makeJoinToken, nodeOf, type Person } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { endOf } from "../support/operation-end.ts";
 import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
-import { waitFor } from "../support/wait.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
-const SOON = { withinMs: 20_000 };
 const cleanup = new Cleanup();
 let access: MeshAccess;
 let bob: Person;
@@ -54,7 +54,7 @@ async function kubeOf(peer: PeerProcess, cluster: string): Promise<KubeClient> {
 
 async function endOfOperation(peer: PeerProcess, { operation }: ClusterChange): Promise<OperationView> {
   const read = async () => (await peer.request(`/api/v1/operations/${operation.id}`)).body as OperationView;
-  return endOf(read, 120_000);
+  return endOf(read, PATIENCE_MS);
 }
 
 function filesUnder(directory: string): Buffer[] {
@@ -72,8 +72,8 @@ async function startUnclaimed(name: string, flags: readonly string[] = []): Prom
 beforeAll(async () => {
   mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
   cleanup.add(() => mirror.stop());
-  const peers = await enrolMesh(cleanup, 2, { meshName: "garden", flags: mirror.flags });
-  const [first, second] = peers as [PeerProcess, PeerProcess];
+  const peers = await startMesh(cleanup, 2, { flags: mirror.flags });
+  const [first, second] = peers;
   access = first.access;
   for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory);
   const begun = await first.send("POST", "/api/v1/clusters", {
@@ -119,14 +119,12 @@ beforeAll(async () => {
   expect(await first.send("POST", "/api/v1/backups", {})).toMatchObject({ status: 412 });
   expect((await listOf(second)).problem).toContain("create an emergency kit");
   kit = await textOf(first, "/api/v1/backup-kit", json("POST", { password: access.password }));
-  await waitFor("the other node knows the kit", async () => (await listOf(second)).kit, SOON);
+  await waitFor("the other node knows the kit", async () => (await listOf(second)).kit);
   const made = await second.send("POST", "/api/v1/backups", {});
   expect(made).toMatchObject({ status: 201, body: { by: "admin", trial: { state: "running" } } });
   const { id } = made.body as BackupView;
-  await waitFor(
-    "the backup was tried",
-    async () => (await listOf(first)).items.some((item) => item.id === id && item.trial.state !== "running"),
-    { withinMs: 60_000 },
+  await waitFor("the backup was tried", async () =>
+    (await listOf(first)).items.some((item) => item.id === id && item.trial.state !== "running"),
   );
   expect(await listOf(first)).toMatchObject({
     items: [{ id, trial: { state: "passed", problem: null } }],
@@ -136,15 +134,13 @@ beforeAll(async () => {
   const usb = join(cleanup.temporaryDirectory(), "usb");
   const places = `/api/v1/nodes/${await nodeOf(first)}/backup-targets`;
   expect(await second.send("POST", places, { kind: "folder", place: usb })).toMatchObject({ status: 200 });
-  await waitFor("the backup is copied", async () => (await listOf(second)).targets[0]?.copies === 1, SOON);
+  await waitFor("the backup is copied", async () => (await listOf(second)).targets[0]?.copies === 1);
   const clusterFile = join(usb, `pi-controller-${id}-lab.age`);
-  await waitFor("so is what is in the cluster", async () => existsSync(clusterFile), SOON);
+  await waitFor("so is what is in the cluster", async () => existsSync(clusterFile));
   clusterCopy = readFileSync(clusterFile);
-  await vi.waitFor(async () =>
-    expect((await listOf(second)).clusters).toMatchObject([
-      { backup: id, cluster: "lab", trial: { state: "passed" }, isOfPresentKit: true },
-    ]),
-  );
+  await expect
+    .poll(async () => (await listOf(second)).clusters)
+    .toMatchObject([{ backup: id, cluster: "lab", trial: { state: "passed" }, isOfPresentKit: true }]);
   const [saved] = (await listOf(first)).clusters;
   for (const { url } of peers) {
     const download = await fetch(`${url}/api/v1/cluster-backups/${saved?.id}/file`, {
@@ -165,11 +161,11 @@ beforeAll(async () => {
     const isListed = lists.some(({ clusters, items }) => clusters.length + items.length > 0);
     return !isListed && readdirSync(usb).length === 0;
   };
-  await waitFor("the backup is deleted everywhere", isGone, SOON);
+  await waitFor("the backup is deleted everywhere", isGone);
   const isBackup = (file: Buffer) => file.includes(copy.slice(0, 200)) || file.equals(clusterCopy);
   for (const { dataDirectory } of peers) {
     const files = join(dataDirectory, "files");
-    await waitFor("no node has it", async () => !filesUnder(files).some(isBackup), SOON);
+    await waitFor("no node has it", async () => !filesUnder(files).some(isBackup));
   }
   // Neither the key of the kit nor anything that it is made of is left on a disk, in a log or an answer.
   const key = /AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "";
@@ -179,7 +175,7 @@ beforeAll(async () => {
     expect(encodingsOf(key).some((form) => traces.includes(form))).toBe(false);
     await peer.kill("SIGKILL");
   }
-}, 240_000);
+});
 afterAll(() => cleanup.run());
 
 describe("a mesh of which a backup and the kit are left", () => {
@@ -202,7 +198,7 @@ describe("a mesh of which a backup and the kit are left", () => {
     await becomesMember((path, init) => fresh.request(path, init));
     // The same API token and passwords as before.
     fresh.useAccess(access);
-    await waitFor("all is taken over", async () => (await listOf(fresh)).restoredFrom !== null, SOON);
+    await waitFor("all is taken over", async () => (await listOf(fresh)).restoredFrom !== null);
     await logIn(fresh, bob);
     expect(await fresh.nodes()).toMatchObject([{ name: "pi-a" }]);
     const { items } = (await fresh.request("/api/v1/gpio")).body as GpioPage;
@@ -225,33 +221,25 @@ describe("a mesh of which a backup and the kit are left", () => {
     await joinByToken(fresh, next);
     next.useAccess(access);
     const node = await nodeOf(next);
-    await waitFor("it is in the roster", async () => (await fresh.stateOf("new-b")) === "alive", SOON);
-    await waitFor(
-      "it has heard of the lost node",
-      async () => (await listOf(next)).lostNodes.length === 1,
-      SOON,
-    );
+    await waitFor("it is in the roster", async () => (await fresh.stateOf("new-b")) === "alive");
+    await waitFor("it has heard of the lost node", async () => (await listOf(next)).lostNodes.length === 1);
     const replaced = await fresh.send("POST", "/api/v1/lost-nodes/pi-b/replace", { node });
     expect(replaced).toMatchObject({
       status: 200,
       body: { reservations: 1, problems: [] } satisfies ReplacementResult,
     });
-    await waitFor(
-      "it has heard of the replacement",
-      async () => (await listOf(next)).lostNodes.length === 0,
-      SOON,
-    );
-    await vi.waitFor(async () =>
-      expect((await next.nodes()).find(({ id }) => id === node)).toMatchObject({
+    await waitFor("it has heard of the replacement", async () => (await listOf(next)).lostNodes.length === 0);
+    await expect
+      .poll(async () => (await next.nodes()).find(({ id }) => id === node))
+      .toMatchObject({
         name: "pi-b",
         displayName: "Küche oben",
-      }),
-    );
+      });
     const pins = (await next.request(`/api/v1/gpio?node=${node}`)).body as { items: GpioView[] };
     expect(pins.items).toMatchObject([{ resource: "GPIO27", name: "pump-pi-b" }]);
     expect((await next.request("/api/v1/gpio-quotas")).body).toMatchObject({ items: [{ pins: 5 }] });
     expect((await next.request("/api/v1/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
-  }, 120_000);
+  });
 
   it("can be had by an admin who has forgotten their password, beside the one that was restored before", async () => {
     const fresh = await startUnclaimed("pi-a");
@@ -272,7 +260,7 @@ describe("a mesh of which a backup and the kit are left", () => {
     expect(items[0]).toMatchObject({ canUnseal: true });
     const isTaken = async () =>
       ((await fresh.request("/api/v1/backups", { headers })).body as BackupList).restoredFrom !== null;
-    await waitFor("all is taken over", isTaken, SOON);
+    await waitFor("all is taken over", isTaken);
     // It has the name of a saved node, but nobody has said that it replaces that one.
     expect((await fresh.request("/api/v1/gpio", { headers })).body).toMatchObject({ items: [] });
     await fresh.kill("SIGKILL");
@@ -281,7 +269,23 @@ describe("a mesh of which a backup and the kit are left", () => {
     expect(
       ((await again.request("/api/v1/users", { headers })).body as { items: unknown[] }).items,
     ).toHaveLength(2);
-  }, 120_000);
+  });
+});
+
+it("keeps the emergency kit valid when the user who made it changes their password", async () => {
+  const [peer] = await startMesh(cleanup, 1);
+  const { password, userName } = peer.access;
+  const newPassword = "another-long-password";
+  let login = await logIn(peer, peer.access);
+  const ask = (path: string, request: ApiRequest = {}) =>
+    fetch(peer.url + path, { ...request, headers: { ...request.headers, ...login } });
+  const listed = async () => (await (await ask("/api/v1/backups")).json()) as BackupList;
+  expect((await ask("/api/v1/backup-kit", json("POST", { password }))).ok).toBe(true);
+  const { kit } = await listed();
+  expect(kit).toMatchObject({ createdBy: userName });
+  expect((await ask("/api/v1/session/password", json("PUT", { password, newPassword }))).ok).toBe(true);
+  login = await logIn(peer, { userName, password: newPassword });
+  expect(await listed()).toMatchObject({ kit, problem: null });
 });
 
 /** One thing of a backup, in a mesh that goes on. */

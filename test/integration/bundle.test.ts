@@ -1,6 +1,7 @@
+// Features: nodes, pins
 import { once } from "node:events";
 import { cpSync, existsSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
@@ -25,7 +26,8 @@ describe("the bundle", () => {
   it("runs from any folder, with its UI, a configuration file and nothing of the repository", async () => {
     const directory = cleanup.temporaryDirectory();
     const copy = join(directory, "pi-controller");
-    cpSync(bundleDirectory, copy, { recursive: true });
+    // Other test files create and rename mesh templates there.
+    cpSync(bundleDirectory, copy, { recursive: true, filter: (path) => basename(path) !== "test-meshes" });
     const configFile = join(directory, "config.yaml");
     writeFileSync(configFile, "mdns: false\n");
     const peer = cleanup.peer(

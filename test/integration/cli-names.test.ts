@@ -1,3 +1,4 @@
+// Features: all
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Command, commands, nounOf, verbOf } from "@pi-controller/cli/commands";
@@ -11,7 +12,7 @@ import { MeshSession } from "../../packages/cli/src/connection/mesh-session.ts";
 import { type Field, fieldsOf, type ValueType } from "../../packages/cli/src/input/fields.ts";
 import { type Names, readValue } from "../../packages/cli/src/input/read-value.ts";
 import { run } from "../../packages/cli/src/run.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
@@ -60,8 +61,7 @@ async function expectAccepted(word: string, { flag, schema, type }: Field): Prom
 }
 
 beforeAll(async () => {
-  const [peer] = await enrolMesh(cleanup, 1, { meshName: "home" });
-  if (peer === undefined) throw new Error("A peer was started");
+  const [peer] = await startMesh(cleanup, 1);
   const { password, userName } = peer.access;
   dataDirectory = peer.dataDirectory;
   env = { PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"), PICTL_PASSWORD: password };
@@ -80,7 +80,7 @@ beforeAll(async () => {
   ]) {
     await succeed(line);
   }
-}, 120_000);
+});
 
 describe("every command", () => {
   it("takes a name wherever it takes an id", () => {
@@ -117,7 +117,7 @@ describe("every command", () => {
     expect([...checked]).toEqual(
       expect.arrayContaining(["pi-a", "mona", "deploy", "shed", "pi-a/GPIO17", "garden"]),
     );
-  }, 120_000);
+  });
 
   it("exists if it is completed", async () => {
     for (const first of await completions("")) {
@@ -141,7 +141,7 @@ describe("every command", () => {
         for (const name of printed) await expectAccepted(name, subject);
       }
     }
-  }, 120_000);
+  });
 });
 
 describe("pictl", () => {

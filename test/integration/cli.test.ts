@@ -1,8 +1,9 @@
+// Features: all
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { randomBytes, X509Certificate } from "node:crypto";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { commands } from "@pi-controller/cli/commands";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { enrolMesh } from "../support/meshes.ts";
@@ -10,7 +11,6 @@ import { installPackedCli } from "../support/packed-cli.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const WITHIN_MS = 20_000;
 /** `e_machine` of ELF's header. */
 const EM_AARCH64 = 183;
 const cleanup = new Cleanup();
@@ -60,9 +60,22 @@ beforeAll(async () => {
     PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
     PICTL_PASSWORD: first().access?.password,
   };
-}, 120_000);
+});
 
 describe("pictl", () => {
+  it("installs into an empty folder without the internet, and runs on the Node that is there", () => {
+    const [source, folder] = [dirname(program), cleanup.temporaryDirectory()];
+    const npm = (cwd: string, ...args: readonly string[]) =>
+      execFileSync("npm", [...args, "--offline", "--no-audit", "--no-fund"], { cwd, encoding: "utf8" });
+    const file = npm(source, "pack", "--silent").trim();
+    npm(folder, "install", "--global", "--prefix", folder, join(source, file));
+    const installed = (...args: readonly string[]) =>
+      execFileSync(join(folder, "bin", "pictl"), args, { encoding: "utf8", env });
+    expect(installed("--version")).toMatch(/^pictl \d+\.\d+\.\d+\n$/);
+    expect(installed("nodes", "--help")).toContain("List the nodes");
+    expect(installed("contexts")).toBe("NAME  USER  UNTIL  ADDRESS\n");
+  });
+
   it("trusts a mesh only by the fingerprint of its root, and keeps the login for its user alone", async () => {
     const url = first().url.replace("http:", "https:");
     const login = (fingerprint: string) =>
@@ -109,13 +122,10 @@ describe("pictl", () => {
     const { code } = await waitFor(
       "it shows a code",
       () => /^ {2}(?<code>\w{4}-\w{4})$/m.exec(shown)?.groups,
-      {
-        withinMs: WITHIN_MS,
-      },
     );
     expect(shown).toContain("/security/api-tokens?terminal");
     expect(await pictl("terminal-logins", "approve", String(code))).toMatchObject({ code: 0 });
-    await waitFor("it ends", () => waiting.exitCode !== null, { withinMs: WITHIN_MS });
+    await waitFor("it ends", () => waiting.exitCode !== null);
     expect(shown).toContain("Logged in to home");
     expect((await pictlWith({ PICTL_CONFIG: file }, "get", "nodes", "-o", "name")).stdout).toBe(
       "pi-a\npi-b\n",
@@ -127,9 +137,8 @@ describe("pictl", () => {
     expect((await pictl("nodes", "update", "pi-b", "--name", "kitchen", "-o", "name")).stdout).toBe(
       "kitchen\n",
     );
-    await waitFor("all know the new name", async () => (await pictl("get", "node", "kitchen")).code === 0, {
-      withinMs: WITHIN_MS,
-    });
+    await waitFor("all know the new name", async () => (await first().stateOf("kitchen")) !== undefined);
+    expect((await pictl("get", "node", "kitchen")).code).toBe(0);
     const written = await pictl("pins", "write", "kitchen", "GPIO17", "high");
     expect(written).toMatchObject({
       code: 0,
@@ -160,7 +169,7 @@ describe("pictl", () => {
       for (const level of ["high", "low"]) await pictl("pins", "write", "kitchen", "GPIO22", level);
       return /kitchen {2}gpio\.state\.changed .*level=high/.test(shown);
     };
-    await waitFor("a write is shown", isShown, { withinMs: WITHIN_MS });
+    await waitFor("a write is shown", isShown);
     expect((await pictl("pins", "release", "kitchen", "GPIO22")).code).toBe(0);
   });
 
@@ -261,17 +270,13 @@ describe("pictl", () => {
       shown += chunk.toString();
     });
     let turn = 0;
-    await waitFor(
-      "an event is shown",
-      async () => {
-        turn += 1;
-        await pictl("nodes", "update", "pi-a", "--labels", `turn=${turn}`);
-        return shown.includes("cluster.node.updated");
-      },
-      { withinMs: WITHIN_MS },
-    );
+    await waitFor("an event is shown", async () => {
+      turn += 1;
+      await pictl("nodes", "update", "pi-a", "--labels", `turn=${turn}`);
+      return shown.includes("cluster.node.updated");
+    });
     watching.kill("SIGINT");
-    await waitFor("it ends", async () => watching.exitCode !== null, { withinMs: WITHIN_MS });
+    await waitFor("it ends", async () => watching.exitCode !== null);
     expect(watching.exitCode).toBe(130);
   });
 
@@ -299,14 +304,12 @@ describe("pictl", () => {
     following.stdout.on("data", (chunk: Buffer) => {
       shown += chunk.toString();
     });
-    await waitFor("it shows the newest line", () => shown !== "", { withinMs: WITHIN_MS });
+    await waitFor("it shows the newest line", () => shown !== "");
     await peers[1]?.kill("SIGKILL");
     // Where the login knows it.
     const again = await peers[1]?.again(["--port", new URL(peers[1].url).port]);
     if (again !== undefined) cleanup.peer(again);
-    await waitFor("it goes on after a restart", () => shown.includes("Serving http"), {
-      withinMs: WITHIN_MS,
-    });
+    await waitFor("it goes on after a restart", () => shown.includes("Serving http"));
   });
 
   it("has a command for each operation of the API that is not of browsers alone", async () => {

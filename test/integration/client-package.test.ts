@@ -1,3 +1,4 @@
+// Features: all
 import { execFile, execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { buildClient } from "../../scripts/build-client.ts";
 import { readManifest } from "../../scripts/npm-package.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
 /** The one that runs npm, which may be as old as Node 20. */
@@ -28,7 +29,7 @@ describe("the client, in a program that has nothing of this repository", () => {
     expect(JSON.stringify(readManifest(join(installed, "package.json")))).not.toContain("workspace:");
     symlinkSync(join(source, "node_modules", "zod"), join(program, "node_modules", "zod"));
     writeFileSync(join(program, "package.json"), '{ "type": "module" }');
-  }, 120_000);
+  });
 
   it("has types, for the method of every procedure too", () => {
     const methods = Object.entries(meshMethods(createClient({ baseUrl: "http://127.0.0.1:1" }))).flatMap(
@@ -65,11 +66,10 @@ console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((m
     expect(execFileSync(process.execPath, ["main.ts"], { cwd: program, encoding: "utf8" })).toBe(
       "function function function\n",
     );
-  }, 120_000);
+  });
 
   it("drives a mesh, and tells its errors", async () => {
-    const [peer] = await enrolMesh(cleanup, 1, { meshName: "home" });
-    if (peer === undefined) throw new Error("A peer was started");
+    const [peer] = await startMesh(cleanup, 1);
     writeFileSync(
       join(program, "drive.js"),
       `import { createClient, MeshError } from "@pi-controller/client";

@@ -1,10 +1,11 @@
+// Features: machine, nodes, pins
 import { join } from "node:path";
 import type { CertificateList } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { bearerOf, logIn, makeApiToken, nodeOf, statusWith } from "../support/acts.ts";
 import { atTime, SettableClock } from "../support/fake-time.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { enrolMesh, startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
@@ -26,9 +27,7 @@ async function expectBehindAndOpen(peer: PeerProcess): Promise<void> {
 
 describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years behind", () => {
   it("starts as a member, says so, and lets in those who may come in", async () => {
-    const peers = await enrolMesh(cleanup, 2, { meshName: "clock-member" });
-    const [first, second] = peers;
-    if (first === undefined || second === undefined) throw new Error("Two peers were started");
+    const [first, second] = await startMesh(cleanup, 2);
     await second.kill("SIGTERM");
     const { dataDirectory, name } = second;
     const flags = ["--no-mdns", "--join", first.meshAddress];
@@ -36,7 +35,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years
     const behind = cleanup.peer(
       await PeerProcess.start({ name, dataDirectory, access, flags, env: YEARS_BEHIND }),
     );
-    await allSee([first, behind], ["pi-a", "pi-b"], "alive", 20_000);
+    await allSee([first, behind], ["pi-a", "pi-b"], "alive");
     await expectBehindAndOpen(behind);
     expect((await first.session()).clock).toBeNull();
   });
@@ -72,33 +71,25 @@ async function certificatesBegin(peer: PeerProcess): Promise<number> {
 describe.skipIf(skipWithout(capabilities.fakeTime))("clocks that differ", () => {
   it("one that is years ahead for a while, with an admin's login there, stays that node's matter", async () => {
     const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"));
-    const peers = await enrolMesh(cleanup, 2, { meshName: "clock-ahead", env: [{}, clock.env] });
-    const [right, wrong] = peers as [PeerProcess, PeerProcess];
+    const peers = await startMesh(cleanup, 2, { env: [{}, clock.env] });
+    const [right, wrong] = peers;
     clock.set(YEARS_SECONDS);
-    await waitFor("the other one sees it", async () => ((await errorOf(right, "pi-b")) ?? 0) < -1e9, {
-      withinMs: 30_000,
-    });
+    await waitFor("the other one sees it", async () => ((await errorOf(right, "pi-b")) ?? 0) < -1e9);
     const login = await logIn(wrong, wrong.access);
     const token = await makeApiToken(wrong, wrong.access, login);
     clock.set(0);
-    await waitFor("it is right again", async () => (await errorOf(right, "pi-b")) === undefined, {
-      withinMs: 30_000,
-    });
+    await waitFor("it is right again", async () => (await errorOf(right, "pi-b")) === undefined);
     for (const peer of peers) {
       expect((await peer.session()).clock).toBeNull();
       expect(await statusWith(peer, bearerOf(peer.access.apiToken))).toBe(200);
       expect(await certificatesBegin(peer)).toBeLessThan(Date.now());
-      await waitFor(
-        "what was made there is good everywhere, and ends when it should",
-        async () => {
-          const { items } = (await peer.request("/api/v1/api-tokens", { headers: bearerOf(token) })).body as {
-            items: { name: string; expiresAt: string }[];
-          };
-          const expiresAt = items.find(({ name }) => name === "test")?.expiresAt ?? "";
-          return Math.abs(Date.parse(expiresAt) - Date.now() - 86_400_000) < 600_000;
-        },
-        { withinMs: 30_000 },
-      );
+      await waitFor("what was made there is good everywhere, and ends when it should", async () => {
+        const { items } = (await peer.request("/api/v1/api-tokens", { headers: bearerOf(token) })).body as {
+          items: { name: string; expiresAt: string }[];
+        };
+        const expiresAt = items.find(({ name }) => name === "test")?.expiresAt ?? "";
+        return Math.abs(Date.parse(expiresAt) - Date.now() - 86_400_000) < 600_000;
+      });
     }
   });
 
@@ -106,19 +97,19 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("clocks that differ", () => 
     const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"), -7 * 60);
     const env = [{}, clock.env];
     const peers = await enrolMesh(cleanup, 2, { meshName: "clock-minutes", env });
-    const [right, behind] = peers as [PeerProcess, PeerProcess];
-    await waitFor("they know each other's time", async () => (await errorOf(behind, "pi-a")) !== undefined, {
-      withinMs: 30_000,
-    });
+    const [right, behind] = peers;
+    await waitFor("they know each other's time", async () => (await errorOf(behind, "pi-a")) !== undefined);
+    const askedAtMs = Date.now();
     const { body } = await right.request(`/api/v1/nodes/${await nodeOf(behind)}/time`);
-    const behindMs = Date.now() - Date.parse((body as { time: string }).time);
-    expect(Math.abs(behindMs - 7 * 60_000)).toBeLessThan(30_000);
+    const correctedMs = Date.parse((body as { time: string }).time) + 7 * 60_000;
+    expect(correctedMs).toBeGreaterThan(askedAtMs - 1_000);
+    expect(correctedMs).toBeLessThan(Date.now() + 1_000);
     for (const [asked, owner] of [
       [behind, right],
       [right, behind],
     ] as const) {
       const client = clientOf(asked);
-      const pump = await reserveOutput(client, await nodeOf(owner), "17", { ttlMs: 20_000 });
+      const pump = await reserveOutput(client, await nodeOf(owner), "17", { ttlMs: 300_000 });
       expect((await drive(client, pump, "high")).observed).toMatchObject({ value: { level: "high" } });
     }
   });

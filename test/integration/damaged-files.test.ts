@@ -1,3 +1,4 @@
+// Features: all
 import {
   cpSync,
   mkdirSync,
@@ -125,7 +126,7 @@ describe("a peer whose files are damaged", () => {
     const pin = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
     expect(await send(victim.ask, "/api/v1/gpio", pin)).toBe(201);
     expect(await send(keeper.ask, "/api/v1/nodes", { address: "127.1.0.7", name: "printer" })).toBe(201);
-    await waitFor("the victim knows the printer", () => knowsPrinter(victim.ask), { withinMs: 10_000 });
+    await waitFor("the victim knows the printer", () => knowsPrinter(victim.ask));
     sound = join(directory, "sound");
     cpSync(victim.directory, sound, { recursive: true });
     await victim.peer.stop();
@@ -133,7 +134,7 @@ describe("a peer whose files are damaged", () => {
     // Files that only some nodes have. A damaged one has no content that matters.
     for (const name of [RESTORED, TARGETS, CLUSTER_KEYS, ACCEPTED])
       writeFileSync(join(sound, name), "{ ... }");
-  }, 120_000);
+  });
 
   const send = async (ask: AskApi, path: string, body: object) => {
     const headers = { ...bearer(access), "content-type": "application/json" };
@@ -189,26 +190,22 @@ describe("a peer whose files are damaged", () => {
         rmSync(directory, { recursive: true });
       }
     }
-  }, 300_000);
+  });
 
-  it.each(["trust.db", "identity.key"])(
-    "is admitted to its mesh again after %s was lost",
-    async (file) => {
-      const directory = join(sound, "..", `without-${file}`);
-      cpSync(sound, directory, { recursive: true });
-      for (const name of readdirSync(directory)) if (name.startsWith(file)) rmSync(join(directory, name));
-      const tokenFile = join(directory, "..", `token-without-${file}`);
-      writeFileSync(tokenFile, await createJoinToken(keeper.ask, access), { mode: 0o600 });
-      const running = await start(directory, "--recover", "--join-token-file", tokenFile);
-      try {
-        await joinByToken({ ask: keeper.ask, access }, running);
-        await waitFor("it knows the printer", () => knowsPrinter(running.ask), { withinMs: 10_000 });
-      } finally {
-        await running.peer.stop();
-      }
-    },
-    60_000,
-  );
+  it.each(["trust.db", "identity.key"])("is admitted to its mesh again after %s was lost", async (file) => {
+    const directory = join(sound, "..", `without-${file}`);
+    cpSync(sound, directory, { recursive: true });
+    for (const name of readdirSync(directory)) if (name.startsWith(file)) rmSync(join(directory, name));
+    const tokenFile = join(directory, "..", `token-without-${file}`);
+    writeFileSync(tokenFile, await createJoinToken(keeper.ask, access), { mode: 0o600 });
+    const running = await start(directory, "--recover", "--join-token-file", tokenFile);
+    try {
+      await joinByToken({ ask: keeper.ask, access }, running);
+      await waitFor("it knows the printer", () => knowsPrinter(running.ask));
+    } finally {
+      await running.peer.stop();
+    }
+  });
 
   it.skipIf(!hasSoftwareTpm())(
     "starts with the TPM that has sealed its keys, and as a new node alone without",
@@ -226,7 +223,7 @@ describe("a peer whose files are damaged", () => {
         const running = await startWith(tpm.env, directory, ...flags);
         try {
           expect(identity()).not.toContain(plain.trim());
-          await waitFor("others are told", () => tellsOfTpm(keeper.ask), { withinMs: 10_000 });
+          await waitFor("others are told", () => tellsOfTpm(keeper.ask));
         } finally {
           await running.peer.stop();
         }
@@ -237,7 +234,6 @@ describe("a peer whose files are damaged", () => {
       await anew.peer.stop();
       expect(state).toBe("unclaimed");
     },
-    60_000,
   );
 
   /** @returns what does not hold of a peer with that damage */
@@ -246,7 +242,7 @@ describe("a peer whose files are damaged", () => {
     try {
       const { state } = (await running.ask("/api/v1/session")).body as SessionStatus;
       if (state === "unclaimed") return MEMBERSHIP.test(file) ? undefined : "it has left its mesh";
-      await waitFor("it knows the printer", () => knowsPrinter(running.ask), { withinMs: 10_000 });
+      await waitFor("it knows the printer", () => knowsPrinter(running.ask));
       return undefined;
     } finally {
       await running.peer.stop();

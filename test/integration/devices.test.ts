@@ -1,3 +1,5 @@
+// Features: devices, pins, sensors
+
 import { putRole } from "@pi-controller/access/contract";
 import { type Client, createClient } from "@pi-controller/client";
 import type { DeviceState } from "@pi-controller/device-model";
@@ -11,18 +13,18 @@ import {
   watchDevices,
 } from "@pi-controller/devices/contract";
 import { listReservations } from "@pi-controller/pins/contract";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { addUser, logIn, makeApiToken, nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf, simulate } from "../support/pins.ts";
 import { setSensors } from "../support/sensors.ts";
+import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-const PATIENT = { timeout: 30_000, interval: 200 };
 let a: PeerProcess;
 let b: PeerProcess;
 let admin: Client;
@@ -31,14 +33,14 @@ const stateOf = async (name: string) => (await admin.call(getDevice, { name })).
 
 /** All devices are on pi-b, and all requests go to pi-a. `feedback` is wired to `pump`, and so shows its real level. */
 beforeAll(async () => {
-  [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  [a, b] = await startMesh(cleanup, 2);
   admin = clientOf(a);
   const node = await nodeOf(b);
   simulate(b, ["wire GPIO17 GPIO27"]);
   await admin.call(createDevice, { name: "pump", node, kind: "switch", gpio: 17, afterRestart: "last" });
   await admin.call(createDevice, { name: "feedback", node, kind: "contact", gpio: 27, pull: "down" });
   await admin.call(createDevice, { name: "air", node, kind: "sensor", chip: "bme280", intervalSeconds: 1 });
-}, 120_000);
+});
 
 it("lets a family member see and operate only their device, through another node", async () => {
   await admin.call(putRole, { name: "family", rules: familyRules(["pump"]), password: a.access.password });
@@ -59,12 +61,14 @@ it("lets a family member see and operate only their device, through another node
     },
   );
   cleanup.add(() => stream.close());
-  await expect.poll(() => states["pump"]?.values, PATIENT).toEqual({ on: 0 });
+  await expect.poll(() => states["pump"]?.values).toEqual({ on: 0 });
 
   // pi-b refuses the token until it has heard of it.
-  await vi.waitFor(() => client.call(setDevice, { name: "pump", value: "on" }), PATIENT);
-  await expect.poll(() => states["pump"]?.changedBy, PATIENT).toEqual({ type: "user", name: "kim" });
-  await expect.poll(async () => (await stateOf("feedback")).values, PATIENT).toEqual({ closed: 1 });
+  await waitFor("the token is accepted", () => client.call(setDevice, { name: "pump", value: "on" }), {
+    everyMs: 250,
+  });
+  await expect.poll(() => states["pump"]?.changedBy).toEqual({ type: "user", name: "kim" });
+  await expect.poll(async () => (await stateOf("feedback")).values).toEqual({ closed: 1 });
   expect(Object.keys(states)).toEqual(["pump"]);
   expect((await client.call(listDevices, {})).items).toMatchObject([{ name: "pump", nodeName: "pi-b" }]);
   expect(await codeOf(client.call(getDevice, { name: "air" }))).toBe("PERMISSION_DENIED");
@@ -74,25 +78,23 @@ it("lets a family member see and operate only their device, through another node
 it("shows a reading in /metrics, and tells the mesh when the sensor fails", async () => {
   const metrics = async () => (await fetch(`${b.url}/metrics`, { headers: bearer(b.access) })).text();
   setSensors(b, "bme280 temperature=30");
-  await expect
-    .poll(metrics, PATIENT)
-    .toMatch(/^picontroller_device_value\{device="air".*"temperature".*\} 30$/m);
+  await expect.poll(metrics).toMatch(/^picontroller_device_value\{device="air".*"temperature".*\} 30$/m);
   setSensors(b, "bme280 unplugged");
   const events = async () => (await a.request("/api/v1/events?type=devices.device.failed")).body;
-  await expect.poll(events, PATIENT).toMatchObject({ items: [{ data: { name: "air" } }] });
+  await expect.poll(events).toMatchObject({ items: [{ data: { name: "air" } }] });
   expect(await metrics()).not.toContain('picontroller_device_value{device="air"');
 });
 
 it("restores an output after a kill, and drops a device that was deleted meanwhile", async () => {
   await admin.call(setDevice, { name: "pump", value: "on" });
   await b.kill("SIGKILL");
-  await allSee([a], ["pi-b"], "dead", 60_000);
+  await allSee([a], ["pi-b"], "dead");
   expect(await stateOf("pump")).toMatchObject({ status: "unknown", problem: "pi-b is unreachable" });
   await admin.call(deleteDevice, { name: "air", force: true });
 
-  b = cleanup.peer(await b.again());
-  await expect.poll(async () => (await stateOf("feedback")).values, PATIENT).toEqual({ closed: 1 });
+  b = cleanup.peer(await b.again(["--join", a.meshAddress]));
+  await expect.poll(async () => (await stateOf("feedback")).values).toEqual({ closed: 1 });
   const reserved = async () =>
     (await clientOf(b).call(listReservations, {})).items.map(({ name }) => name ?? "").sort();
-  await expect.poll(reserved, PATIENT).toEqual(["feedback", "pump"]);
-}, 120_000);
+  await expect.poll(reserved).toEqual(["feedback", "pump"]);
+});

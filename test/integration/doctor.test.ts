@@ -1,3 +1,4 @@
+// Features: machine, pins, power
 import { execFile, execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -5,12 +6,11 @@ import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, levelOf, reserveInput, reserveOutput, simulate, tokenOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
-const WITHIN_MS = 60_000;
 const WIRE = "wire GPIO23 GPIO24";
 /** Without the verdict on PWM, whose timing depends on how busy this computer is. */
 const JUMPER_PASSED =
@@ -41,20 +41,16 @@ async function plugJumper(peer: PeerProcess): Promise<void> {
   simulate(peer, [WIRE, "GPIO25 high"]);
   const client = clientOf(peer);
   const sensor = await reserveInput(client, await nodeOf(peer), "GPIO25");
-  await waitFor("the jumper is in", async () => (await levelOf(client, sensor)) === "high", {
-    withinMs: WITHIN_MS,
-  });
+  await waitFor("the jumper is in", async () => (await levelOf(client, sensor)) === "high");
 }
 
 beforeAll(async () => {
   const directory = cleanup.temporaryDirectory();
-  const peers = await enrolMesh(cleanup, 2, {
-    meshName: "doctor",
+  const peers = await startMesh(cleanup, 2, {
     flags: ["--login-group", execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()],
     env: [{ RUNTIME_DIRECTORY: directory }],
   });
-  [near, far] = peers as [PeerProcess, PeerProcess];
-  await allSee(peers, ["pi-a", "pi-b"], "alive", WITHIN_MS);
+  [near, far] = peers;
   await Promise.all(peers.map(plugJumper));
   env = {
     ...process.env,
@@ -64,9 +60,9 @@ beforeAll(async () => {
     PICTL_PASSWORD: near.access.password,
   };
   expect(await pictl("login", near.url, "--user", near.access.userName)).toMatchObject({ code: 0 });
-}, 4 * WITHIN_MS);
+});
 
-describe("the doctor", { timeout: 3 * WITHIN_MS }, () => {
+describe("the doctor", () => {
   it("checks another node and its pins from pictl, and writes a report", async () => {
     const report = join(cleanup.temporaryDirectory(), "report.txt");
     const { stdout } = await pictl("doctor", "pi-b", "--jumper", "GPIO23,header:18", "--report", report);
@@ -104,7 +100,7 @@ describe("the doctor", { timeout: 3 * WITHIN_MS }, () => {
   });
 });
 
-describe("an interface of another node", { timeout: 3 * WITHIN_MS }, () => {
+describe("an interface of another node", () => {
   it("is turned on with a password once its pins are free, and is on after a restart", async () => {
     const node = await nodeOf(far);
     const path = `/api/v1/nodes/${node}/interfaces`;
@@ -131,6 +127,6 @@ describe("an interface of another node", { timeout: 3 * WITHIN_MS }, () => {
     await near.send("POST", `/api/v1/nodes/${node}/restart`, { password });
     const isApplied = async () =>
       !((await near.request(path)).body as { restartNeeded: boolean }).restartNeeded;
-    await waitFor("1-Wire is on", isApplied, { withinMs: WITHIN_MS });
+    await waitFor("1-Wire is on", isApplied);
   });
 });

@@ -1,8 +1,9 @@
+// Features: nodes
 import { chmodSync, existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -42,10 +43,8 @@ const findAside = (dataDirectory: string) =>
 
 describe("a peer that cannot start says why, and ends", () => {
   it("when another peer runs on its data directory", async () => {
-    const directory = cleanup.temporaryDirectory();
-    const first = await starts(directory);
-    await first.claim("failures");
-    const second = await failsToStart(directory);
+    const [first] = await startMesh(cleanup, 1);
+    const second = await failsToStart(first.dataDirectory);
     expect(second.code).toBe(1);
     expect(second.log).toMatch(/cannot start: .*(another|in use|locked)/i);
     expect((await first.request("/readyz")).status).toBe(200);
@@ -54,7 +53,7 @@ describe("a peer that cannot start says why, and ends", () => {
   it("when its port is in use", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     cleanup.add(() => server.close());
-    await waitFor("the port is taken", () => server.listening, { withinMs: 5_000 });
+    await waitFor("the port is taken", () => server.listening);
     const address = server.address();
     const port = typeof address === "object" && address !== null ? address.port : 0;
     const api = await failsToStart(cleanup.temporaryDirectory(), ["--port", String(port)]);
@@ -67,38 +66,22 @@ describe("a peer that cannot start says why, and ends", () => {
     expect(mesh.log).toMatch(new RegExp(`cannot start: .*${port}`));
   });
 
-  it("when its identity is damaged, and never takes a new one", async () => {
-    const directory = cleanup.temporaryDirectory();
-    const peer = await starts(directory);
-    await peer.kill("SIGTERM");
-    const key = readdirSync(directory, { withFileTypes: true }).find(
-      (entry) => entry.isFile() && /key|identity/.test(entry.name),
-    );
-    const path = join(directory, key?.name ?? "missing");
-    expect(statSync(path).mode & 0o777).toBe(0o600);
-    writeFileSync(path, "not a key");
-    const failed = await failsToStart(directory);
-    expect(failed).toMatchObject({ code: 1 });
-    expect(failed.log).toContain(path);
-  });
-
-  it("when its identity can be read by others", async () => {
+  it("when its identity can be read by others, or is damaged", async () => {
     const directory = cleanup.temporaryDirectory();
     await (await starts(directory)).kill("SIGTERM");
-    const key = readdirSync(directory).find((name) => /key|identity/.test(name)) ?? "";
-    chmodSync(join(directory, key), 0o644);
-    const failed = await failsToStart(directory);
-    expect(failed).toMatchObject({ code: 1 });
-    expect(failed.log).toMatch(/600/);
+    const path = join(directory, "identity.key");
+    expect(statSync(path).mode & 0o777).toBe(0o600);
+    chmodSync(path, 0o644);
+    expect(await failsToStart(directory)).toEqual({ code: 1, log: expect.stringContaining("600") });
+    chmodSync(path, 0o600);
+    writeFileSync(path, "not a key");
+    expect(await failsToStart(directory)).toEqual({ code: 1, log: expect.stringContaining(path) });
   });
 
   it("when its database is damaged, until --recover moves it aside and the state comes from others", async () => {
-    const [keeper, victim] = await enrolMesh(cleanup, 2, { meshName: "failures" });
-    if (keeper === undefined || victim === undefined) throw new Error("Two peers were started");
+    const [keeper, victim] = await startMesh(cleanup, 2);
     await keeper.send("POST", "/api/v1/nodes", { address: "127.1.0.7", name: "printer" });
-    await waitFor("the victim has it", async () => (await victim.stateOf("printer")) !== undefined, {
-      withinMs: 5_000,
-    });
+    await waitFor("the victim has it", async () => (await victim.stateOf("printer")) !== undefined);
     await victim.kill("SIGTERM");
     const database = databaseOf(victim.dataDirectory);
     for (const file of readdirSync(database)) {
@@ -111,9 +94,7 @@ describe("a peer that cannot start says why, and ends", () => {
 
     const join_ = (await keeper.mesh()).addresses[0] ?? "";
     const recovered = cleanup.peer(await victim.again(["--recover", "--join", join_]));
-    await waitFor("the state is back", async () => (await recovered.stateOf("printer")) !== undefined, {
-      withinMs: 15_000,
-    });
+    await waitFor("the state is back", async () => (await recovered.stateOf("printer")) !== undefined);
     // Nothing was thrown away.
     expect(findAside(victim.dataDirectory)).toHaveLength(1);
   });

@@ -1,3 +1,5 @@
+// Features: flags, locks, topology
+
 import { isDeepStrictEqual } from "node:util";
 import { createApiToken, revokeApiToken } from "@pi-controller/access/contract";
 import { type Client, createClient } from "@pi-controller/client";
@@ -12,22 +14,22 @@ import {
 import { acquireLock } from "@pi-controller/locks/contract";
 import type { Rule } from "@pi-controller/schema";
 import { getTopology, lookUpKey, type TopologyChange, watchTopology } from "@pi-controller/topology/contract";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
+import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-const PATIENT = { timeout: 30_000 };
 let a: PeerProcess;
 let b: PeerProcess;
 
 beforeAll(async () => {
-  [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
-}, 120_000);
+  [a, b] = await startMesh(cleanup, 2);
+});
 
 async function tokenWith(scope: Rule[]): Promise<{ id: string; client: Client }> {
   const { password } = a.access;
@@ -48,18 +50,18 @@ it("streams flags and topology to watchers on another peer", async () => {
     clientOf(b).follow(watchTopology, {}, { onChanges: (changes) => Object.assign(topology, ...changes) }),
   ];
   try {
-    await expect.poll(() => values.at(-1)?.values, PATIENT).toEqual({});
+    await expect.poll(() => values.at(-1)?.values).toEqual({});
     await clientOf(a).call(setFlag, { name: "pump.minutes", value: 10 });
     await clientOf(a).call(overrideFlag, { name: "pump.minutes", labels: "room=garden", value: 25 });
     await clientOf(a).call(setFlag, { name: "ring.replicas", value: 1 });
     await clientOf(a).nodes.update(await nodeOf(b), { labels: { room: "garden", "ring-weight": "0" } });
 
-    await expect.poll(() => values.at(-1)?.values, PATIENT).toEqual({ "pump.minutes": 25 });
+    await expect.poll(() => values.at(-1)?.values).toEqual({ "pump.minutes": 25 });
     const acquire = () => clientOf(a).call(acquireLock, { name: "pump", ttlMs: 300_000 });
-    const { token } = await vi.waitFor(acquire, PATIENT);
-    await expect.poll(() => topology.locks, PATIENT).toMatchObject([{ name: "pump", token }]);
+    const { token } = await waitFor("the lock is granted", acquire);
+    await expect.poll(() => topology.locks).toMatchObject([{ name: "pump", token }]);
     const agreesWithA = async () => isDeepStrictEqual(await clientOf(a).call(getTopology, {}), topology);
-    await expect.poll(agreesWithA, PATIENT).toBe(true);
+    await expect.poll(agreesWithA).toBe(true);
     expect(await clientOf(b).call(lookUpKey, { key: "sensor" })).toMatchObject({
       version: topology.ring?.version,
       owners: [{ name: "pi-a" }],
@@ -82,12 +84,12 @@ it("keeps a flag after its token is revoked and the peer restarts, and lets an a
     code: "PERMISSION_DENIED",
   });
   const flagsAtB = () => clientOf(b).call(listFlags, {});
-  await expect.poll(async () => (await flagsAtB()).items.map(({ name }) => name), PATIENT).toContain("mode");
+  await expect.poll(async () => (await flagsAtB()).items.map(({ name }) => name)).toContain("mode");
 
   await clientOf(a).call(revokeApiToken, { id, password: a.access.password });
   await b.kill("SIGTERM");
-  b = cleanup.peer(await b.again());
-  await expect.poll(flagsAtB, PATIENT).toMatchObject({ needSigning: ["mode"], unverified: [] });
+  b = cleanup.peer(await b.again(["--join", a.meshAddress]));
+  await expect.poll(flagsAtB).toMatchObject({ needSigning: ["mode"], unverified: [] });
   expect(await clientOf(b).call(signFlags, {})).toEqual({ signed: ["mode"] });
   expect((await flagsAtB()).needSigning).toEqual([]);
 });

@@ -1,3 +1,4 @@
+// Features: backups
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// Features: nodes, pins
 import { mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mountSmallDisk } from "@pi-controller/runtime/testing";
@@ -59,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
       "writes work again",
       async () =>
         (await peer.send("POST", "/api/v1/nodes", { address: "127.1.0.9", name: "after" })).status === 201,
-      { withinMs: 20_000, everyMs: 250 },
+      { everyMs: 250 },
     );
   });
 
@@ -100,19 +101,17 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
       expect(await peer.session()).toMatchObject({ state: "member", storage: problem });
       expect(peer.log).toContain(`${directory} is ${problem}`);
       const now = clientOf(peer);
-      await waitFor("its pin is driven again", async () => (await levelOf(now, pump)) === "high", {
-        withinMs: 10_000,
-      });
+      await waitFor("its pin is driven again", async () => (await levelOf(now, pump)) === "high");
       const refused = await peer.send("POST", "/api/v1/nodes", node);
       expect(refused.body).toMatchObject({ code, detail: expect.stringContaining(`is ${problem}`) });
       mend();
       await waitFor(
         "writes work again",
         async () => (await peer.send("POST", "/api/v1/nodes", node).catch(() => undefined))?.status === 201,
-        { withinMs: 30_000, everyMs: 250 },
+        { everyMs: 250 },
       );
       expect((await peer.session()).storage).toBeNull();
       expect(await levelOf(clientOf(peer), pump)).toBe("high");
     }
-  }, 120_000);
+  });
 });

@@ -8,7 +8,7 @@ import { Cleanup } from "../support/peer-process.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-/** The real build needs the registry and takes minutes; cli-package and client-package test what it makes. */
+/** The real build needs the registry and takes minutes; cli.test.ts and client-package.test.ts check what it makes. */
 const QUICK_BUILD = `import { mkdirSync, writeFileSync } from "node:fs";
 mkdirSync("prebuilt/cli/dist", { recursive: true });
 writeFileSync("prebuilt/cli/dist/pictl.mjs", \`console.log("built \${process.argv.slice(3).join(" ")}")\`);
@@ -61,7 +61,7 @@ beforeAll(() => {
 it("a global installation from a git address outlives npm's clone", () => {
   npmInstall(folder, "--global", "--prefix", join(folder, "prefix"), address);
   expect(run(folder, join(folder, "prefix", "bin", "pictl"))).toBe("built cli\n");
-}, 120_000);
+});
 
 it("an installation into a project builds the SDK too", () => {
   const project = join(folder, "project");
@@ -70,4 +70,4 @@ it("an installation into a project builds the SDK too", () => {
   npmInstall(project, `@pi-controller/client@${address}`);
   expect(existsSync(join(project, "node_modules", "@pi-controller", "client", "package.json"))).toBe(true);
   expect(run(project, join(project, "node_modules", ".bin", "pictl"))).toBe("built cli client\n");
-}, 120_000);
+});

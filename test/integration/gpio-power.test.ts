@@ -1,8 +1,9 @@
+// Features: pins
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { clientOf, codeOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
@@ -12,8 +13,7 @@ afterEach(() => cleanup.run());
 
 describe("a supply that is too weak", () => {
   it("stops outputs until it is good again, also when the board was down meanwhile", async () => {
-    const [peer] = await enrolMesh(cleanup, 1, { meshName: "power" });
-    if (peer === undefined) throw new Error("One was started");
+    const [peer] = await startMesh(cleanup, 1);
     const owner = await nodeOf(peer);
     const client = clientOf(peer);
     await client.gpio.setPolicy({
@@ -26,10 +26,7 @@ describe("a supply that is too weak", () => {
     await drive(client, motor, "high");
     const faults = join(peer.dataDirectory, "board-faults");
     writeFileSync(faults, "brown-out\n");
-    await waitFor("the motor is off", async () => (await levelOf(client, motor)) === "low", {
-      withinMs: 20_000,
-      everyMs: 100,
-    });
+    await waitFor("the motor is off", async () => (await levelOf(client, motor)) === "low");
     expect(await codeOf(drive(client, motor, "high"))).toBe("FAILED_PRECONDITION");
     await peer.kill("SIGKILL");
     rmSync(faults);
@@ -42,14 +39,13 @@ describe("a supply that is too weak", () => {
     await waitFor(
       "the motor may run again",
       async () => (await codeOf(drive(after, motor, "high"))) === undefined,
-      { withinMs: 40_000, everyMs: 250 },
+      { everyMs: 250 },
     );
     expect((await after.gpio.stops()).nodes.flatMap(({ stops }) => stops)).toEqual([]);
   });
 
   it("stops outputs before any is driven when it became too weak while the peer was off", async () => {
-    const [peer] = await enrolMesh(cleanup, 1, { meshName: "power" });
-    if (peer === undefined) throw new Error("One was started");
+    const [peer] = await startMesh(cleanup, 1);
     const client = clientOf(peer);
     await client.gpio.setPolicy({
       onUnderVoltage: "stop",

@@ -1,4 +1,6 @@
 // grpcurl and a generated Python client call every gRPC method of one peer, mostly about another one.
+// Features: grpc, flags, jobs, locks, logs, nodes, pins, provisioning, topology
+
 import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -18,10 +20,11 @@ import {
   pythonClient,
   type Target,
 } from "../support/grpc/clients.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { PATIENCE_MS } from "../support/wait.ts";
 
-const PATIENT = { timeout: 60_000, interval: 250 };
+const PATIENT = { timeout: PATIENCE_MS, interval: 250 };
 const [NOT_FOUND, ABORTED, UNAVAILABLE] = [5, 10, 14];
 
 const cleanup = new Cleanup();
@@ -133,7 +136,7 @@ async function useNodeList(client: GrpcClient): Promise<void> {
 async function useSharedState(client: GrpcClient, lock: string): Promise<void> {
   const { all, one } = methodsOf(client, "pi_controller.v1.ControlPlane");
   const { lease, token } = await vi.waitFor(
-    () => one("AcquireLock", { name: lock, ttlMs: 120_000 }),
+    () => one("AcquireLock", { name: lock, ttlMs: 300_000 }),
     PATIENT,
   );
   await expect(one("AcquireLock", { name: lock })).rejects.toMatchObject({ code: ABORTED });
@@ -186,17 +189,16 @@ async function useStandardServices(client: GrpcClient): Promise<void> {
 
 describe.skipIf(skipWithout(capabilities.grpcClients))("gRPC", () => {
   beforeAll(async () => {
-    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "grpc" });
-    if (first === undefined || second === undefined) throw new Error("Two peers were started");
+    const [first, second] = await startMesh(cleanup, 2);
     [peer, other, otherId, directory] = [first, second, await nodeOf(second), cleanup.temporaryDirectory()];
     writeFileSync(join(directory, "root.pem"), await (await fetch(`${peer.url}/root.pem`)).text());
     await Promise.all([issueCertificate(), startMachine(), generatePython({ directory, peer })]);
-  }, 180_000);
+  });
 
   it.each([
     { name: "grpcurl", login: "a token", connect: () => grpcurlClient(target("token")) },
     { name: "Python", login: "a certificate", connect: () => pythonClient(cleanup, target("certificate")) },
-  ])("$name calls every method with $login", { timeout: 240_000 }, async ({ connect, name }) => {
+  ])("$name calls every method with $login", async ({ connect, name }) => {
     const client = vi.fn(connect());
     // The other node has to learn of the certificate first.
     await vi.waitFor(() => useProcedures(client), PATIENT);

@@ -1,11 +1,12 @@
 // pictl apply, export and sensors, against two peers with simulated boards.
+// Features: devices, jobs, rules, sensors
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { run } from "../../packages/cli/src/run.ts";
 import { examplesInSection } from "../support/examples.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { setSensors } from "../support/sensors.ts";
 
@@ -18,7 +19,8 @@ const HOME =
     .replaceAll("pi-a", "pi-b")
     .replace("chip: bme280", "chip: bme280\n    interval: 1s");
 const SECRET = "correct horse battery staple";
-const UNTIL = { timeout: 20_000, interval: 200 };
+/** Each poll runs a whole command. */
+const SLOWLY = { interval: 500 };
 
 let env: NodeJS.ProcessEnv;
 let owner: PeerProcess;
@@ -39,7 +41,7 @@ async function succeed(...args: Parameters<typeof pictl>): Promise<string> {
 }
 
 beforeAll(async () => {
-  const [entry, second] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  const [entry, second] = await startMesh(cleanup, 2);
   owner = second;
   env = {
     PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
@@ -47,7 +49,7 @@ beforeAll(async () => {
   };
   const { fingerprint256 } = new X509Certificate(await (await fetch(`${entry.url}/root.pem`)).text());
   await succeed(`login ${entry.url.replace("http:", "https:")} --user admin --fingerprint ${fingerprint256}`);
-}, 120_000);
+});
 
 it("changes nothing if a node finds fault with the last item of a file", async () => {
   const { code, stderr } = await pictl("apply -f -", HOME.replace("0 7 * * *", "0 25 * * *"), {
@@ -73,10 +75,10 @@ it("scans another node, and reads the sensor until it is unplugged", async () =>
   );
   const state = async (): Promise<unknown> => JSON.parse(await succeed("devices get air -o json")).state;
   setSensors(owner, "i2c-1:0x76 temperature=12.5");
-  await expect.poll(state, UNTIL).toMatchObject({ status: "ok", values: { temperature: 12.5 } });
+  await expect.poll(state, SLOWLY).toMatchObject({ status: "ok", values: { temperature: 12.5 } });
   setSensors(owner, "bme280 unplugged");
   await expect
-    .poll(state, UNTIL)
+    .poll(state, SLOWLY)
     .toMatchObject({ status: "failed", problem: expect.stringContaining("does not answer") });
 });
 
@@ -87,5 +89,5 @@ it("updates items, and prunes only after a confirmation", async () => {
   const empty = "devices: []\nrules: []\njobs: []\n";
   expect(await pictl("apply -f - --prune", empty)).toMatchObject({ code: 2 });
   expect((await succeed("apply -f - --prune --yes", empty)).match(/^delete/gm)).toHaveLength(5);
-  await expect.poll(() => succeed("export"), UNTIL).toBe(empty);
+  await expect.poll(() => succeed("export"), SLOWLY).toBe(empty);
 });

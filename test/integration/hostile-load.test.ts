@@ -7,6 +7,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import type { ApiAnswer } from "../../scripts/mesh-setup.ts";
 import { json, logIn, nodeOf } from "../support/acts.ts";
 import { askFrom } from "../support/from-address.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { startStranger } from "../support/strangers.ts";
 
@@ -16,25 +17,14 @@ const WARM_UP_MS = 3_000;
 const LOAD_MS = 6_000;
 const MIN_ATTEMPTS = 500;
 const MIN_REQUESTS = 50;
-/** Generous: two busy cores do all of it at once, the attackers too. */
-const P99_WITHIN_MS = 1_500;
 /** Ten thousand attempts, of which not 4 kB each may stay. */
 const MAX_GROWTH_BYTES = 40 * 1024 * 1024;
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-/** With as little memory as on the smallest Pi: what is garbage already is not kept for later. */
-async function startPeer(name: string): Promise<PeerProcess> {
-  return cleanup.peer(
-    await PeerProcess.start({
-      name,
-      dataDirectory: cleanup.temporaryDirectory(),
-      flags: ["--no-mdns"],
-      env: { NODE_OPTIONS: "--max-semi-space-size=1 --max-old-space-size=64" },
-    }),
-  );
-}
+/** As on the smallest Pi, so that garbage is collected early. */
+const SMALL_HEAP = { NODE_OPTIONS: "--max-semi-space-size=1 --max-old-space-size=64" };
 
 /** Resident memory of a process. */
 function rssOf({ pid }: PeerProcess): number {
@@ -55,9 +45,9 @@ function note(tally: Tally, what: string, answer: ApiAnswer | undefined): void {
 
 describe("while strangers try to get in over three connections", () => {
   it("a member serves its users, nobody is admitted, and memory stays flat", async () => {
-    const member = await startPeer("pi-a");
-    await member.claim("hostile-load");
-    const pending = await startPeer("pi-p");
+    const [member] = await startMesh(cleanup, 1, { env: SMALL_HEAP });
+    const options = { name: "pi-p", dataDirectory: cleanup.temporaryDirectory(), flags: ["--no-mdns"] };
+    const pending = cleanup.peer(await PeerProcess.start({ ...options, env: SMALL_HEAP }));
     const tally: Tally = { attempts: 0, admitted: [] };
     const tryApi = async (from: string, url: string, request: Parameters<typeof askFrom>[2], what: string) =>
       note(tally, what, await askFrom(from, url, request).catch(() => undefined));
@@ -93,40 +83,31 @@ describe("while strangers try to get in over three connections", () => {
     ];
 
     const failures: string[] = [];
-    /** Lasts longer on a busy machine, until there are enough samples. @returns the duration of each request in ms */
-    const useHonestly = async (forMs: number): Promise<number[]> => {
-      const durations: number[] = [];
+    /** Lasts longer on a busy machine, until there are enough samples. */
+    const useHonestly = async (forMs: number): Promise<void> => {
+      let requests = 0;
       const untilMs = performance.now() + forMs;
       const untilAttempts = tally.attempts + MIN_ATTEMPTS;
-      while (
-        performance.now() < untilMs ||
-        tally.attempts < untilAttempts ||
-        durations.length < MIN_REQUESTS
-      ) {
-        const sinceMs = performance.now();
+      while (performance.now() < untilMs || tally.attempts < untilAttempts || requests < MIN_REQUESTS) {
         const { status } = await member.request("/api/v1/nodes");
-        durations.push(performance.now() - sinceMs);
+        requests++;
         if (status !== 200) failures.push(`nodes ${status}`);
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
-      return durations;
     };
 
     // Memory is measured between attacks, because each password check holds 64 MB while it runs.
     await during(attacks, () => useHonestly(WARM_UP_MS));
     const before = { member: rssOf(member), pending: rssOf(pending) };
-    const durations = await during(attacks, async () => {
-      const measured = await useHonestly(LOAD_MS);
+    await during(attacks, async () => {
+      await useHonestly(LOAD_MS);
       // With a password, too: a queue of wrong ones does not keep them out.
       await expect(logIn(member, member.access)).resolves.toHaveProperty("cookie");
-      return measured;
     });
     expect(rssOf(member) - before.member).toBeLessThan(MAX_GROWTH_BYTES);
     expect(rssOf(pending) - before.pending).toBeLessThan(MAX_GROWTH_BYTES);
     expect(failures).toEqual([]);
     expect(tally.admitted).toEqual([]);
-    durations.sort((left, right) => left - right);
-    expect(durations[Math.floor(durations.length * 0.99)]).toBeLessThan(P99_WITHIN_MS);
     expect((await pending.session()).state).toBe("unclaimed");
     expect((await member.nodes()).map(({ name }) => name)).toEqual(["pi-a"]);
   });

@@ -1,3 +1,4 @@
+// Features: jobs
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,17 +8,18 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { addUser, bearerOf, json, nodeOf } from "../support/acts.ts";
 import { logInWithCertificate, logInWithOidc } from "../support/logins.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { type Peers, startMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 
-const PATIENTLY = { timeout: 45_000 };
+/** For polls that start a process or ask other nodes. */
+const SLOWLY = { interval: 500 };
 const PRINT_PID_AND_SLEEP = "echo $$; exec sleep 600";
 const SECRET = "correct horse battery";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-let peers: readonly PeerProcess[];
+let peers: Peers<3>;
 let directory: string;
 let env: NodeJS.ProcessEnv;
 
@@ -40,14 +42,14 @@ function start(line: string, ...command: readonly string[]) {
     child.on("close", (code) => resolve({ ...output, code }));
   });
   const prints = (stream: keyof typeof output, pattern: RegExp | string) =>
-    expect.poll(() => output[stream], PATIENTLY).toMatch(pattern);
+    expect.poll(() => output[stream]).toMatch(pattern);
   return { child, ended, output, prints };
 }
 
 const pictl = (line: string, ...command: readonly string[]) => start(line, ...command).ended;
 /** For queries, which leave out a node that takes more than a few seconds to answer. */
 const eventually = (line: string, ...command: readonly string[]) =>
-  expect.poll(() => pictl(line, ...command), PATIENTLY);
+  expect.poll(() => pictl(line, ...command), SLOWLY);
 const pidIn = (line: string): number => Number(line.split("|")[1]);
 const sortedLines = (text: string): string[] => text.trimEnd().split("\n").toSorted();
 
@@ -56,9 +58,8 @@ beforeAll(async () => {
   cleanup.add(() => provider.stop());
   // Only the first peer is told of the provider.
   const oidc = { PI_CONTROLLER_OIDC_ISSUER: provider.issuer, PI_CONTROLLER_OIDC_CLIENT_ID: TEST_CLIENT };
-  peers = await enrolMesh(cleanup, 3, { meshName: "home", env: [oidc] });
+  peers = await startMesh(cleanup, 3, { env: [oidc] });
   const [first] = peers;
-  if (first === undefined) throw new Error("Three peers were started");
   directory = cleanup.temporaryDirectory();
   env = {
     ...process.env,
@@ -68,7 +69,7 @@ beforeAll(async () => {
     API_KEY: SECRET,
   };
   expect(await pictl(`login ${first.url} --user ${first.access.userName}`)).toMatchObject({ code: 0 });
-}, 120_000);
+});
 
 describe.each([
   { name: "certificate", logIn: logInWithCertificate },
@@ -76,25 +77,20 @@ describe.each([
 ])("a login by $name", ({ logIn, name }) => {
   it("runs a job on another node and reads its output, until it is revoked", async () => {
     const [first, second] = peers;
-    if (first === undefined || second === undefined) throw new Error("Three peers were started");
     const login = await logIn(first, (await addUser(first, name, ["admin"])).id);
     const node = await nodeOf(second);
     const statusOfAudit = async () => (await login.ask(`/api/v1/audit?node=${node}&limit=1`)).status;
-    await expect.poll(statusOfAudit, { ...PATIENTLY, interval: 500 }).toBe(200);
+    await expect.poll(statusOfAudit, SLOWLY).toBe(200);
 
     const job = { name, command: ["echo", "it ran"], placement: { kind: "nodes", nodes: [node] } };
     expect(await login.ask("/api/v1/jobs", json("POST", job))).toMatchObject({ status: 202 });
     const runs = async () => (await login.ask(`/api/v1/jobs/${name}/runs`)).body as { readonly items: Run[] };
-    await expect
-      .poll(runs, { ...PATIENTLY, interval: 500 })
-      .toMatchObject({ items: [{ node, state: "succeeded" }] });
+    await expect.poll(runs, SLOWLY).toMatchObject({ items: [{ node, state: "succeeded" }] });
     const output = async () => {
       const [run] = (await runs()).items;
       return (await login.ask(`/api/v1/jobs/${name}/runs/${run?.id}/output?node=${node}`)).body;
     };
-    await expect
-      .poll(output, { ...PATIENTLY, interval: 500 })
-      .toMatchObject({ chunks: [{ base64: btoa("it ran\n") }] });
+    await expect.poll(output, SLOWLY).toMatchObject({ chunks: [{ base64: btoa("it ran\n") }] });
 
     const { token } = (await login.ask("/api/v1/session/jwt", { method: "POST" })).body as {
       readonly token: string;
@@ -104,7 +100,7 @@ describe.each([
     expect(await statusOfJwt()).toBe(200);
     await login.revoke();
     expect(await statusOfAudit()).toBe(401);
-    await expect.poll(statusOfJwt, { ...PATIENTLY, interval: 200 }).toBe(401);
+    await expect.poll(statusOfJwt, SLOWLY).toBe(401);
   });
 });
 
@@ -199,14 +195,14 @@ describe("pictl run", () => {
       stdout: expect.stringMatching(/^idle +running +pi-c +always/m),
     });
     await pictl("jobs delete idle --yes");
-    await expect.poll(() => existsSync(`/proc/${pidIn(output.stdout)}`), PATIENTLY).toBe(false);
+    await expect.poll(() => existsSync(`/proc/${pidIn(output.stdout)}`)).toBe(false);
   });
 
   // Last, because the mesh loses pi-c.
   it("says that a node has died during its run, and does not take Ctrl-C for a cancellation then", async () => {
     const { child, ended, output, prints } = start("run pi-c --shell", PRINT_PID_AND_SLEEP);
     await prints("stdout", /^pi-c \| \d+\n$/);
-    await peers.at(-1)?.kill("SIGKILL");
+    await peers[2].kill("SIGKILL");
     process.kill(pidIn(output.stdout), "SIGKILL");
     await prints("stderr", /^pi-c: no answer .* counts as lost after 60 s$/m);
     child.kill("SIGINT");

@@ -1,3 +1,4 @@
+// Features: locks
 import { spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -6,12 +7,10 @@ import { join } from "node:path";
 import type { Grant } from "@pi-controller/locks/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { repositoryRoot } from "../../scripts/processes.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type JsonAnswer, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENT = { withinMs: 60_000, everyMs: 100 };
-const POLL = { timeout: PATIENT.withinMs, interval: PATIENT.everyMs };
 const UNDECIDED = [503, 504];
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -30,7 +29,7 @@ function decided(request: () => Promise<JsonAnswer>): Promise<JsonAnswer> {
     const answer = await request();
     return UNDECIDED.includes(answer.status) ? undefined : answer;
   };
-  return waitFor("the voters decide", ask, PATIENT);
+  return waitFor("the voters decide", ask);
 }
 
 const post = (...request: Parameters<typeof send>) => decided(() => send(...request));
@@ -41,7 +40,7 @@ function hold(peer: PeerProcess, name: string): Promise<Grant> {
     if (status !== 200) throw new Error(JSON.stringify(body));
     return body as Grant;
   };
-  return waitFor(`lock ${name} is granted`, acquire, PATIENT);
+  return waitFor(`lock ${name} is granted`, acquire);
 }
 
 function pictl(...args: readonly string[]) {
@@ -61,7 +60,7 @@ function pictl(...args: readonly string[]) {
 async function startLocked(name: string, ttl: string, { isStubborn = false } = {}) {
   const child = `${isStubborn ? 'trap "" TERM; ' : ""}echo $$; exec sleep 300`;
   const run = pictl("lock", name, "--ttl", ttl, "--", "sh", "-c", `sh -c '${child}' & wait`);
-  const pid = await waitFor("the command starts", () => /^(\d+)\n/.exec(run.output.stdout)?.[1], PATIENT);
+  const pid = await waitFor("the command starts", () => /^(\d+)\n/.exec(run.output.stdout)?.[1]);
   return { ...run, isChildGone: () => hasEnded(pid) };
 }
 
@@ -74,7 +73,7 @@ function hasEnded(pid: string): boolean {
 }
 
 beforeAll(async () => {
-  [a, b, c] = (await enrolMesh(cleanup, 3, { meshName: "home" })) as [PeerProcess, PeerProcess, PeerProcess];
+  [a, b, c] = await startMesh(cleanup, 3);
   env = {
     ...process.env,
     PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
@@ -84,7 +83,7 @@ beforeAll(async () => {
   const url = a.url.replace("http:", "https:");
   const login = pictl("login", url, "--user", "admin", "--fingerprint", fingerprint256);
   expect(await login.ended).toMatchObject({ code: 0 });
-}, 120_000);
+});
 
 it("stores nothing until a lock is used, and then lets any peer renew and release it", async () => {
   expect((await a.request("/api/v1/locks")).body).toEqual({ items: [] });
@@ -94,10 +93,10 @@ it("stores nothing until a lock is used, and then lets any peer renew and releas
   const { lease, token } = await hold(a, "garden/pump");
   // Voters that were slow at first join later, and no test here is about a change of voters.
   await expect
-    .poll(async () => (await a.request("/api/v1/lock-voters")).body, POLL)
+    .poll(async () => (await a.request("/api/v1/lock-voters")).body)
     .toMatchObject({ toleratedFailures: 1 });
   await expect
-    .poll(() => send(b, "garden/pump", "acquire"), POLL)
+    .poll(() => send(b, "garden/pump", "acquire"))
     .toMatchObject({ status: 409, body: { detail: "Lock garden/pump is held by admin" } });
   expect(await post(b, "garden/pump", "renew", { lease })).toMatchObject({ status: 200, body: { token } });
   expect(await post(c, "garden/pump", "release", { lease })).toMatchObject({ status: 204 });
@@ -112,17 +111,13 @@ describe.concurrent("pictl lock", () => {
     const { lease, token } = await hold(b, "deploy");
     const script = "echo $PI_CONTROLLER_FENCING_TOKEN; exit 42";
     const run = pictl("lock", "deploy", "--ttl", "5m", "--", "sh", "-c", script);
-    await waitFor("pictl waits", () => run.output.stderr.includes("Waiting..."), PATIENT);
+    await waitFor("pictl waits", () => run.output.stderr.includes("Waiting..."));
     expect(run.output.stdout).toBe("");
     await post(b, "deploy", "release", { lease });
     const { code, stdout } = await run.ended;
     expect(code).toBe(42);
     expect(Number(stdout)).toBeGreaterThan(token);
-    await waitFor(
-      "it is released",
-      async () => (await b.request("/api/v1/locks/deploy")).status === 404,
-      PATIENT,
-    );
+    await waitFor("it is released", async () => (await b.request("/api/v1/locks/deploy")).status === 404);
   });
 
   it("passes on a signal, and kills a child that ignores it", async () => {
@@ -144,7 +139,7 @@ describe.concurrent("pictl lock", () => {
   it("kills the command even if pictl itself is suspended", async () => {
     const run = await startLocked("suspended", "18s");
     run.child.kill("SIGSTOP");
-    await waitFor("the command's child is gone", run.isChildGone, PATIENT);
+    await waitFor("the command's child is gone", run.isChildGone);
     run.child.kill("SIGCONT");
     expect(await run.ended).toMatchObject({ code: 6 });
   });
@@ -153,18 +148,14 @@ describe.concurrent("pictl lock", () => {
 it("keeps a lease while two of three voters are killed and one comes back", async () => {
   const { lease, token } = await hold(a, "boiler");
   // A voter that has missed the grant adopts the lease at a renewal, and stores it at the next.
-  await waitFor(
-    "the voter has stored the lease",
-    async () => {
-      await post(a, "boiler", "renew", { lease });
-      return [a, b].every((peer) =>
-        readFileSync(join(peer.dataDirectory, "lock-voter"), "utf8").includes(lease),
-      );
-    },
-    PATIENT,
-  );
+  await waitFor("the voter has stored the lease", async () => {
+    await post(a, "boiler", "renew", { lease });
+    return [a, b].every((peer) =>
+      readFileSync(join(peer.dataDirectory, "lock-voter"), "utf8").includes(lease),
+    );
+  });
   await Promise.all([b.kill("SIGKILL"), c.kill("SIGKILL")]);
   expect(UNDECIDED).toContain((await send(a, "boiler", "renew", { lease })).status);
-  cleanup.peer(await b.again());
+  cleanup.peer(await b.again(["--join", a.meshAddress]));
   expect(await post(a, "boiler", "renew", { lease })).toMatchObject({ status: 200, body: { token } });
 });

@@ -1,3 +1,4 @@
+// Features: logs
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -16,12 +17,11 @@ import { run } from "../../packages/cli/src/run.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { type Journald, startJournald } from "../support/journald.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { Rsyslog } from "../support/rsyslog.ts";
 
-const PATIENT = { timeout: 60_000 };
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
@@ -98,7 +98,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
         ),
       ];
       const expectArrival = async () => {
-        await expect.poll(() => [arrived("tcp"), arrived("tls")], PATIENT).toEqual([expected, expected]);
+        await expect.poll(() => [arrived("tcp"), arrived("tls")]).toEqual([expected, expected]);
       };
       app.write(`<4>\u001b[1mgrün\u0001\n${"x".repeat(40_000)}\n`);
       await expectArrival();
@@ -108,26 +108,24 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
         app.write(`${number}\n`);
         expected.push(`real|user.info|app|${number}`);
       }
-      await expect
-        .poll(() => forwarders.map(({ status }) => status.state), PATIENT)
-        .toEqual(["retrying", "retrying"]);
+      await expect.poll(() => forwarders.map(({ status }) => status.state)).toEqual(["retrying", "retrying"]);
       rsyslog.run();
       await expectArrival();
       for (const forwarder of forwarders) {
-        await expect.poll(() => forwarder.status.sent, PATIENT).toBeGreaterThanOrEqual(expected.length);
+        await expect.poll(() => forwarder.status.sent).toBeGreaterThanOrEqual(expected.length);
         expect(forwarder.status).toMatchObject({ state: "forwarding", lost: 0 });
       }
-    }, 240_000);
+    });
 
     it("refuses a server whose certificate it cannot verify", async () => {
       const forwarder = await forward({ transport: "tls" });
       cleanup.add(() => forwarder.stop());
-      await expect.poll(() => forwarder.status.problem, PATIENT).toMatch(/self-signed certificate/);
+      await expect.poll(() => forwarder.status.problem).toMatch(/self-signed certificate/);
       await forwarder.stop();
-    }, 120_000);
+    });
 
     it("reads and forwards the journals of a mesh of simulated machines", async () => {
-      const [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+      const [a, b] = await startMesh(cleanup, 2);
       const env = {
         PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
         PICTL_PASSWORD: a.access.password,
@@ -140,7 +138,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
       const client = clientOf(a);
       const states = async () => (await client.call(listForwarders, {})).items.map(({ state }) => state);
       await pictl("login", a.url, "--user", a.access.userName);
-      await expect.poll(states, PATIENT).toEqual(["off", "off"]);
+      await expect.poll(states).toEqual(["off", "off"]);
       const followed: JournalEntry[] = [];
       const stream = client.follow(
         followJournal,
@@ -154,13 +152,13 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
       for (const name of ["pi-a", "pi-b"]) expect(merged).toContain(`  ${name}  INFO     sshd[612]  `);
       expect(merged).not.toContain("CRON");
       const senders = () => new Set(rsyslog.lines("tls").map((line) => line.split("|")[0]));
-      await expect.poll(() => senders().has("pi-a") && senders().has("pi-b"), PATIENT).toBe(true);
-      await expect.poll(() => followed.length, PATIENT).toBeGreaterThan(0);
+      await expect.poll(() => senders().has("pi-a") && senders().has("pi-b")).toBe(true);
+      await expect.poll(() => followed.length).toBeGreaterThan(0);
       expect(await pictl("log-forwarding", "status")).toMatch(/^pi-a +forwarding/m);
 
       await pictl("log-forwarding", "disable");
-      await expect.poll(states, PATIENT).toEqual(["off", "off"]);
+      await expect.poll(states).toEqual(["off", "off"]);
       expect(JSON.stringify((await a.request("/api/v1/audit")).body)).toContain("log-forwarding");
-    }, 240_000);
+    });
   });
 });

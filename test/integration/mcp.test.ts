@@ -1,4 +1,5 @@
 // The official MCP clients of both protocol revisions, and the conformance suite, against a mesh of two peers.
+// Features: mcp, jobs, logs, machine, nodes, pins, power
 import { execFile } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -20,7 +21,8 @@ import { enrolMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const run = promisify(execFile);
-const PATIENTLY = { timeout: 90_000, interval: 250 };
+/** For polls that ask other nodes. */
+const SLOWLY = { interval: 500 };
 const PICTL = join(bundleDirectory, "pictl");
 const CONFORMANCE = join(repositoryRoot, "test/node_modules/@modelcontextprotocol/conformance/dist/index.js");
 /** These checks call the suite's own sample tools, such as `test_logging_tool`, and fail on any server without them. */
@@ -50,7 +52,6 @@ beforeAll(async () => {
   // This board heats up fastest.
   const flags = ["--board", "simulated-pi-zero-2w"];
   const [first, hot] = await enrolMesh(cleanup, 2, { meshName: "agents", flags });
-  if (first === undefined || hot === undefined) throw new Error("Two peers were started");
   writeFileSync(join(hot.dataDirectory, "board-faults"), "overheat\n");
   peer = first;
   hotNode = await nodeOf(hot);
@@ -69,7 +70,7 @@ beforeAll(async () => {
     fingerprint256,
   ];
   await run(PICTL, login, { env: { ...env, PICTL_PASSWORD: password } });
-}, 180_000);
+});
 afterAll(() => cleanup.run());
 
 async function connect(revision: string, way: Way, canAsk: boolean, name = "agent"): Promise<Agent> {
@@ -149,27 +150,23 @@ describe("the conformance suite", () => {
     ["dns-rebinding-protection", "2026-07-28", []],
     ["http-header-validation", "2026-07-28", []],
     ["server-stateless", "2026-07-28", NEED_SAMPLE_TOOLS],
-  ])(
-    "passes %s of %s",
-    async (scenario, revision, expectedFailures) => {
-      const results = cleanup.temporaryDirectory();
-      const flags = ["--url", await relayWithToken(), "--scenario", scenario, "--spec-version", revision];
-      // It fails if any check does, so its report is what counts.
-      const output = await run(process.execPath, [CONFORMANCE, "server", ...flags, "-o", results]).catch(
-        String,
-      );
-      const checks = globSync(join(results, "*", "checks.json")).flatMap(
-        (file) => JSON.parse(readFileSync(file, "utf8")) as { id: string; status: string }[],
-      );
-      const ids = (status: string) => checks.filter((check) => check.status === status).map(({ id }) => id);
-      expect(ids("FAILURE"), JSON.stringify(output)).toEqual(expectedFailures);
-      expect(ids("SUCCESS"), JSON.stringify(output)).not.toEqual([]);
-    },
-    120_000,
-  );
+  ])("passes %s of %s", async (scenario, revision, expectedFailures) => {
+    const results = cleanup.temporaryDirectory();
+    const flags = ["--url", await relayWithToken(), "--scenario", scenario, "--spec-version", revision];
+    // It fails if any check does, so its report is what counts.
+    const output = await run(process.execPath, [CONFORMANCE, "server", ...flags, "-o", results]).catch(
+      String,
+    );
+    const checks = globSync(join(results, "*", "checks.json")).flatMap(
+      (file) => JSON.parse(readFileSync(file, "utf8")) as { id: string; status: string }[],
+    );
+    const ids = (status: string) => checks.filter((check) => check.status === status).map(({ id }) => id);
+    expect(ids("FAILURE"), JSON.stringify(output)).toEqual(expectedFailures);
+    expect(ids("SUCCESS"), JSON.stringify(output)).not.toEqual([]);
+  });
 });
 
-describe("an agent", { timeout: 180_000 }, () => {
+describe("an agent", () => {
   it("changes nothing with a read-only token, nor through pictl by default", async () => {
     const scope = [{ verbs: ["get", "list", "watch"], resources: ["*"] }];
     const { password } = peer.access;
@@ -209,7 +206,7 @@ describe("an agent", { timeout: 180_000 }, () => {
     const agent = await connect("2026-07-28", { token: peer.access.apiToken }, false);
     const { job: id } = await change(agent, "run_job", { script: "echo hello; exit 3", nodes: ["pi-b"] });
     await expect
-      .poll(() => call(agent, "wait_for", { kind: "job", id }), PATIENTLY)
+      .poll(() => call(agent, "wait_for", { kind: "job", id }), SLOWLY)
       .toMatchObject({
         state: "failed",
         runs: [{ node: "pi-b", exitCode: 3, output: expect.stringContaining("hello") }],
@@ -223,7 +220,7 @@ describe("an agent", { timeout: 180_000 }, () => {
       await change(agent, "plan_change", { action: "update_node", node, labels: ["room=shed"] }),
     ).toMatchObject({ labels: ["room=shed"] });
     await expect
-      .poll(() => call(agent, "list_events", { node, type: "cluster.*" }), PATIENTLY)
+      .poll(() => call(agent, "list_events", { node, type: "cluster.*" }), SLOWLY)
       .toMatchObject({ events: expect.arrayContaining([expect.stringContaining("changed its labels")]) });
     for (const source of ["peer", "journal"]) {
       expect(await call(agent, "read_logs", { node: "pi-b", source, limit: 1 })).toMatchObject({
@@ -251,10 +248,10 @@ describe("an agent", { timeout: 180_000 }, () => {
       const name = `${transport}-${String(canAsk)}`;
       const agent = await connect(revision, way, canAsk, name);
       await expect
-        .poll(() => call(agent, "find_nodes", { sort: "temperature", limit: 1 }), PATIENTLY)
+        .poll(() => call(agent, "find_nodes", { sort: "temperature", limit: 1 }), SLOWLY)
         .toMatchObject({ nodes: [{ name: "pi-b", problems: expect.arrayContaining(["hot"]) }] });
       await expect
-        .poll(() => call(agent, "explain_node", { node: "pi-b" }), PATIENTLY)
+        .poll(() => call(agent, "explain_node", { node: "pi-b" }), SLOWLY)
         .toMatchObject({
           events: expect.arrayContaining([expect.stringContaining("pi-b is hot")]),
           failedChecks: expect.arrayContaining([expect.objectContaining({ name: "Temperature" })]),
@@ -269,13 +266,13 @@ describe("an agent", { timeout: 180_000 }, () => {
         expect(await change(agent, "set_pin", { node: "pi-b", pin: "fan", value })).toMatchObject({
           changed: true,
         });
-        await expect.poll(levels, PATIENTLY).toEqual(expected);
+        await expect.poll(levels, SLOWLY).toEqual(expected);
       }
       expect(questions).toHaveLength(canAsk ? 3 : 0);
       await expect
         .poll(
           async () => ((await peer.request("/api/v1/audit?limit=20")).body as { items: unknown[] }).items,
-          PATIENTLY,
+          SLOWLY,
         )
         .toContainEqual(
           expect.objectContaining({

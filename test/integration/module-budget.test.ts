@@ -1,11 +1,12 @@
 // Every module that a member loads at its start costs time then, and memory for as long as it runs.
+// Features: all
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Metafile } from "esbuild";
 import { afterEach, expect, it } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 
 const RECORD = join(import.meta.dirname, "module-budget.json");
@@ -20,8 +21,7 @@ afterEach(() => cleanup.run());
 
 /** Starts a member of the bundle. @returns the files that it has loaded once it serves, relative to the repository */
 async function filesLoadedAtStart(): Promise<string[]> {
-  const [founder] = await enrolMesh(cleanup, 1, { meshName: "budget" });
-  if (founder === undefined) throw new Error("A mesh has a first peer");
+  const [founder] = await startMesh(cleanup, 1);
   await founder.kill("SIGTERM");
   const list = join(cleanup.temporaryDirectory(), "loaded");
   const hook = join(repositoryRoot, "test/support/list-loaded-files.ts");

@@ -1,3 +1,4 @@
+// Features: pins
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync } from "node:fs";
@@ -18,7 +19,6 @@ import { retryTransient, waitFor } from "../support/wait.ts";
 const WIRES = ["wire GPIO22 GPIO27"];
 /** The board on which pigpiod itself does not run. */
 const PI_5 = ["--board", "simulated-pi-5"];
-const PATIENTLY = { withinMs: 60_000, everyMs: 100 };
 
 describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () => {
   const cleanup = new Cleanup();
@@ -29,16 +29,12 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
   let bridge: RunningBridge;
 
   beforeAll(async () => {
-    [asked, owner] = (await enrolMesh(cleanup, 2, { meshName: "pigpio-programs", flags: PI_5 })) as [
-      PeerProcess,
-      PeerProcess,
-    ];
+    [asked, owner] = await enrolMesh(cleanup, 2, { meshName: "pigpio-programs", flags: PI_5 });
     simulate(owner, WIRES);
     client = clientOf(asked);
     ownerId = await waitFor(
       "the owner's board is known",
       async () => (await asked.nodes()).find(({ name, board }) => name === owner.name && board !== null)?.id,
-      PATIENTLY,
     );
     const names = ["--pins", "2,4-6,11,17,22-24,27", "--devices", "i2c-1:0x48,spi-0.0,spi-0.1"];
     bridge = await startBridge(cleanup, asked, [owner.name, ...names]);
@@ -88,11 +84,10 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
       expect(pin?.observed).toMatchObject({ status: "current", value: observed });
       return true;
     };
-    await waitFor(`${resource} is ${JSON.stringify(observed)}`, matches, PATIENTLY);
+    await waitFor(`${resource} is ${JSON.stringify(observed)}`, matches);
   }
 
-  const allReleased = () =>
-    waitFor("all is released", async () => (await reservations()).length === 0, PATIENTLY);
+  const allReleased = () => waitFor("all is released", async () => (await reservations()).length === 0);
 
   it("drives gpiozero's devices, and releases them when the program is killed", async () => {
     const { child, evaluate } = startProgram();
@@ -109,7 +104,7 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
       "(button := Button(5), presses := [], setattr(button, 'when_pressed', lambda: presses.append(1)))",
     );
     simulate(owner, [...WIRES, "GPIO5 low"]);
-    await waitFor("the first press", async () => (await evaluate("len(presses)")) === 1, PATIENTLY);
+    await waitFor("the first press", async () => (await evaluate("len(presses)")) === 1);
     expect(await evaluate("button.is_pressed and button.active_time < 600")).toBe(true);
     simulate(owner, WIRES);
 
@@ -167,13 +162,13 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     await retryTransient(() => direct.gpio.clear(ownerId));
     simulate(owner, [...WIRES, "GPIO5 low"]);
     asked = cleanup.peer(await asked.again([...PI_5, "--port", port, "--join", owner.meshAddress]));
-    await waitFor("the press", async () => (await evaluate("len(presses)")) === 1, PATIENTLY);
+    await waitFor("the press", async () => (await evaluate("len(presses)")) === 1);
     expect(await evaluate("(led.is_lit, sense.value)")).toEqual([false, 0]);
     expect(await evaluate("(led.on(), sense.value)")).toEqual([null, 1]);
 
     child.stdin.end();
     await allReleased();
-  }, 240_000);
+  });
 
   it("answers pigs as pigpiod does, and keeps what pigs has set until the bridge is killed", async () => {
     const daemon = await startPigpiod();
@@ -189,7 +184,7 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
 
     expect(await pigs("w 17 1 i2co 1 0x48 0")).toBe("0\n");
     expect(await pigs("i2crb 0 0 r 17 w 18 1")).toBe("21\n1\n-41\n");
-    await waitFor("the reason", () => bridge.output().includes("WRITE: GPIO18 is not in --pins"), PATIENTLY);
+    await waitFor("the reason", () => bridge.output().includes("WRITE: GPIO18 is not in --pins"));
 
     bridge.child.kill("SIGKILL");
     await allReleased();

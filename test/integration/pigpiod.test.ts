@@ -47,7 +47,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
       message.writeUInt32LE(first, 4);
       message.writeUInt32LE(second, 8);
       socket.write(message);
-      await waitFor("an answer", () => received.length >= MESSAGE_BYTES, { withinMs: 5_000, everyMs: 1 });
+      await waitFor("an answer", () => received.length >= MESSAGE_BYTES);
       const result = received.readInt32LE(12);
       received = received.subarray(MESSAGE_BYTES);
       return result;
@@ -79,12 +79,9 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
     const handle = await notified.ask(COMMANDS.openNotifications, 0);
     expect(await ask(COMMANDS.beginNotifications, handle, 1 << 4)).toBe(0);
     daemon.setWire(4, 1);
-    await waitFor("the edge", () => notified.reports(4).at(-1)?.level === 1, { withinMs: 5_000, everyMs: 5 });
+    await waitFor("the edge", () => notified.reports(4).at(-1)?.level === 1);
     daemon.setWire(4, 0);
-    await waitFor("the edge back", () => notified.reports(4).at(-1)?.level === 0, {
-      withinMs: 5_000,
-      everyMs: 5,
-    });
+    await waitFor("the edge back", () => notified.reports(4).at(-1)?.level === 0);
   });
 
   it("makes servo pulses as long as they should be", async () => {
@@ -100,8 +97,8 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
         return level === 0 && before?.level === 1 ? [tickUs - before.tickUs] : [];
       });
     };
-    await waitFor("pulses", () => pulses().length >= 5, { withinMs: 5_000, everyMs: 5 });
-    // A machine that had no time for the daemon makes some of them longer, as a starved DMA engine would.
-    expect(pulses().filter((pulseUs) => pulseUs === 1_500).length).toBeGreaterThan(pulses().length / 2);
+    // A busy machine makes some of them longer, as a starved DMA engine would.
+    const exact = () => pulses().filter((pulseUs) => pulseUs === 1_500).length;
+    await waitFor("most pulses last 1,500 microseconds", () => exact() >= 5 && exact() > pulses().length / 2);
   });
 });

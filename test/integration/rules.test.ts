@@ -1,15 +1,17 @@
+// Features: devices, jobs, pins, rules, sensors
+
 import { createDevice, getDevice, setDevice } from "@pi-controller/devices/contract";
 import { listJobs, submitJob } from "@pi-controller/jobs/contract";
 import { clearStopOfAll, stopAllPins } from "@pi-controller/pins/contract";
 import { createRule, deleteRule, getRule, listRules } from "@pi-controller/rules/contract";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { setSensors } from "../support/sensors.ts";
 
-const PATIENT = { timeout: 60_000, interval: 100 };
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
@@ -22,19 +24,17 @@ const ruleOf = (name: string) => clientOf(greenhouse).call(getRule, { name });
 const switched = (on: 0 | 1, rule: string) => ({ values: { on }, changedBy: { type: "rule", name: rule } });
 
 beforeAll(async () => {
-  const [a, b] = await enrolMesh(cleanup, 2, { meshName: "garden" });
-  if (a === undefined || b === undefined) throw new Error("Two peers were started");
-  [house, greenhouse] = [a, b];
+  [house, greenhouse] = await startMesh(cleanup, 2, { env: DEFAULT_DETECTOR });
   setSensors(greenhouse, "bme280 temperature=25");
   const [client, node] = [clientOf(house), await nodeOf(greenhouse)];
   await client.call(createDevice, { name: "air", node, kind: "sensor", chip: "bme280", intervalSeconds: 1 });
   await client.call(createDevice, { name: "heater", node, kind: "switch", gpio: 17 });
   await client.call(createDevice, { name: "pump", node, kind: "switch", gpio: 22 });
   await client.call(createDevice, { name: "watering", node: await nodeOf(house), kind: "switch", gpio: 17 });
-}, 120_000);
+});
 
 it("follows a device of another node, and runs a job there without its user", async () => {
-  await expect.poll(async () => (await stateOf("watering")).status, PATIENT).toBe("ok");
+  await expect.poll(async () => (await stateOf("watering")).status).toBe("ok");
   const client = clientOf(house);
   const placement = { kind: "nodes" as const, nodes: [await nodeOf(house)] };
   await client.call(submitJob, {
@@ -45,7 +45,7 @@ it("follows a device of another node, and runs a job there without its user", as
     placement,
   });
   const jobsAt = async (peer: PeerProcess) => (await clientOf(peer).call(listJobs, { name: "note" })).items;
-  await expect.poll(() => jobsAt(greenhouse), PATIENT).toHaveLength(1);
+  await expect.poll(() => jobsAt(greenhouse)).toHaveLength(1);
   // With a wait, the rule fires even if the first state that it sees is already on.
   const when = { type: "change", device: "watering", to: "on", forSeconds: 0.1 } as const;
   const actions = [
@@ -57,10 +57,8 @@ it("follows a device of another node, and runs a job there without its user", as
   });
 
   await client.call(setDevice, { name: "watering", value: "on" });
-  await expect.poll(() => stateOf("pump"), PATIENT).toMatchObject(switched(1, "water"));
-  await expect
-    .poll(() => jobsAt(house), PATIENT)
-    .toMatchObject([{ kind: "schedule" }, { state: "succeeded" }]);
+  await expect.poll(() => stateOf("pump")).toMatchObject(switched(1, "water"));
+  await expect.poll(() => jobsAt(house)).toMatchObject([{ kind: "schedule" }, { state: "succeeded" }]);
   const back = {
     name: "back",
     when: { ...when, device: "pump" },
@@ -76,8 +74,8 @@ it("keeps the temperature while cut off, also after a crash, and switches the he
   // A frozen peer answers nothing and closes no connection, which is how a cut cable looks from the other end.
   house.signal("SIGSTOP");
   cleanup.add(() => house.signal("SIGCONT"));
-  await expect.poll(() => greenhouse.stateOf("pi-a"), PATIENT).toBe("dead");
-  await expect.poll(() => stateOf("pump"), PATIENT).toMatchObject(switched(0, "water"));
+  await expect.poll(() => greenhouse.stateOf("pi-a")).toBe("dead");
+  await expect.poll(() => stateOf("pump")).toMatchObject(switched(0, "water"));
   expect(await ruleOf("water")).toMatchObject({
     status: "failing",
     problem: expect.stringContaining("watering"),
@@ -88,33 +86,31 @@ it("keeps the temperature while cut off, also after a crash, and switches the he
     [25, 0],
   ] as const) {
     setSensors(greenhouse, `bme280 temperature=${celsius}`);
-    await expect.poll(() => stateOf("heater"), PATIENT).toMatchObject(switched(on, "frost"));
+    await expect.poll(() => stateOf("heater")).toMatchObject(switched(on, "frost"));
   }
 
   await greenhouse.kill("SIGKILL");
   setSensors(greenhouse, "bme280 temperature=10");
   greenhouse = cleanup.peer(await greenhouse.again());
-  await expect.poll(() => stateOf("heater"), PATIENT).toMatchObject(switched(1, "frost"));
+  await expect.poll(() => stateOf("heater")).toMatchObject(switched(1, "frost"));
 
   setSensors(greenhouse, "bme280 unplugged");
-  await expect.poll(() => stateOf("heater"), PATIENT).toMatchObject(switched(0, "frost"));
+  await expect.poll(() => stateOf("heater")).toMatchObject(switched(0, "frost"));
   expect(await ruleOf("frost")).toMatchObject({
     status: "failing",
     problem: expect.stringContaining("air has failed"),
   });
-}, 180_000);
+});
 
 it("obeys the emergency stop, and switches the heater off when the thermostat is deleted", async () => {
   const client = clientOf(greenhouse);
   setSensors(greenhouse, "bme280 temperature=10");
-  await expect.poll(() => stateOf("heater"), PATIENT).toMatchObject(switched(1, "frost"));
+  await expect.poll(() => stateOf("heater")).toMatchObject(switched(1, "frost"));
   await client.call(stopAllPins, {});
-  await expect
-    .poll(() => ruleOf("frost"), PATIENT)
-    .toMatchObject({ problem: "An emergency stop holds heater" });
+  await expect.poll(() => ruleOf("frost")).toMatchObject({ problem: "An emergency stop holds heater" });
   expect(await stateOf("heater")).toMatchObject({ status: "stopped", values: { on: 0 } });
   await client.call(clearStopOfAll, {});
-  await expect.poll(() => stateOf("heater"), PATIENT).toMatchObject(switched(1, "frost"));
+  await expect.poll(() => stateOf("heater")).toMatchObject(switched(1, "frost"));
 
   await client.call(deleteRule, { name: "frost" });
   expect(await stateOf("heater")).toMatchObject(switched(0, "frost"));

@@ -1,3 +1,4 @@
+// Features: backups
 import { existsSync, globSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -8,7 +9,7 @@ import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { freePort } from "../support/free-ports.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
   createCertificate,
@@ -40,12 +41,13 @@ const test = async (place: string, settings?: Partial<TargetSettings>) =>
 
 describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
   const servers = {} as Record<"rclone" | "MinIO", S3Server>;
+  let peer: PeerProcess;
   beforeAll(async () => {
+    [peer] = await startMesh(cleanup, 1);
     [servers.rclone, servers.MinIO] = await Promise.all([startRclone(cleanup), startMinio(cleanup)]);
   });
 
   it("is added only once, but takes new login settings", async () => {
-    const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
     const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
     const place = bucketAt(servers.rclone.host);
     const add = async (changes: Partial<TargetSettings>) => {
@@ -164,7 +166,6 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     it("is added even if its test takes longer than other requests may", async () => {
       // Reading the test file back takes over 8 seconds.
       const place = await proxied("client_max_body_size 0; limit_rate 520k;");
-      const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
       const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
       const answer = await fetch(`${peer.url}${path}`, {
         method: "POST",

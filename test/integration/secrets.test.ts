@@ -1,3 +1,5 @@
+// Features: all
+
 import { generateKeyPairSync } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -28,6 +30,7 @@ import {
   nodeOf,
   revoke,
 } from "../support/acts.ts";
+import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput, tokenOf } from "../support/pins.ts";
@@ -52,7 +55,7 @@ async function start(name: string, joinToken?: string): Promise<PeerProcess> {
     writeFileSync(join(dataDirectory, "join-token"), joinToken, { mode: 0o600 });
   }
   const flags = ["--no-mdns", "--log-level", "debug"];
-  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags }));
+  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags, env: DEFAULT_DETECTOR }));
 }
 
 /** All that an admin can read of a peer, and what strangers are told. */
@@ -132,10 +135,9 @@ async function usePins(peer: PeerProcess, owner: PeerProcess): Promise<string> {
   const left = await waitFor(
     "the value is left",
     async () => (await client.gpio.write(pump.id, write)).pending !== null,
-    { withinMs: 20_000, everyMs: 100 },
   ).then(async () => Promise.all([client.gpio.get(pump.id), client.gpio.list()]));
   owner.signal("SIGCONT");
-  await waitFor("it is written", async () => (await levelOf(client, pump)) === "low", { withinMs: 20_000 });
+  await waitFor("it is written", async () => (await levelOf(client, pump)) === "low");
   await client.gpio.release(pump.id, { token: tokenOf(pump) });
   return JSON.stringify(left);
 }
@@ -157,20 +159,14 @@ it("no secret of a whole run is in any log, event, document, file, metric or ans
   expect((await approve(first, second)).status).toBe(200);
   const joinToken = await makeJoinToken(first);
   const third = await start("pi-c", joinToken.token);
-  await waitFor("the second one serves", async () => (await second.request("/readyz")).status === 200, {
-    withinMs: 15_000,
-  });
+  await waitFor("the second one serves", async () => (await second.request("/readyz")).status === 200);
   for (const peer of [second, third]) peer.useAccess(access);
   await joinByToken(first, third);
-  await allSee([first, second, third], ["pi-a", "pi-b", "pi-c"], "alive", 20_000);
+  await allSee([first, second, third], ["pi-a", "pi-b", "pi-c"], "alive");
   streams.push(follow(second));
 
   const mona = await addUser(second, "mona", ["operator"]);
-  await waitFor("mona is known", async () => (await logIn(third, mona)).cookie !== "", {
-    withinMs: 10_000,
-    everyMs: 500,
-  });
-  const { cookie } = await logIn(third, mona);
+  const { cookie } = await waitFor("mona is known", () => logIn(third, mona), { everyMs: 500 });
   const apiToken = await makeApiToken(third, mona, { cookie });
   const jwt = (await third.request("/api/v1/session/jwt", { method: "POST", headers: { cookie } }))
     .body as Jwt;
@@ -212,9 +208,7 @@ it("no secret of a whole run is in any log, event, document, file, metric or ans
   const ofPins = await usePins(first, second);
   const answers = [await answersOf(first), await answersOf(second), ofPins].join("\n");
   await revoke(first, await nodeOf(third));
-  await waitFor("the third one is gone", async () => (await third.session()).state === "unclaimed", {
-    withinMs: 15_000,
-  });
+  await waitFor("the third one is gone", async () => (await third.session()).state === "unclaimed");
   const afterwards = await answersOf(first);
   for (const peer of [first, second, third]) await peer.kill("SIGTERM");
 
@@ -268,7 +262,7 @@ it("no secret of a whole run is in any log, event, document, file, metric or ans
     if (!place.includes("/documents") && content.includes(intent)) leaks.push(`an intent in ${place}`);
   }
   expect(leaks).toEqual([]);
-}, 120_000);
+});
 
 it("a set-up code is in the log of its own node alone, while that belongs to nobody", async () => {
   const node = await start("pi-d");

@@ -2,10 +2,11 @@ import { hash } from "node:crypto";
 import { chmodSync, existsSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sshAccess } from "@pi-controller/hosts/ssh";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { SSH_PASSWORD, type SshServer, startSshServer } from "../support/ssh-server.ts";
+import { waitFor } from "../support/wait.ts";
 
 const GREETING = "echo Welcome; printf 'no newline'; sh -c 'printf warning >&2'";
 const SHELLS = {
@@ -155,7 +156,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("commands over SSH", () => 
   it("end a program that nobody waits for any more", async () => {
     const connection = await server.logIn("dash");
     const exists = (name: string) =>
-      vi.waitUntil(() => existsSync(join(server.home("dash"), name)), { timeout: 30_000 });
+      waitFor(`${name} exists`, () => existsSync(join(server.home("dash"), name)));
     async function* failing(): AsyncIterable<Uint8Array> {
       yield Buffer.from("first");
       await exists("started");

@@ -1,3 +1,4 @@
+// Features: backups
 import { execFileSync, spawn } from "node:child_process";
 import { hash, randomBytes } from "node:crypto";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // The parts of jobs that carry confidential data: terminals, secrets and files. Users talk to pi-a, and everything runs on pi-b.
+// Features: jobs
 import { execFile, spawn } from "node:child_process";
 import { hash, randomBytes, X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -20,25 +21,23 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 60_000 };
 const PICTL = join(bundleDirectory, "pictl");
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { timeout: 120_000 }, () => {
+describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", () => {
   let a: PeerProcess;
   let b: PeerProcess;
 
   beforeAll(async () => {
-    const peers = await enrolMesh(cleanup, 2, { meshName: "home", flags: ["--log-level", "debug"] });
-    [a, b] = peers as [PeerProcess, PeerProcess];
-  }, 120_000);
+    [a, b] = await startMesh(cleanup, 2, { flags: ["--log-level", "debug"] });
+  });
 
   const auditOf = async (peer: PeerProcess) =>
     JSON.stringify((await peer.request("/api/v1/audit?limit=200")).body);
@@ -52,7 +51,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
       places.set(`jobs of ${peer.name}`, Buffer.from(JSON.stringify(await peer.request("/api/v1/jobs"))));
       // A running peer deletes temporary files, and directories too, which fails the listing.
       const list = () => readdir(peer.dataDirectory, { recursive: true, withFileTypes: true });
-      for (const entry of await waitFor(`a list of the files of ${peer.name}`, list, PATIENTLY)) {
+      for (const entry of await waitFor(`a list of the files of ${peer.name}`, list)) {
         const path = join(entry.parentPath, entry.name);
         if (entry.isFile()) places.set(path, (await ifThere(readFile(path))) ?? Buffer.alloc(0));
       }
@@ -90,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
     child.stdout.on("data", (data: Buffer) => (screen += data.toString()));
     return {
       type: (text: string) => void child.stdin.write(text),
-      shows: (pattern: RegExp) => expect.poll(() => screen, { timeout: PATIENTLY.withinMs }).toMatch(pattern),
+      shows: (pattern: RegExp) => expect.poll(() => screen).toMatch(pattern),
       exited: once(child, "exit"),
     };
   }
@@ -100,7 +99,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
       const job = await clientOf(a).call(getJob, { id });
       return hasJobEnded(job) ? job : undefined;
     };
-    const job = await waitFor("the job ends", ended, PATIENTLY);
+    const job = await waitFor("the job ends", ended);
     expect(job).toMatchObject({ state: "succeeded", reason: null });
     return job;
   }
@@ -124,7 +123,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", { t
     await expect.poll(() => auditOf(a)).toContain("terminals.open");
     await expect.poll(() => auditOf(b)).toContain("terminals.start");
     const events = async () => JSON.stringify((await a.request("/api/v1/events?limit=100")).body);
-    await expect.poll(events, { timeout: PATIENTLY.withinMs }).toContain("jobs.terminal.closed");
+    await expect.poll(events).toContain("jobs.terminal.closed");
     // Without systemd, the screen is in a file until the terminal has been removed.
     expect((await placesWith(typed)).filter((place) => !/terminal-\w+\/output/.test(place))).toEqual([]);
   });

@@ -37,9 +37,7 @@ export async function startJournald(cleanup: Cleanup): Promise<Journald> {
     await exited;
   });
   const directory = join(run, "log/journal");
-  await waitFor("journald has started", () => existsSync(join(directory, "1".repeat(32), "system.journal")), {
-    withinMs: 30_000,
-  });
+  await waitFor("journald has started", () => existsSync(join(directory, "1".repeat(32), "system.journal")));
   return {
     directory,
     async openStream(identifier) {

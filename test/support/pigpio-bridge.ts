@@ -38,9 +38,7 @@ export async function startBridge(
     });
   }
   const portOf = () => /localhost:(\d+)\n/.exec(output)?.[1];
-  await waitFor("the bridge listens", () => portOf() !== undefined || child.exitCode !== null, {
-    withinMs: 60_000,
-  });
+  await waitFor("the bridge listens", () => portOf() !== undefined || child.exitCode !== null);
   if (portOf() === undefined) throw new Error(`The bridge did not start:\n${output}`);
   return { port: Number(portOf()), child, output: () => output };
 }

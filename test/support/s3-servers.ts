@@ -52,7 +52,7 @@ export async function startMinio(cleanup: Cleanup): Promise<S3Server> {
     MINIO_CI_CD: "on",
   });
   const isReady = async () => (await fetch(`http://${host}/minio/health/cluster`)).ok;
-  await waitFor("MinIO is ready", isReady, { withinMs: 60_000 });
+  await waitFor("MinIO is ready", isReady);
   const bucketDirectory = join(data, S3_BUCKET);
   mkdirSync(bucketDirectory);
   return { host, bucketDirectory };
@@ -104,6 +104,6 @@ export async function serve(
     await once(socket, "connect");
     return socket.destroy();
   };
-  await waitFor(`${program} listens`, accepts, { withinMs: 60_000 });
+  await waitFor(`${program} listens`, accepts);
   return address;
 }

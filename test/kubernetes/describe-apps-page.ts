@@ -10,7 +10,6 @@ import type { TwoClusters } from "../support/machines/two-clusters.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { writeTinyImage } from "../support/program-images.ts";
 
-const TIMEOUT_MS = 240_000;
 const MARKUP = "<img src=x onerror=alert(1)>";
 
 /** The browser logs every response with an error status. */
@@ -18,7 +17,7 @@ const REFUSED = /status of \d{3}/;
 
 /** The Apps page in Chromium. The web app `hello` must be available in both clusters; it is left as it is. */
 export function describeAppsPage(clusters: () => TwoClusters): void {
-  describe.skipIf(skipWithout(capabilities.browser))("the Apps page", { timeout: TIMEOUT_MS }, () => {
+  describe.skipIf(skipWithout(capabilities.browser))("the Apps page", () => {
     const cleanup = new Cleanup();
     let page: Page;
     let complaints: readonly string[];
@@ -27,9 +26,8 @@ export function describeAppsPage(clusters: () => TwoClusters): void {
       const { access, laptop, machine } = clusters();
       const url = `https://${machine("pi-a").host.address}:${PORT}/apps`;
       ({ page, complaints } = await openLoggedIn(cleanup, await launchBrowser(cleanup, laptop), url, access));
-      page.setDefaultTimeout(90_000);
-    }, TIMEOUT_MS);
-    afterAll(() => cleanup.run(), TIMEOUT_MS);
+    });
+    afterAll(() => cleanup.run());
 
     it("shows a deployment's clusters and pods, and calls its function", () => inspectHello(page));
 
@@ -101,7 +99,7 @@ async function planAndDeploy(page: Page, source: string): Promise<void> {
     await press(page, "Call");
     return page.getByRole("region", { name: "Response" }).textContent({ timeout: 10_000 });
   };
-  await expect.poll(call, { timeout: 90_000 }).toContain(MARKUP);
+  await expect.poll(call, { interval: 500 }).toContain(MARKUP);
 }
 
 async function updateAndUndo(page: Page, source: string): Promise<void> {

@@ -5,8 +5,7 @@ import { askItself } from "../support/machines/installed-peer.ts";
 import type { TwoClusters } from "../support/machines/two-clusters.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 180_000 };
-const TEST_MS = 240_000;
+const PATIENTLY = { withinMs: 180_000, everyMs: 500 };
 /** The guide's image, which contains Node. */
 const NODE_IMAGE = "greeter:1.0";
 /** The names by which oprc-function.ts knows what to do. */
@@ -54,7 +53,7 @@ export function describeCalls(clusters: () => TwoClusters): void {
     await waitFor(`the pod's call to ${path} ends as expected`, attempt, PATIENTLY);
   }
 
-  describe("calls", { timeout: TEST_MS }, () => {
+  describe("calls", () => {
     it("reach a gRPC function in one cluster from the nodes of both", async () => {
       const { command } = clusters();
       await command("POST", "deployments", { source: oprcPackage("callee", "home") });

@@ -9,7 +9,7 @@ import type { PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf } from "../support/pins.ts";
 import { retryTransient, waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 180_000, everyMs: 250 };
+const PATIENTLY = { withinMs: 180_000, everyMs: 500 };
 const POLL = { timeout: PATIENTLY.withinMs, interval: PATIENTLY.everyMs };
 const NAMESPACE = "--namespace=pi-controller-jobs";
 const inCluster = {

@@ -8,8 +8,7 @@ import { waitFor } from "../support/wait.ts";
 
 const NAME = "banner";
 const IMAGE = `${NAME}:current`;
-const PATIENTLY = { withinMs: 120_000, everyMs: 500 };
-const TEST_WITHIN_MS = 400_000;
+const PATIENTLY = { withinMs: 240_000, everyMs: 1_000 };
 /** As process 1, httpd would ignore SIGTERM and hold up each update. */
 const SERVE = ["sh", "-c", "trap exit TERM; httpd -f -p 8080 -h /www & wait"];
 
@@ -43,12 +42,12 @@ export function describeRollouts(clusters: () => TwoClusters): void {
     await waitFor(`revision ${revision} serves "${page}"`, check, PATIENTLY);
   }
 
-  describe("an update", { timeout: TEST_WITHIN_MS }, () => {
+  describe("an update", () => {
     beforeAll(async () => {
       await upload("first");
       await apply();
       await settles("complete", 1, "first");
-    }, TEST_WITHIN_MS);
+    });
 
     afterAll(async () => {
       await cleanup.run();

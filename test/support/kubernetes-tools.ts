@@ -71,6 +71,12 @@ export const REAL_CONTROL_PLANE = {
 /** A PATH that starts with Kubernetes' programs and the tools. */
 export const kubernetesPath = [kubernetesDirectory, kubernetesToolsDirectory, process.env.PATH].join(":");
 
+/** Variables for kubectl and helm. They exit too soon to need garbage collection, which is a third of their CPU time. */
+export const CLIENT_VARIABLES = { GOGC: "off" } as const;
+
+/** The pause between polls that run kubectl, since each run takes about 0.1 s of CPU time. */
+export const KUBECTL_POLL_MS = 1_000;
+
 /** Returns why the tools are unavailable and how to get them, or undefined if they are there. */
 export function kubernetesToolsMissing(): string | undefined {
   return existsSync(kubernetesTools)
@@ -93,7 +99,7 @@ export function kubernetesMissing(): string | undefined {
  * @throws Error with its standard error, if it fails
  */
 export async function runKubectl(kubeconfig: string, ...args: readonly string[]): Promise<string> {
-  const env = { ...process.env, KUBECONFIG: kubeconfig };
+  const env = { ...process.env, ...CLIENT_VARIABLES, KUBECONFIG: kubeconfig };
   const { stdout } = await promisify(execFile)(kubectlProgram, args, { env });
   return stdout.trim();
 }

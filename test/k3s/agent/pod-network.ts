@@ -6,7 +6,7 @@ import { writePrivate } from "../pki/cluster-files.ts";
 import { repeat } from "../polling.ts";
 import type { JoinedNode } from "./join.ts";
 
-const EVERY_MS = 500;
+const EVERY_MS = 1000;
 
 /** @param directory `agent` in K3s' data directory */
 export function cniDirectory(directory: string): string {

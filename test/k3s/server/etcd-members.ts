@@ -7,7 +7,7 @@ export const MEMBER_ANNOTATION = "etcd.k3s.cattle.io/node-name";
 const REMOVE = "etcd.k3s.cattle.io/remove";
 const REMOVED = "etcd.k3s.cattle.io/removed-node-name";
 const FINALIZER = "wrangler.cattle.io/managed-etcd-controller";
-const EVERY_MS = 500;
+const EVERY_MS = 1000;
 
 /** Starts K3s' controller that removes a server from etcd when its node is deleted, or is annotated for removal. */
 export function watchEtcdMembers(kube: KubeClient, etcd: Etcd): void {

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { kubernetesPath } from "../kubernetes-tools.ts";
+import { CLIENT_VARIABLES, kubernetesPath } from "../kubernetes-tools.ts";
 import type { Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
 
@@ -29,7 +29,7 @@ export interface ClusterAdmin {
  */
 export function clusterAdmin(cleanup: Cleanup, laptop: Host, kubeconfig: string): ClusterAdmin {
   const home = cleanup.temporaryDirectory();
-  const env = { PATH: kubernetesPath, HOME: home, KUBECONFIG: join(home, "kubeconfig") };
+  const env = { ...CLIENT_VARIABLES, PATH: kubernetesPath, HOME: home, KUBECONFIG: join(home, "kubeconfig") };
   writeFileSync(env.KUBECONFIG, kubeconfig, { mode: 0o600 });
 
   const run = async (command: readonly string[], input = ""): Promise<string> => {

@@ -11,6 +11,13 @@ export interface DeviceRequest {
   readonly config?: object;
 }
 
+/** GPIO17 as an output that goes low when its pod ends. */
+export const LED: DeviceRequest = {
+  deviceClass: "pin",
+  selector: "it.gpio == 17",
+  config: { mode: "output", onExpire: "low" },
+};
+
 export interface PodOptions {
   /** More fields of the pod's spec. */
   readonly spec?: object;

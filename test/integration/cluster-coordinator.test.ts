@@ -1,35 +1,63 @@
-import { writeFileSync } from "node:fs";
+// Features: clusters
+// One real loss of a coordinator. `coordinator-loss.test.ts` of the clusters feature has every phase, on the virtual clock.
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ClusterChange } from "@pi-controller/clusters";
+import type { ClusterChange, ClusterView } from "@pi-controller/clusters";
+import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import type { OperationView } from "@pi-controller/operations";
-import { afterEach, expect, it } from "vitest";
-import { startK3sMirror } from "../k3s/mirror.ts";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { bearer } from "../../scripts/mesh-setup.ts";
+import { type K3sMirror, startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
+import { endOf } from "../support/operation-end.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { waitFor } from "../support/wait.ts";
+import { encodingsOf } from "../support/secrets.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
-const cleanup = new Cleanup();
-afterEach(() => cleanup.run());
+const VERSION = "v1.37.2+k3s1";
+const POLL = { interval: 200 };
 
-type Step = OperationView["steps"][number];
-const SERVERS = ["pi-a", "pi-b", "pi-c"];
-const isUnderWay = (steps: readonly Step[], ids: RegExp) =>
-  steps.some(({ id, state }) => ids.test(id) && state === "running");
+async function operationAt(peer: PeerProcess, id: string): Promise<OperationView> {
+  return (await peer.request(`/api/v1/operations/${id}`)).body as OperationView;
+}
 
-/** What a creation goes through, by what its record says, and what then becomes of its coordinator. */
-const PHASES: readonly {
-  readonly phase: string;
-  readonly has: (steps: readonly Step[]) => boolean;
-  readonly fate: "is killed" | "is cut off";
-}[] = [
-  { phase: "preflight", has: (steps) => isUnderWay(steps, /^prepare\./), fate: "is killed" },
-  { phase: "files", has: (steps) => isUnderWay(steps, /^fetch\./), fate: "is killed" },
-  { phase: "first server", has: (steps) => isUnderWay(steps, /^start\./), fate: "is killed" },
-  { phase: "further servers", has: (steps) => isUnderWay(steps, /^join\.pi-[bc]/), fate: "is cut off" },
-  { phase: "agents", has: (steps) => isUnderWay(steps, /^join\.pi-d/), fate: "is killed" },
-  { phase: "finishing", has: (steps) => steps.every(({ state }) => state === "done"), fate: "is killed" },
-];
+function ended(peer: PeerProcess, id: string): Promise<OperationView> {
+  return endOf(() => operationAt(peer, id), PATIENCE_MS);
+}
+
+async function seesNoCluster(peer: PeerProcess): Promise<void> {
+  await expect.poll(async () => (await peer.request("/api/v1/clusters")).body, POLL).toEqual({ items: [] });
+}
+
+/** Tokens and keys as they are on a machine, where they belong. */
+function secretsOn({ dataDirectory }: PeerProcess): string[] {
+  const read = (path: string) => readFileSync(join(simulatedPlace(dataDirectory).root, path), "utf8");
+  const settings = read("etc/rancher/k3s/config.yaml");
+  if (settings.includes("server:")) return [/token: "(?:.*::)?(.+)"/.exec(settings)?.[1] ?? ""];
+  const key = /client-key-data: (\S+)/.exec(read("etc/rancher/k3s/k3s.yaml"))?.[1] ?? "";
+  const token = read("var/lib/rancher/k3s/server/token").trim();
+  return [key.slice(100, 160), token.slice(token.lastIndexOf(":") + 1)];
+}
+
+/** What a peer has written beside its simulated machine, and all that it tells of what was done. */
+async function tracesOf(peer: PeerProcess): Promise<Buffer> {
+  const files = readdirSync(peer.dataDirectory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !entry.parentPath.includes("simulated-machine"))
+    .map(({ name, parentPath }) => readFileSync(join(parentPath, name)));
+  const paths = ["clusters", "operations", "events?limit=500", "audit?limit=500"];
+  const answers = await Promise.all(paths.map((path) => peer.request(`/api/v1/${path}`)));
+  return Buffer.concat([...files, Buffer.from(JSON.stringify(answers) + peer.log)]);
+}
+
+/** Files of the machines of peers, beside what simulates them. */
+function machineFiles(peers: readonly PeerProcess[]): string[] {
+  return peers.flatMap(({ dataDirectory, name }) =>
+    readdirSync(simulatedPlace(dataDirectory).root, { recursive: true, withFileTypes: true })
+      .filter((entry) => !entry.isDirectory() && entry.name !== ".keep")
+      .map((entry) => `${name}: ${join(entry.parentPath, entry.name)}`),
+  );
+}
 
 /**
  * Steps that a node has done twice, by what its processes have logged, the first one first. One that was interrupted by the
@@ -51,84 +79,107 @@ function repeated(processes: readonly PeerProcess[]): string[] {
   });
 }
 
-it("is made whole though its coordinator is killed, or cut off, in each phase", async () => {
-  const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
-  cleanup.add(() => mirror.stop());
-  const peers = await enrolMesh(cleanup, 4, { meshName: "pis", flags: mirror.flags });
-  const lives = new Map(peers.map((peer) => [peer.name, [peer]]));
-  const now = (name: string) => lives.get(name)?.at(-1) as PeerProcess;
-  for (const { dataDirectory } of peers) {
-    prepareForStandIn(dataDirectory, { K3S_STAND_IN_READY_MS: "1000" });
-    // Has the preflight restart the machine.
-    writeFileSync(join(dataDirectory, "host-faults"), "memory cgroup off");
-  }
-  const known = await now("pi-a").nodes();
-  const nameOf = (id: string | null) => known.find((node) => node.id === id)?.name;
-  const nodes = known.map(({ id, name }) => ({
-    node: id,
-    role: SERVERS.includes(name) ? "server" : "agent",
-  }));
-  const release = mirror.hold();
-  const created = await now("pi-a").send("POST", "/api/v1/clusters", { id: "home", nodes });
-  expect(created).toMatchObject({ status: 202, body: { canStart: true } });
-  const { id } = (created.body as ClusterChange).operation;
-  const away = new Set<string>();
-  /** The operation as somebody sees it who is there. */
-  const view = async () => {
-    const [name = ""] = [...lives.keys()].filter((it) => !away.has(it));
-    return (await now(name).request(`/api/v1/operations/${id}`)).body as OperationView;
-  };
-  const returns: Promise<void>[] = [];
-  const bringBack = async (name: string) => {
-    lives.get(name)?.push(cleanup.peer(await now(name).again(mirror.flags)));
-    away.delete(name);
-  };
+// The tests share one mesh, and run in this order.
+describe("a cluster of three peer processes", () => {
+  const cleanup = new Cleanup();
+  let mirror: K3sMirror;
+  let flags: readonly string[];
+  let peers: [PeerProcess, PeerProcess, PeerProcess];
+  let request: object;
+  let filesBefore: readonly string[];
 
-  for (const { phase, has, fate } of PHASES) {
-    const leader = await waitFor(
-      `it comes to its ${phase}`,
-      async () => {
-        const { coordinator, state, steps } = await view();
-        const name = nameOf(coordinator);
-        // The coordinator that was killed stands there until another one has taken over.
-        const isKnown = state !== "running" || (name !== undefined && !away.has(name));
-        return isKnown && has(steps) && (name ?? "nobody");
-      },
-      { withinMs: 60_000, everyMs: 10 },
-    );
-    if (leader === "nobody") break;
-    away.add(leader);
-    if (fate === "is killed") await now(leader).kill("SIGKILL");
-    else now(leader).signal("SIGSTOP");
-    if (phase === "files") release();
-    await waitFor(
-      "another one leads",
-      async () => {
-        const { coordinator, state } = await view();
-        return state !== "running" || (coordinator !== null && nameOf(coordinator) !== leader);
-      },
-      { withinMs: 60_000, everyMs: 50 },
-    );
-    if (fate === "is killed") returns.push(bringBack(leader));
-    else {
-      now(leader).signal("SIGCONT");
-      away.delete(leader);
-    }
+  beforeAll(async () => {
+    mirror = await startK3sMirror(cleanup.temporaryDirectory(), [VERSION]);
+    cleanup.add(() => mirror.stop());
+    flags = [...mirror.flags, "--log-level", "debug"];
+    peers = await startMesh(cleanup, 3, { flags });
+    for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory);
+    request = { id: "home", nodes: (await peers[0].nodes()).map(({ id }) => ({ node: id })) };
+    const plan = await peers[1].send("POST", "/api/v1/clusters", { ...request, dryRun: true });
+    expect(plan).toMatchObject({ status: 202, body: { canStart: true, version: VERSION } });
+    filesBefore = machineFiles(peers);
+  });
+  afterAll(() => cleanup.run());
+
+  async function startCreation(): Promise<string> {
+    const created = await peers[1].send("POST", "/api/v1/clusters", request);
+    expect(created).toMatchObject({ status: 202, body: { operation: { state: "running" } } });
+    return (created.body as ClusterChange).operation.id;
   }
-  await Promise.all(returns);
-  await waitFor("it ends", async () => (await view()).state !== "running", { withinMs: 60_000 });
-  expect(await view()).toMatchObject({ state: "done", problem: null });
-  // The node that is asked may have come back just now, and hear from the servers in a moment.
-  await waitFor(
-    "the cluster is whole",
-    async () => {
-      const { body } = await now("pi-a").request("/api/v1/clusters/home");
-      expect(body, JSON.stringify(body)).toMatchObject({ state: "ready", summary: "All 4 nodes are ready" });
-      return true;
-    },
-    { withinMs: 60_000 },
-  );
-  expect([...lives.values()].flatMap(repeated)).toEqual([]);
-  const begun = [...lives.values()].flat().map(({ log }) => log.split(': running"').length - 1);
-  expect(begun.reduce((sum, count) => sum + count)).toBeGreaterThanOrEqual(13);
-}, 240_000);
+
+  function untilRunning(id: string, stepPrefix: string): Promise<OperationView> {
+    return waitFor(`a step ${stepPrefix}* runs`, async () => {
+      const view = await operationAt(peers[2], id);
+      const isRunning = view.steps.some((step) => step.id.startsWith(stepPrefix) && step.state === "running");
+      return isRunning && view.coordinator !== null && view;
+    });
+  }
+
+  it("is created although its coordinator is killed, and no finished step is repeated", async () => {
+    // The creation cannot get past this phase until the files are released.
+    const releaseFiles = mirror.hold();
+    const id = await startCreation();
+    const { coordinator } = await untilRunning(id, "fetch.");
+    const name = (await peers[0].nodes()).find((node) => node.id === coordinator)?.name;
+    const [killed, witness] = peers.toSorted(
+      (a, b) => Number(b.name === name) - Number(a.name === name),
+    ) as typeof peers;
+    await killed.kill("SIGKILL");
+    releaseFiles();
+    const hasTakenOver = async () =>
+      ![coordinator, null].includes((await operationAt(witness, id)).coordinator);
+    await waitFor("another node coordinates", hasTakenOver);
+    const restarted = cleanup.peer(await killed.again(flags));
+    peers[peers.indexOf(killed)] = restarted;
+
+    const operation = await ended(witness, id);
+    expect(operation).toMatchObject({ state: "done", problem: null });
+    await expect
+      .poll(async () => (await restarted.request("/api/v1/clusters/home")).body as ClusterView, POLL)
+      .toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
+    const lives = peers.map((peer) => (peer === restarted ? [killed, peer] : [peer]));
+    expect(lives.flatMap(repeated)).toEqual([]);
+    const begun = lives.flat().flatMap(({ log }) => log.match(/: running"/g) ?? []);
+    expect(begun.length).toBeGreaterThanOrEqual(operation.steps.length);
+  });
+
+  it("hands out a kubeconfig, and leaves no trace of its secrets in any peer", async () => {
+    const { access, url } = peers[2];
+    const kubeconfig = await fetch(`${url}/api/v1/clusters/home/kubeconfig`, { headers: bearer(access) });
+    expect(await kubeconfig.text()).toMatch(/server: https:\/\/127\.[\d.]+:6443/);
+    const secrets = peers.flatMap(secretsOn);
+    expect(secrets).toHaveLength(4);
+    for (const peer of peers) {
+      const traces = await tracesOf(peer);
+      for (const secret of secrets) {
+        expect(secret.length).toBeGreaterThan(10);
+        expect(encodingsOf(secret).some((form) => traces.includes(form))).toBe(false);
+      }
+    }
+  });
+
+  it("leaves the machines as they were when it is deleted", async () => {
+    const deleted = await peers[0].request("/api/v1/clusters/home", { method: "DELETE" });
+    const { id } = (deleted.body as ClusterChange).operation;
+    expect(await ended(peers[0], id)).toMatchObject({ state: "done" });
+    await seesNoCluster(peers[1]);
+    expect(machineFiles(peers)).toEqual(filesBefore);
+  });
+
+  it("leaves the machines as they were when its creation is cancelled while nodes join", async () => {
+    // K3s does not become ready on the agents, so the creation cannot end first.
+    const { nodes } = (await peers[1].send("POST", "/api/v1/clusters", { ...request, dryRun: true }))
+      .body as ClusterChange;
+    for (const { dataDirectory, name } of peers) {
+      if (nodes.some((node) => node.name === name && node.role === "agent"))
+        prepareForStandIn(dataDirectory, { K3S_STAND_IN_READY_MS: "3600000" });
+    }
+    const id = await startCreation();
+    await untilRunning(id, "join.");
+    const cancelled = await peers[2].request(`/api/v1/operations/${id}/cancel`, { method: "POST" });
+    expect(cancelled).toMatchObject({ status: 202 });
+    expect(await ended(peers[0], id)).toMatchObject({ state: "cancelled", problem: null });
+    await seesNoCluster(peers[0]);
+    expect(machineFiles(peers)).toEqual(filesBefore);
+  });
+});

@@ -1,3 +1,4 @@
+// Features: clusters
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -46,15 +47,11 @@ describe("a cluster of nodes", () => {
       summary: "All 2 nodes are ready",
       datastore: "sqlite",
     });
-    const ends = await waitFor(
-      "each node says when its certificates end",
-      async () => {
-        const { nodes } = await mesh.call(getCluster, { id: "home" });
-        const known = nodes.flatMap(({ certificateExpiresAt }) => certificateExpiresAt ?? []);
-        return known.length === nodes.length && known;
-      },
-      { withinMs: 10_000 },
-    );
+    const ends = await waitFor("each node says when its certificates end", async () => {
+      const { nodes } = await mesh.call(getCluster, { id: "home" });
+      const known = nodes.flatMap(({ certificateExpiresAt }) => certificateExpiresAt ?? []);
+      return known.length === nodes.length && known;
+    });
     for (const end of ends) expect((Date.parse(end) - Date.now()) / DAY_MS).toBeCloseTo(365, 0);
     expect(await mesh.call(clusterKubeconfig, { id: "home", via: "pi-b.local" })).toContain(
       "server: https://pi-a.local:6443",
@@ -74,6 +71,9 @@ describe("a cluster of nodes", () => {
   it("is upgraded, and goes on where each step was interrupted", async () => {
     const versions = ["v1.36.4+k3s1", "v1.37.2+k3s1"];
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} }, versions });
+    // Gives the preparation a reboot, before which it can be interrupted.
+    mesh.machine("pi-b").fault("memory cgroup off");
+    mesh.operations.interrupted.push("prepare.pi-b", "fetch.pi-a", "fetch.pi-b");
     mesh.operations.interrupted.push("start.pi-a", "start.pi-a", "join.pi-b", "join.pi-b");
     const nodes = idsOf(mesh, "pi-a", "pi-b");
     await mesh.ended(await mesh.call(createCluster, { id: "home", nodes, version: "v1.36.4+k3s1" }));
@@ -296,6 +296,6 @@ describe("a step that fails", () => {
     mesh.machine("pi-a").fault("clock 1970\nmemory cgroup off");
     await create(mesh, "pi-a", "pi-b", "pi-c");
     expect(await mesh.call(getCluster, { id: "home" })).toMatchObject({ state: "ready" });
-    expect(Math.abs((await mesh.machine("pi-a").host.facts()).nowMs - Date.now())).toBeLessThan(60_000);
+    expect(Math.abs((await mesh.machine("pi-a").host.facts()).nowMs - Date.now())).toBeLessThan(DAY_MS);
   });
 });

@@ -1,8 +1,8 @@
+// Features: clusters, provisioning
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterChange, ClusterView } from "@pi-controller/clusters";
-import type { OperationView } from "@pi-controller/operations";
 import type { Provisioning } from "@pi-controller/provisioning";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";
@@ -19,16 +19,15 @@ import {
   succeeds,
 } from "../support/machines/installed-peer.ts";
 import type { Machine } from "../support/machines/machine.ts";
-import { CLUSTER_WITHIN_MS, K3S_VERSION, writeClusterRelease } from "../support/machines/machine-cluster.ts";
+import { K3S_VERSION, writeClusterRelease } from "../support/machines/machine-cluster.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { waitFor } from "../support/wait.ts";
 
 const CHANGED_WITHIN_MS = 280_000;
 /** A node may hear that an operation has ended before it hears of what other nodes did in it. */
-const GOSSIP = { timeout: 60_000, interval: 500 };
+const GOSSIP = { interval: 500 };
 
-describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machines with the package", () => {
+describe.skipIf(skipWithout(capabilities.kubernetesMachines))("two fresh machines with the package", () => {
   const cleanup = new Cleanup();
   let pis: readonly Machine[];
   let one: Machine;
@@ -42,10 +41,10 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machi
     const lan = await MachineLan.start(cleanup, { kubernetes: true });
     one = await lan.boot("pi-a");
     two = await lan.boot("pi-b");
-    pis = [one, two, await lan.boot("pi-c")];
+    pis = [one, two];
     laptop = await lan.boot("laptop");
     await Promise.all(pis.map((pi) => install(pi, file)));
-  }, CLUSTER_WITHIN_MS);
+  });
   afterAll(() => cleanup.run());
 
   const ask = <Answer>(machine: Machine, method: string, path: string, body?: object) =>
@@ -105,52 +104,17 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machi
     }
   });
 
-  it(
-    "create a cluster, although its coordinator is cut off and the next one is killed",
-    async () => {
-      const { items } = await ask<{ items: readonly { id: string; name: string }[] }>(one, "GET", "nodes");
-      const nodes = items.map(({ id }) => ({ node: id }));
-      const request = { id: "home", nodes };
-      const plan = await ask<ClusterChange>(two, "POST", "clusters", { ...request, dryRun: true });
-      expect(plan, JSON.stringify(plan.nodes)).toMatchObject({ canStart: true, version: K3S_VERSION });
+  it("create a cluster with the roles that the plan chooses", async () => {
+    const { items } = await ask<{ items: readonly { id: string }[] }>(one, "GET", "nodes");
+    const request = { id: "home", nodes: items.map(({ id }) => ({ node: id })) };
+    const plan = await ask<ClusterChange>(two, "POST", "clusters", { ...request, dryRun: true });
+    expect(plan, JSON.stringify(plan.nodes)).toMatchObject({ canStart: true, version: K3S_VERSION });
 
-      const change = await ask<ClusterChange>(two, "POST", "clusters", request);
-      const machineOf = (id: string | null) =>
-        pis.find(({ name }) => name === items.find((node) => node.id === id)?.name);
-      /** The leader, as another node sees it. */
-      const leader = (seenBy: readonly Machine[], before?: Machine) =>
-        waitFor(
-          "one of them leads, and steps run",
-          async () => {
-            for (const machine of seenBy) {
-              const path = `operations/${change.operation.id}`;
-              const { coordinator, steps } = await ask<OperationView>(machine, "GET", path);
-              const found = machineOf(coordinator);
-              if (found !== before && steps.some(({ state }) => state === "done")) return found;
-            }
-            return undefined;
-          },
-          { withinMs: 120_000, everyMs: 250 },
-        );
-      const others = (...but: readonly Machine[]) => pis.filter((pi) => !but.includes(pi));
-
-      const cutOff = await leader([two]);
-      cutOff.host.cut();
-      const killed = await leader(others(cutOff), cutOff);
-      await killed.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
-      // Not at once again, as systemd would have it.
-      await killed.run(["systemctl", "stop", "pi-controller"]);
-      cutOff.host.plug();
-      await leader(others(cutOff, killed), killed);
-      await killed.run(["systemctl", "start", "pi-controller"]);
-      const [last = one] = others(cutOff, killed);
-      await done(last, change);
-      await expect
-        .poll(() => ask(last, "GET", "clusters/home"), GOSSIP)
-        .toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
-    },
-    2 * CHANGED_WITHIN_MS,
-  );
+    await done(two, await ask<ClusterChange>(two, "POST", "clusters", request));
+    await expect
+      .poll(() => ask(one, "GET", "clusters/home"), GOSSIP)
+      .toMatchObject({ state: "ready", summary: "All 2 nodes are ready" });
+  });
 
   it("are ready for kubectl on the laptop, by each name and address", async () => {
     for (const via of ["pi-a.local", "pi-b", one.host.address, undefined]) {
@@ -163,8 +127,8 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machi
         "get",
         "nodes",
       ]);
-      const ready = nodes.split("\n").filter((line) => /^pi-[abc] +Ready /.test(line));
-      expect(ready, `${via}: ${nodes}`).toHaveLength(3);
+      const ready = nodes.split("\n").filter((line) => /^pi-[ab] +Ready /.test(line));
+      expect(ready, `${via}: ${nodes}`).toHaveLength(2);
     }
   });
 
@@ -181,7 +145,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machi
     }
     await expect
       .poll(() => ask(one, "GET", "clusters/home"), GOSSIP)
-      .toMatchObject({ summary: "All 3 nodes are ready" });
+      .toMatchObject({ summary: "All 2 nodes are ready" });
   });
 
   it("are as they were once the cluster is deleted", async () => {

@@ -1,0 +1,42 @@
+import { silentLogger, startAll, stopAll } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { expect, it, vi } from "vitest";
+import { clustersFeature } from "./feature.ts";
+import type { ClustersPorts } from "./ports.ts";
+import { kubeHealthCollection, kubeNodesCollection } from "./records.ts";
+
+it("checks the machine five seconds after it starts with drift on record", async () => {
+  const records: Readonly<Record<string, object>> = {
+    [kubeNodesCollection.name]: { node: "a", cluster: { id: "home" }, state: "member", address: "its own" },
+    [kubeHealthCollection.name]: { drift: ["K3s has not finished starting"] },
+  };
+  const document = {
+    collection: ({ name }: { readonly name: string }) => ({
+      get: () => records[name],
+      all: () => [],
+      observe: () => () => {},
+    }),
+  };
+  // A check begins with the machine's facts. Failing there keeps it from opening connections.
+  const facts = vi.fn<() => Promise<never>>().mockRejectedValue(new Error("There is no machine"));
+  const clock = new VirtualClock();
+  const context = {
+    clock,
+    logger: silentLogger,
+    random: { next: () => 0.5 },
+    nodes: { self: "a" },
+    documents: { mesh: document, own: document, node: () => document },
+    network: { handle: () => () => {} },
+    operations: { handle: () => () => {}, plans: () => [] },
+    host: { facts },
+    rootClient: () => ({}),
+  } as unknown as Parameters<typeof clustersFeature>[0];
+  const { services } = clustersFeature(context, {} as ClustersPorts, { buildDateMs: 0 });
+  await startAll(services, new AbortController().signal);
+
+  await clock.advance(4_999);
+  expect(facts).not.toHaveBeenCalled();
+  await clock.advance(1);
+  expect(facts).toHaveBeenCalledOnce();
+  await stopAll(services);
+});

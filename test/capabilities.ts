@@ -45,6 +45,16 @@ function machinesMissing(): string | undefined {
   );
 }
 
+function virtualMachinesMissing(): string | undefined {
+  if (process.arch !== "x64") return "needs x86-64, for User Mode Linux";
+  return (
+    machinesMissing() ??
+    programMissing("mkfs.ext4", "e2fsprogs") ??
+    programMissing("ssh", "openssh-client") ??
+    (existsSync("/dev/net/tun") ? undefined : "needs /dev/net/tun")
+  );
+}
+
 function containersMissing(): string | undefined {
   return namespacesMissing() ?? programMissing("unshare", "util-linux") ?? kubernetesToolsMissing();
 }
@@ -163,6 +173,7 @@ export const capabilities = {
   },
   namespaces: { name: "namespaces", missing: namespacesMissing() },
   machines: { name: "machines", missing: machinesMissing() },
+  virtualMachines: { name: "virtual machines", missing: virtualMachinesMissing() },
   otherProcessor: { name: "the other processor", missing: emulatorMissing() },
   history: { name: "the repository's history", missing: historyMissing() },
   mounts: { name: "mounts", missing: mountsMissing() },

@@ -5,7 +5,7 @@ import type { Cleanup, PeerProcess } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
 /** Numbers of the mesh secrets that a peer lets others in with, read from a copy of its data; newest first. */
-export function secretEpochs(cleanup: Cleanup, peer: PeerProcess): number[] {
+function secretEpochs(cleanup: Cleanup, peer: PeerProcess): number[] {
   const copy = join(cleanup.temporaryDirectory(), "data");
   cpSync(peer.dataDirectory, copy, { recursive: true });
   const store = TrustStore.open(copy);
@@ -20,6 +20,6 @@ export async function hasSecretAlone(cleanup: Cleanup, peer: PeerProcess, epoch:
   await waitFor(
     `${peer.name} has mesh secret ${epoch} alone`,
     () => String(secretEpochs(cleanup, peer)) === String(epoch),
-    { withinMs: 20_000, everyMs: 500 },
+    { everyMs: 500 },
   );
 }

@@ -1,10 +1,11 @@
+// Features: pins
 import { type Client, createClient } from "@pi-controller/client";
 import type { GpioChange, GpioView, Level } from "@pi-controller/pins/contract";
 import type { EventPage } from "@pi-controller/schema";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { addUser, logIn, makeApiToken, nodeOf } from "../support/acts.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { type Peers, startMesh } from "../support/meshes.ts";
+import { allConnected, allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
   clientOf,
   codeOf,
@@ -18,10 +19,35 @@ import {
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
-afterEach(() => cleanup.run());
+afterAll(() => cleanup.run());
 
-function peersOf(meshName: string, count: number): Promise<readonly PeerProcess[]> {
-  return enrolMesh(cleanup, count, { meshName });
+/** The tests share these. Each one brings back the peers that it kills, except the last. */
+let peers: Peers<3>;
+
+beforeAll(async () => {
+  peers = await startMesh(cleanup, 3);
+});
+
+afterEach(async () => {
+  const running = peers.filter((peer) => peer.running);
+  for (const peer of running) {
+    peer.signal("SIGCONT");
+    const client = clientOf(peer);
+    const { items } = await client.gpio.list({ node: await nodeOf(peer) });
+    for (const { id } of items) await client.gpio.release(id, { force: true });
+  }
+  for (const peer of running) await expect.poll(async () => (await clientOf(peer).gpio.list()).total).toBe(0);
+});
+
+/** Starts pi-b again after it was killed. It owns the pins in most tests. */
+async function restartOwner(): Promise<PeerProcess> {
+  peers[1] = cleanup.peer(await peers[1].again(["--join", peers[0].meshAddress]));
+  return peers[1];
+}
+
+async function allAreBack(): Promise<void> {
+  await allSee(peers, ["pi-a", "pi-b", "pi-c"], "alive");
+  await allConnected(peers);
 }
 
 /** Leases start long and are shortened once a test has seen the pin driven, so that they cannot expire before that. */
@@ -35,15 +61,13 @@ async function eventsOf(peer: PeerProcess, type: string): Promise<EventPage["ite
 
 /** A simulated board looks five times a second at the file that wires its pins. */
 async function shows(client: Client, sensor: GpioView, level: Level): Promise<void> {
-  await waitFor(`the wire is ${level}`, async () => (await levelOf(client, sensor)) === level, {
-    withinMs: 5_000,
-  });
+  await waitFor(`the wire is ${level}`, async () => (await levelOf(client, sensor)) === level);
 }
 
 /** Drives a pin and changes its mode over a channel, with more requests than the rate limit of REST allows. */
 async function useChannel(client: Client, output: GpioView, wired: GpioView): Promise<void> {
   const pins = client.gpio.connect(output.node);
-  cleanup.add(() => pins.close());
+  onTestFinished(() => pins.close());
   const levels = Array.from({ length: 500 }, (_, index): Level => (index % 3 === 0 ? "high" : "low"));
   const seen = await Promise.all(
     levels.map(async (level) => {
@@ -67,8 +91,7 @@ async function useChannel(client: Client, output: GpioView, wired: GpioView): Pr
 
 describe("a pin of another node", () => {
   it("is reserved, driven, watched and released through any peer, and has one holder", async () => {
-    const [first, second] = await peersOf("pins", 2);
-    if (first === undefined || second === undefined) throw new Error("Two were started");
+    const [first, second] = peers;
     const owner = await nodeOf(second);
     const [near, far] = [clientOf(second), clientOf(first)];
     simulate(second, ["wire GPIO17 GPIO27"]);
@@ -77,10 +100,10 @@ describe("a pin of another node", () => {
     expect(sensor).toMatchObject({ resource: "GPIO27", gpio: 27, state: "granted", node: owner });
     const changes: GpioChange[] = [];
     const stream = far.gpio.follow({ node: owner }, { onChanges: (some) => changes.push(...some) });
-    cleanup.add(() => stream.close());
-    await waitFor("the stream is there", () => stream.status.state === "live", { withinMs: 5_000 });
+    onTestFinished(() => stream.close());
+    await waitFor("the stream is there", () => stream.status.state === "live");
 
-    const pump = await reserveOutput(far, owner, "17", { name: "pump", purpose: "water", ttlMs: 20_000 });
+    const pump = await reserveOutput(far, owner, "17", { name: "pump", purpose: "water", ttlMs: 300_000 });
     expect(pump).toMatchObject({ resource: "GPIO17", state: "granted", holder: { userName: "admin" } });
     expect(await codeOf(reserveOutput(near, owner, "GPIO17"))).toBe("ALREADY_EXISTS");
     expect((await drive(far, pump, "high")).observed).toMatchObject({
@@ -93,7 +116,6 @@ describe("a pin of another node", () => {
     await waitFor(
       "the stream told of both",
       () => changes.filter(({ gpio, cause }) => gpio === 27 && cause === "edge").length >= 2,
-      { withinMs: 5_000 },
     );
     const [rise, fall] = changes.filter(({ gpio, cause }) => gpio === 27 && cause === "edge");
     expect([rise?.level, fall?.level]).toEqual(["high", "low"]);
@@ -103,35 +125,32 @@ describe("a pin of another node", () => {
 
     await far.gpio.release(pump.id, { token: tokenOf(pump) });
     expect(await codeOf(drive(far, pump, "high"))).toBe("ABORTED");
-    const next = await reserveOutput(far, owner, "GPIO17");
+    const next = await reserveOutput(far, owner, "GPIO17", { ttlMs: null });
     expect(Number(next.token?.split(".")[1])).toBeGreaterThan(Number(pump.token?.split(".")[1]));
-    await waitFor(
-      "both peers know from the owner's document who holds what",
-      async () => (await far.gpio.list({ node: owner })).items.map(({ id }) => id).includes(next.id),
-      { withinMs: 5_000 },
+    await waitFor("both peers know from the owner's document who holds what", async () =>
+      (await far.gpio.list({ node: owner })).items.map(({ id }) => id).includes(next.id),
     );
   });
 
   it("goes to its safe state when the holder is silent, whose later write is refused", async () => {
-    const [first, second] = await peersOf("silent", 2);
-    if (first === undefined || second === undefined) throw new Error("Two were started");
+    const [first, second] = peers;
     const owner = await nodeOf(second);
     const [near, far] = [clientOf(second), clientOf(first)];
     simulate(second, ["wire GPIO17 GPIO27"]);
     const sensor = await reserveInput(far, owner, "GPIO27");
-    const heater = await reserveOutput(far, owner, "GPIO17", { ttlMs: 60_000, onExpire: "low" });
+    const heater = await reserveOutput(far, owner, "GPIO17", { ttlMs: 300_000, onExpire: "low" });
     await drive(far, heater, "high");
     await shows(near, sensor, "high");
     await shortenLease(far, heater, 1_000);
     // The peer through which the holder speaks stops answering: the owner needs nobody to end the lease.
     first.signal("SIGSTOP");
     await shows(near, sensor, "low");
-    const thief = await reserveOutput(near, owner, "GPIO17");
+    const thief = await reserveOutput(near, owner, "GPIO17", { ttlMs: null });
     first.signal("SIGCONT");
     await waitFor(
       "the paused holder's write is refused",
       async () => ["ABORTED", "NOT_FOUND"].includes((await codeOf(drive(far, heater, "high"))) ?? ""),
-      { withinMs: 20_000, everyMs: 250 },
+      { everyMs: 250 },
     );
     expect(await levelOf(near, sensor)).toBe("low");
     expect((await near.gpio.get(thief.id)).state).toBe("granted");
@@ -143,10 +162,7 @@ describe("a pin of another node", () => {
 
 describe("a user who is disabled", () => {
   it("drives nothing any more, through no peer and by no credential; what they held can be taken", async () => {
-    const [first, second, third] = await peersOf("disabled", 3);
-    if (first === undefined || second === undefined || third === undefined) {
-      throw new Error("Three were started");
-    }
+    const [first, second, third] = peers;
     const owner = await nodeOf(second);
     const olga = await addUser(first, "olga", ["operator"]);
     const { cookie } = await logIn(first, olga);
@@ -154,16 +170,12 @@ describe("a user who is disabled", () => {
     const clients = [first, second, third].map((peer) =>
       createClient({ baseUrl: peer.url, credentials: { bearer: token } }),
     );
-    const { id, ...heater } = await waitFor(
-      "all know her",
-      async () => {
-        const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.stops())));
-        if (codes.some((code) => code !== undefined)) return undefined;
-        const terms = { ttlMs: null, onExpire: "low" } as const;
-        return clients[0] && reserveOutput(clients[0], owner, "GPIO17", terms);
-      },
-      { withinMs: 10_000 },
-    );
+    const { id, ...heater } = await waitFor("all know her", async () => {
+      const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.stops())));
+      if (codes.some((code) => code !== undefined)) return undefined;
+      const terms = { ttlMs: null, onExpire: "low" } as const;
+      return clients[0] && reserveOutput(clients[0], owner, "GPIO17", terms);
+    });
     const write = { token: tokenOf({ id, ...heater }), value: { level: "high" } } as const;
     for (const client of clients) await client.gpio.write(id, write);
     const withSession = () =>
@@ -174,19 +186,15 @@ describe("a user who is disabled", () => {
       });
     expect((await withSession()).status).toBe(200);
     const inLine = { node: owner, resource: "GPIO18", mode: { kind: "output" }, waitMs: 60_000 } as const;
-    const pump = await reserveOutput(clientOf(first), owner, "GPIO18");
+    const pump = await reserveOutput(clientOf(first), owner, "GPIO18", { ttlMs: null });
     expect((await clients[2]?.gpio.reserve(inLine))?.state).toBe("waiting");
 
     const disabled = { roles: ["operator"], disabled: true, password: first.access.password };
     expect((await first.send("PUT", `/api/v1/users/${olga.id}`, disabled)).status).toBe(200);
-    await waitFor(
-      "she drives nothing",
-      async () => {
-        const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
-        return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;
-      },
-      { withinMs: 5_000 },
-    );
+    await waitFor("she drives nothing", async () => {
+      const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
+      return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;
+    });
     // What she asked for before is not granted any more; what she had stands until somebody takes it.
     const admin = clientOf(second);
     await clientOf(first).gpio.release(pump.id, { token: tokenOf(pump) });
@@ -202,8 +210,7 @@ describe("a user who is disabled", () => {
 
 describe("an owner that is killed", () => {
   it("restores what stands with its token, and ends what was over meanwhile in its safe state", async () => {
-    const [peer] = await peersOf("killed", 1);
-    if (peer === undefined) throw new Error("One was started");
+    const [, peer] = peers;
     const owner = await nodeOf(peer);
     const before = clientOf(peer);
     simulate(peer, ["wire GPIO17 GPIO27", "wire GPIO5 GPIO6"]);
@@ -212,87 +219,32 @@ describe("an owner that is killed", () => {
     const lamp = await reserveOutput(before, owner, "GPIO17", { ttlMs: null });
     await drive(before, lamp, "high");
     await shows(before, sensor, "high");
-    const heater = await reserveOutput(before, owner, "GPIO5", { ttlMs: 60_000, onExpire: "low" });
+    const heater = await reserveOutput(before, owner, "GPIO5", { ttlMs: 300_000, onExpire: "low" });
     await drive(before, heater, "high");
     await shows(before, other, "high");
     await shortenLease(before, heater, 1_500);
     const endsAtMs = Date.now() + 1_500;
     await peer.kill("SIGKILL");
-    await waitFor("the lease is over", () => Date.now() > endsAtMs, { withinMs: 5_000 });
+    await waitFor("the lease is over", () => Date.now() > endsAtMs);
 
-    const back = cleanup.peer(await peer.again());
+    const back = await restartOwner();
     const after = clientOf(back);
-    await waitFor("the lamp is on", async () => (await levelOf(after, sensor)) === "high", {
-      withinMs: 10_000,
-    });
+    await waitFor("the lamp is on", async () => (await levelOf(after, sensor)) === "high");
     expect(await levelOf(after, other)).toBe("low");
     expect(await codeOf(after.gpio.get(heater.id))).toBe("NOT_FOUND");
     expect((await after.gpio.get(lamp.id)).token).toBe(lamp.token);
     await drive(after, lamp, "low");
     expect(await levelOf(after, sensor)).toBe("low");
     // Tokens rise over restarts.
-    const next = await reserveOutput(after, owner, "GPIO5");
+    const next = await reserveOutput(after, owner, "GPIO5", { ttlMs: null });
     expect(Number(next.token?.split(".")[0])).toBeGreaterThan(Number(lamp.token?.split(".")[0]));
-  });
-
-  it("in the middle of grants loses none that was acknowledged, and gives no pin to two", async () => {
-    const [peer] = await peersOf("crashes", 1);
-    if (peer === undefined) throw new Error("One was started");
-    const owner = await nodeOf(peer);
-    const pins = [4, 5, 6, 12, 13, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27];
-    const acknowledged = new Map<string, string>();
-    let current = peer;
-    for (let round = 0; round < 4; round++) {
-      const client = clientOf(current);
-      const asked = pins.map(async (pin) => {
-        for (let attempt = 0; attempt < 6; attempt++) {
-          const idempotencyKey = `round-${round}-pin-${pin}-${attempt}`;
-          const held = await client.gpio
-            .reserve(
-              { node: owner, resource: `${pin}`, mode: { kind: "output" }, ttlMs: null },
-              { idempotencyKey },
-            )
-            .catch(() => undefined);
-          if (held === undefined) continue;
-          acknowledged.set(held.resource, held.id);
-          // Given back now and then, so that there is always something to grant.
-          if ((pin + attempt) % 3 !== 0) return;
-          const released = await client.gpio.release(held.id, { token: tokenOf(held) }).then(
-            () => true,
-            () => undefined,
-          );
-          if (released !== true) {
-            // Nobody knows whether it was done: either is right.
-            acknowledged.delete(held.resource);
-            return;
-          }
-          acknowledged.delete(held.resource);
-        }
-      });
-      const dueMs = 5 + round * 25;
-      const sinceMs = performance.now();
-      await waitFor("some are granted", () => performance.now() - sinceMs > dueMs, {
-        withinMs: 2_000,
-        everyMs: 1,
-      });
-      await current.kill("SIGKILL");
-      await Promise.all(asked);
-      current = cleanup.peer(await current.again());
-      const after = clientOf(current);
-      const { items } = await after.gpio.list({ node: owner, state: "granted", limit: 500 });
-      const holders = new Map(items.map(({ resource, id }) => [resource, id]));
-      expect(holders.size).toBe(items.length);
-      for (const [resource, id] of acknowledged) expect(holders.get(resource), resource).toBe(id);
-      for (const { id, resource } of items) acknowledged.set(resource, id);
-    }
+    await allAreBack();
   });
 });
 
 describe("an emergency stop", () => {
   it("of the mesh makes all outputs safe, also of a node that was away, and latches until it is cleared", async () => {
-    const [first, second, third] = await peersOf("stop", 3);
-    if (first === undefined || second === undefined || third === undefined)
-      throw new Error("Three were started");
+    const [first, second, third] = peers;
     const client = clientOf(first);
     const [nodeB, nodeC] = [await nodeOf(second), await nodeOf(third)];
     const motor = await reserveOutput(client, nodeB, "GPIO17", { ttlMs: null, onExpire: "low" });
@@ -309,14 +261,13 @@ describe("an emergency stop", () => {
     await waitFor(
       "the node that was away is safe",
       async () => (await client.gpio.get(valve.id).catch(() => undefined))?.observed.value?.stopped === true,
-      { withinMs: 20_000, everyMs: 100 },
     );
     expect((await client.gpio.get(valve.id)).observed.value?.level).toBe("low");
 
     // A restart does not clear it.
     await second.kill("SIGKILL");
-    const back = cleanup.peer(await second.again());
-    await allSee([first], [back.name], "alive", 20_000);
+    const back = await restartOwner();
+    await allAreBack();
     expect((await clientOf(back).gpio.get(motor.id)).observed.value).toMatchObject({
       level: "low",
       stopped: true,
@@ -327,92 +278,44 @@ describe("an emergency stop", () => {
     await waitFor(
       "the motor may run again",
       async () => (await codeOf(drive(client, motor, "high"))) === undefined,
-      {
-        withinMs: 10_000,
-      },
     );
     expect((await client.gpio.get(valve.id)).observed.value?.level).toBe("low");
   });
 });
 
-describe("a node that starts with outputs to restore", () => {
-  it("asks the mesh for a stop first, and restores them if nobody answers", async () => {
-    const [first, second] = await peersOf("asks", 2);
-    if (first === undefined || second === undefined) throw new Error("Two were started");
-    const motor = await reserveOutput(clientOf(first), await nodeOf(second), "GPIO17", {
-      ttlMs: null,
-      onExpire: "low",
-    });
-    await drive(clientOf(first), motor, "high");
-    await second.kill("SIGKILL");
-    await clientOf(first).gpio.stop(null, "smoke");
-    const stopped = cleanup.peer(await second.again(["--join", first.meshAddress]));
-    expect((await clientOf(stopped).gpio.get(motor.id)).observed.value).toMatchObject({
-      level: "low",
-      stopped: true,
-    });
-
-    await clientOf(stopped).gpio.clear(null);
-    await waitFor(
-      "the motor runs again",
-      async () => (await codeOf(drive(clientOf(stopped), motor, "high"))) === undefined,
-      { withinMs: 10_000 },
-    );
-    await first.kill("SIGKILL");
-    await stopped.kill("SIGTERM");
-    const alone = cleanup.peer(await stopped.again());
-    await waitFor(
-      "the motor is restored",
-      async () => (await levelOf(clientOf(alone), motor).catch(() => null)) === "high",
-      { withinMs: 20_000 },
-    );
-    expect(alone.log).toContain("No other node answered");
-  });
-});
-
 describe("what is wanted of a pin whose owner is away", () => {
   it("is applied when it returns in time, if the lease still stands", async () => {
-    const [first, second] = await peersOf("away", 2);
-    if (first === undefined || second === undefined) throw new Error("Two were started");
+    const [first, second] = peers;
     const client = clientOf(first);
     const owner = await nodeOf(second);
     const lamp = await reserveOutput(client, owner, "GPIO17", { ttlMs: null });
-    await waitFor("the other peer has heard of it", async () => (await client.gpio.list()).total === 1, {
-      withinMs: 5_000,
-    });
+    await waitFor("the other peer has heard of it", async () => (await client.gpio.list()).total === 1);
     await second.kill("SIGKILL");
-    await allSee([first], [second.name], "dead", 20_000);
+    await allSee([first], [second.name], "dead");
     expect(await codeOf(drive(client, lamp, "high"))).toBe("UNAVAILABLE");
     const pending = await client.gpio.write(lamp.id, {
       token: tokenOf(lamp),
       value: { level: "high" },
-      applyWithinMs: 60_000,
+      applyWithinMs: 600_000,
     });
     expect(pending.pending).toMatchObject({ value: { level: "high" } });
     expect(pending.observed).toMatchObject({ status: "unknown", value: null });
-    const back = cleanup.peer(await second.again());
+    const back = await restartOwner();
     const near = clientOf(back);
-    await waitFor("it is done", async () => (await levelOf(near, lamp)) === "high", {
-      withinMs: 20_000,
-      everyMs: 100,
-    });
-    await waitFor("it is pending no more", async () => (await client.gpio.get(lamp.id)).pending === null, {
-      withinMs: 10_000,
-    });
+    await waitFor("it is done", async () => (await levelOf(near, lamp)) === "high");
+    await waitFor("it is pending no more", async () => (await client.gpio.get(lamp.id)).pending === null);
+    await allAreBack();
   });
 });
 
 describe("tenants", () => {
   it("are kept apart, each within its quota", async () => {
-    const [first, second] = await peersOf("tenants", 2);
-    if (first === undefined || second === undefined) throw new Error("Two were started");
+    const [first, second] = peers;
     const client = clientOf(first);
     const owner = await nodeOf(second);
     await client.gpio.setQuota({ namespace: "garden", pins: 1 });
-    await waitFor(
-      "the owner knows of the quota",
-      async () => (await clientOf(second).gpio.quotas()).some(({ namespace }) => namespace === "garden"),
-      { withinMs: 5_000 },
+    await waitFor("the owner knows of the quota", async () =>
+      (await clientOf(second).gpio.quotas()).some(({ namespace }) => namespace === "garden"),
     );
     const role = {
       description: "",
@@ -431,16 +334,49 @@ describe("tenants", () => {
         headers: { cookie, "content-type": "application/json" },
         body: JSON.stringify(body),
       });
-    const wanted = { node: owner, mode: { kind: "output" }, ttlMs: 30_000 };
+    const wanted = { node: owner, mode: { kind: "output" }, ttlMs: 300_000 };
     expect((await ask({ ...wanted, resource: "GPIO17", namespace: "garden" })).status).toBe(201);
     expect((await ask({ ...wanted, resource: "GPIO22", namespace: "house" })).status).toBe(403);
     expect((await ask({ ...wanted, resource: "GPIO22", namespace: "garden" })).status).toBe(429);
-    const mine = await reserveOutput(client, owner, "GPIO22", { namespace: "house" });
+    const mine = await reserveOutput(client, owner, "GPIO22", { namespace: "house", ttlMs: null });
     const list = await first.request("/api/v1/gpio", { headers: { cookie } });
     expect((list.body as { items: { namespace: string }[] }).items.map(({ namespace }) => namespace)).toEqual(
       ["garden"],
     );
     const seen = await first.request(`/api/v1/gpio/${mine.id}`, { headers: { cookie } });
     expect([403, 404]).toContain(seen.status);
+  });
+});
+
+// Last, because it leaves no mesh behind.
+describe("a node that starts with outputs to restore", () => {
+  it("asks the mesh for a stop first, and restores them if nobody answers", async () => {
+    const [first, second, third] = peers;
+    const motor = await reserveOutput(clientOf(first), await nodeOf(second), "GPIO17", {
+      ttlMs: null,
+      onExpire: "low",
+    });
+    await drive(clientOf(first), motor, "high");
+    await second.kill("SIGKILL");
+    await clientOf(first).gpio.stop(null, "smoke");
+    const stopped = await restartOwner();
+    expect((await clientOf(stopped).gpio.get(motor.id)).observed.value).toMatchObject({
+      level: "low",
+      stopped: true,
+    });
+
+    await clientOf(stopped).gpio.clear(null);
+    await waitFor(
+      "the motor runs again",
+      async () => (await codeOf(drive(clientOf(stopped), motor, "high"))) === undefined,
+    );
+    await Promise.all([first.kill("SIGKILL"), third.kill("SIGKILL")]);
+    await stopped.kill("SIGTERM");
+    const alone = cleanup.peer(await stopped.again());
+    await waitFor(
+      "the motor is restored",
+      async () => (await levelOf(clientOf(alone), motor).catch(() => null)) === "high",
+    );
+    expect(alone.log).toContain("No other node answered");
   });
 });

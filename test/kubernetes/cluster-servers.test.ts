@@ -1,98 +1,99 @@
-import {
-  addClusterNodes,
-  createCluster,
-  getCluster,
-  removeClusterNode,
-  upgradeCluster,
-} from "@pi-controller/clusters";
+// Features: clusters
+import { addClusterNodes, upgradeCluster } from "@pi-controller/clusters";
 import { kubeHealthCollection, listKubeNodes } from "@pi-controller/clusters/testing";
 import { withKube } from "@pi-controller/kube";
 import type { Board } from "@pi-controller/schema";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { KubeWriter } from "../support/kube-writer.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { createHome, nodeStates, removeFromHome, startPeer, stopPeer } from "../support/played-cluster.ts";
-import { type PlayedMachine, PlayedMesh } from "../support/played-mesh.ts";
+import {
+  createHome,
+  HOME,
+  nodeStates,
+  nodesOf,
+  removeFromHome,
+  startPeer,
+  stopPeer,
+  viewHome,
+} from "../support/played-cluster.ts";
+import { PlayedMesh } from "../support/played-mesh.ts";
 import { waitFor } from "../support/wait.ts";
-
-const cleanup = new Cleanup();
-afterEach(() => cleanup.run());
 
 const ssd: Partial<Board> = { storage: [{ name: "nvme0n1", type: "nvme", bytes: 2 ** 38, root: true }] };
 const PATIENTLY = { withinMs: 180_000, everyMs: 1_000 };
 const OLD = "v1.37.1+k3s1";
 const NEW = "v1.37.2+k3s1";
 
-async function versions(mesh: PlayedMesh): Promise<string[]> {
-  const { nodes } = await mesh.call(getCluster, { id: "home" });
-  return nodes.map(({ name, state, version }) => `${name} ${state} ${version}`);
-}
-
-/** As when a node looks at its Kubernetes in the moment in which it is down. */
-async function sayIllHealth({ node, own }: PlayedMachine): Promise<void> {
-  const health = own.collection(kubeHealthCollection);
-  const last = health.get(node) ?? { node, version: OLD, certificateExpiresAt: null };
-  await health.put(node, { ...last, drift: ["K3s does not start: is broken"] });
-}
-
+// The tests share one cluster, and change it in this order.
 describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several servers", () => {
-  it("grows from one with its data, is upgraded while a client writes, also in a second try, and lets a server go", async () => {
+  const cleanup = new Cleanup();
+  let mesh: PlayedMesh;
+  let writer: KubeWriter;
+
+  beforeAll(async () => {
     const machines = { "pi-a": ssd, "pi-b": ssd, "pi-c": ssd };
-    const mesh = await PlayedMesh.start(cleanup, {
-      machines,
-      versions: [OLD, NEW],
-      hasRealControlPlane: true,
-    });
-    const node = (name: string) => mesh.machine(name).node;
-    const nodes = [{ node: node("pi-a") }];
-    await mesh.ended(await mesh.call(createCluster, { id: "home", nodes, version: OLD }));
-    const writer = new KubeWriter(["pi-a", "pi-b", "pi-c"].map((name) => mesh.machine(name)));
+    mesh = await PlayedMesh.start(cleanup, { machines, versions: [OLD, NEW], hasRealControlPlane: true });
+    await createHome(mesh, { servers: ["pi-a"] }, OLD);
+    writer = new KubeWriter([...mesh.machines.values()]);
+  });
+  afterAll(() => cleanup.run());
+
+  const upgrade = () =>
+    writer.writeUntil(mesh.call(upgradeCluster, { ...HOME, version: NEW }).then((it) => mesh.ended(it)));
+  const versions = async () =>
+    (await viewHome(mesh)).nodes.map(({ name, state, version }) => `${name} ${state} ${version}`);
+
+  it("keeps its data when it grows from one server", async () => {
     await writer.write(5);
-
-    const servers = ["pi-b", "pi-c"].map((name) => ({ node: node(name), role: "server" as const }));
-    await mesh.ended(await mesh.call(addClusterNodes, { id: "home", nodes: servers }));
-    expect(await mesh.call(getCluster, { id: "home" })).toMatchObject({ state: "ready", datastore: "etcd" });
+    const nodes = nodesOf(mesh, { servers: ["pi-b", "pi-c"] });
+    await mesh.ended(await mesh.call(addClusterNodes, { ...HOME, nodes }));
+    expect(await viewHome(mesh)).toMatchObject({ state: "ready", datastore: "etcd" });
     expect(await writer.lost()).toEqual([]);
+  });
 
-    // The second server does not get well with the new version, and goes back to its old one.
-    const upgrade = () =>
-      writer.writeUntil(mesh.call(upgradeCluster, { id: "home", version: NEW }).then((it) => mesh.ended(it)));
+  it("rolls back a server that does not start with the new version, while a client writes", async () => {
     mesh.operations.onStep = (id) => {
       if (id !== "upgrade.pi-b") return;
       mesh.machine("pi-b").setVariables({ K3S_STAND_IN_BROKEN: NEW });
-      mesh.clock.hurry(10);
     };
-    mesh.operations.onReport = (_id, message) => {
+    mesh.operations.onReport = (id, message) => {
+      if (id !== "upgrade.pi-b") return;
+      // Only the wait for the broken version is cut short. A busy machine needs the other deadlines in full.
+      if (message.startsWith(`Restarting K3s as ${NEW}`)) mesh.clock.hurry(10);
       if (message.startsWith("Going back")) mesh.clock.hurry(1);
     };
     await expect(upgrade()).rejects.toThrow(
       /does not start: .*is broken.* This node runs v1\.37\.1\+k3s1 again/s,
     );
-    expect(await versions(mesh)).toEqual([`pi-a ready ${NEW}`, `pi-b ready ${OLD}`, `pi-c ready ${OLD}`]);
+    await expect.poll(versions).toEqual([`pi-a ready ${NEW}`, `pi-b ready ${OLD}`, `pi-c ready ${OLD}`]);
     expect(await writer.lost()).toEqual([]);
     expect(writer.mostServersDown).toBe(1);
+  });
 
-    // Once that is mended, it goes on where it ended.
-    mesh.operations.onStep = undefined;
-    mesh.machine("pi-b").setVariables({});
-    await sayIllHealth(mesh.machine("pi-b"));
+  it("finishes that upgrade at the second attempt, whose step clears the server's drift", async () => {
+    const { holdTimers, node, own, setVariables } = mesh.machine("pi-b");
+    const health = own.collection(kubeHealthCollection);
+    const drift = ["K3s does not start: is broken"];
+    setVariables({});
+    mesh.operations.onReport = undefined;
+    // Without its timers the peer checks nothing by itself, so only the step can clear the drift.
+    const releaseTimers = holdTimers();
+    mesh.operations.onStep = async (id) => {
+      if (id === "upgrade.pi-b")
+        await health.put(node, { node, version: OLD, certificateExpiresAt: null, drift });
+    };
     await upgrade();
-    expect(await mesh.call(getCluster, { id: "home" })).toMatchObject({ state: "ready", version: NEW });
+    expect(health.get(node)).toMatchObject({ version: NEW, drift: [] });
+    releaseTimers();
+
+    await expect.poll(() => viewHome(mesh)).toMatchObject({ state: "ready", version: NEW });
     expect(writer.acknowledged).toBeGreaterThan(5);
     expect(await writer.lost()).toEqual([]);
-    expect(writer.mostServersDown).toBeLessThanOrEqual(1);
+    expect(writer.mostServersDown).toBe(1);
+  });
 
-    await mesh.ended(await mesh.call(removeClusterNode, { id: "home", node: node("pi-a") }));
-    const { nodes: left } = await mesh.call(getCluster, { id: "home" });
-    expect(left.map(({ name, state }) => `${name} ${state}`)).toEqual(["pi-b ready", "pi-c ready"]);
-    expect(await writer.lost()).toEqual([]);
-  }, 600_000);
-
-  it("keeps its quorum when a server that was removed while offline comes back", async () => {
-    const machines = { "pi-a": ssd, "pi-b": ssd, "pi-c": ssd };
-    const mesh = await PlayedMesh.start(cleanup, { machines, hasRealControlPlane: true });
-    await createHome(mesh, { servers: Object.keys(machines) });
+  it("sends a server away that was removed while offline and joins again at boot", async () => {
     const { clusters, host } = mesh.machine("pi-c");
     const kubeNode = async () =>
       (await withKube(mesh.machine("pi-a").host, listKubeNodes)).find((it) => it.metadata.name === "pi-c");
@@ -115,10 +116,13 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
 
     for (const name of ["pi-a", "pi-b"]) await startPeer(mesh, name);
     await waitFor("Kubernetes has forgotten it", async () => (await kubeNode()) === undefined, PATIENTLY);
+  });
 
+  it("keeps its data and its quorum when the first server is removed", async () => {
     // The last server could never write again if etcd still counted pi-c.
-    await removeFromHome(mesh, "pi-b");
-    const writer = new KubeWriter([mesh.machine("pi-a")]);
+    await removeFromHome(mesh, "pi-a");
     await waitFor("the last server writes", () => writer.write(1).then(() => true), PATIENTLY);
-  }, 600_000);
+    expect(await nodeStates(mesh)).toEqual(["pi-b ready"]);
+    expect(await writer.lost()).toEqual([]);
+  });
 });

@@ -6,6 +6,8 @@ interface Server {
 }
 
 const PATH = "/api/v1/namespaces/default/configmaps";
+/** Each round costs four TLS handshakes. A server that restarts is down for seconds, so none is missed. */
+const PAUSE_MS = 500;
 
 /** A client of a cluster that writes all the time, by whichever server answers, and remembers what was acknowledged. */
 export class KubeWriter {
@@ -41,7 +43,7 @@ export class KubeWriter {
       const answers = await Promise.all(this.#servers.map((server) => this.#answers(server)));
       this.mostServersDown = Math.max(this.mostServersDown, answers.filter((it) => !it).length);
       await this.#writeOne();
-      await new Promise((wake) => setTimeout(wake, 100));
+      await new Promise((wake) => setTimeout(wake, PAUSE_MS));
     }
     await ended;
   }

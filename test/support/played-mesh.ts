@@ -9,7 +9,14 @@ import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
-import { silentLogger, startAll, stopAll, systemClock, systemRandom } from "@pi-controller/runtime";
+import {
+  type Clock,
+  silentLogger,
+  startAll,
+  stopAll,
+  systemClock,
+  systemRandom,
+} from "@pi-controller/runtime";
 import { type Board, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
@@ -35,6 +42,8 @@ export interface PlayedMachine {
   fault(text: string): void;
   /** Variables of the stand-in, from its next start on. */
   setVariables(variables: Readonly<Record<string, string>>): void;
+  /** Keeps its peer's background timers from firing, until the returned function is called. Steps are not affected. */
+  holdTimers(): () => void;
 }
 
 export interface PlayedMeshOptions {
@@ -151,6 +160,7 @@ export class PlayedMesh {
     const node = `node-${name}-0000`;
     const own = memoryDocument();
     this.#answers.set(node, new Map());
+    const { clock, holdTimers } = holdable(this.clock);
     const components = {
       host,
       rootClient,
@@ -171,7 +181,7 @@ export class PlayedMesh {
       network: this.#networkAt(node),
       signatures: { current: () => isSigned, accepted: () => isSigned, former: () => isSigned },
       calls: this,
-      clock: this.clock,
+      clock,
       random: systemRandom(),
       logger: silentLogger,
       newId: () => `01KCWQ7M1V${String(++this.#ids).padStart(16, "0")}`,
@@ -184,7 +194,7 @@ export class PlayedMesh {
     const fault = (text: string) => writeFileSync(faultFile, text);
     const setVariables = (more: Readonly<Record<string, string>>) =>
       prepareForStandIn(dataDirectory, { ...variables, ...more });
-    const machine = { node, host, root, address, own, clusters, fault, setVariables, actions };
+    const machine = { node, host, root, address, own, clusters, fault, setVariables, holdTimers, actions };
     this.machines.set(name, machine);
     return machine;
   }
@@ -262,6 +272,35 @@ export class PlayedMesh {
       },
     };
   }
+}
+
+/** Wraps a clock so that timers which become due can be kept waiting. */
+function holdable(inner: Clock): Pick<PlayedMachine, "holdTimers"> & { readonly clock: Clock } {
+  let held: Set<() => void> | undefined;
+  return {
+    clock: {
+      now: () => inner.now(),
+      monotonic: () => inner.monotonic(),
+      setTimer(callback, delayMs) {
+        const fire = () => callback();
+        const timer = inner.setTimer(() => (held === undefined ? fire() : void held.add(fire)), delayMs);
+        return {
+          cancel() {
+            timer.cancel();
+            held?.delete(fire);
+          },
+        };
+      },
+    },
+    holdTimers() {
+      const due = new Set<() => void>();
+      held = due;
+      return () => {
+        held = undefined;
+        for (const fire of due) fire();
+      };
+    },
+  };
 }
 
 function unused(): never {

@@ -1,8 +1,9 @@
+// What the stand-in for K3s refuses, which no test of the product would notice if it stopped. Those tests show the rest.
+import { cpSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { objectsAt } from "../k3s/client/object.ts";
 import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 let machines: K3sMachines;
@@ -13,18 +14,6 @@ beforeAll(async () => {
   machines = await K3sMachines.create(cleanup, { isSimulated: true });
 });
 afterAll(() => cleanup.run());
-
-/** Whether a server has a node that is ready. */
-async function isReady(server: K3sMachine, name: string): Promise<boolean> {
-  const node = await server.cluster.client.find(`/api/v1/nodes/${name}`);
-  return objectsAt(node, "status", "conditions").some(
-    ({ type, status }) => type === "Ready" && status === "True",
-  );
-}
-
-it("says that it is a stand-in", async () => {
-  expect(await newMachine().run("--version")).toMatch(/^k3s version v1\.37\.2\+k3s1\n.*stand-in/);
-});
 
 describe("a machine that K3s refuses", () => {
   it.each([
@@ -68,20 +57,14 @@ describe("an agent", () => {
     await server.startServer();
   });
 
-  it("joins with a token", async () => {
-    const agent = newMachine();
-    agent.start("agent", "--server", server.url, "--token", await server.createToken());
-    await waitFor(`${agent.name} is ready`, () => isReady(server, agent.name), { withinMs: 30_000 });
-  });
-
-  it("refuses a server of which its token doesn't speak", async () => {
+  it("refuses a server whose CA does not match its token", async () => {
     const agent = newMachine();
     const token = (await server.createToken()).replace(/^K10.{8}/, "K1000000000");
     agent.start("agent", "--server", server.url, "--token", token);
     await agent.says("token CA hash does not match the Cluster CA certificate hash");
   });
 
-  it("is refused with a token that is over", async () => {
+  it("is refused with an expired token", async () => {
     const agent = newMachine();
     const token = await server.run("token", "create", "--ttl", "1ms");
     agent.start("agent", "--server", server.url, "--token", token);
@@ -119,4 +102,49 @@ it("says that its control plane is simulated when asked for more than it has", a
   await expect(machine.cluster.client.get("/apis/apps/v1/deployments")).rejects.toThrow(
     "This cluster is simulated",
   );
+});
+
+// The tests share two machines, and run in this order.
+describe("a second server", () => {
+  let first: K3sMachine;
+  let second: K3sMachine;
+  const joining = () => ["--server", first.url, "--token", first.serverToken];
+  const write = (name: string) =>
+    first.cluster.client.ensure("/api/v1/namespaces/kube-system/configmaps", { metadata: { name } });
+  beforeAll(async () => {
+    [first, second] = [newMachine(), newMachine()];
+    await first.startServer();
+  });
+
+  it("cannot join one that uses SQLite", async () => {
+    second.start("server", ...joining());
+    expect(await second.ended()).toBe(1);
+    expect(second.log).toContain("/v1-k3s/server-bootstrap: 400 Bad Request");
+  });
+
+  it("cannot join with other critical settings", async () => {
+    await first.stop();
+    await first.startServer("--cluster-init");
+    second.start("server", ...joining(), "--disable", "traefik");
+    expect(await second.ended()).toBe(1);
+    expect(second.log).toContain("critical configuration value mismatch between servers");
+  });
+
+  it("cannot restore a snapshot without the cluster's token", async () => {
+    await first.run("etcd-snapshot", "save", "--name", "test");
+    const snapshots = join(first.root, "var/lib/rancher/k3s/server/db/snapshots");
+    const fresh = newMachine();
+    cpSync(join(snapshots, readdirSync(snapshots)[0] ?? ""), join(fresh.root, "snapshot"));
+    const restore = ["server", "--cluster-reset", "--cluster-reset-restore-path=/snapshot"];
+    await expect(fresh.run(...restore)).rejects.toThrow("please pass --token to complete the restoration");
+    await fresh.run(...restore, "--token", first.serverToken);
+  });
+
+  it("is needed for a majority once it has joined", async () => {
+    await second.startServer(...joining());
+    await second.says("is registered");
+    await write("together");
+    await second.stop("SIGKILL");
+    await expect(write("alone")).rejects.toThrow(/timed out|timeout|aborted/i);
+  });
 });

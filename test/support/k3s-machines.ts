@@ -9,8 +9,6 @@ import { REAL_CONTROL_PLANE, runKubectl } from "./kubernetes-tools.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
-const READY_WITHIN_MS = 120_000;
-
 export interface K3sMachinesOptions {
   readonly version?: string;
   /** Whether the control plane is simulated, which needs no programs. */
@@ -60,7 +58,6 @@ export class K3sMachine {
   readonly #program: string;
   readonly #variables: Readonly<Record<string, string>>;
   #child: ChildProcess | undefined;
-  #args: readonly string[] = [];
   #log = "";
 
   constructor(
@@ -119,17 +116,11 @@ export class K3sMachine {
 
   /** Starts `k3s server` or `k3s agent`, and waits for nothing. */
   start(...args: readonly string[]): void {
-    this.#args = args;
     this.#log = "";
     this.#child = spawn(this.#program, args, { env: this.env, stdio: ["ignore", "ignore", "pipe"] });
     this.#child.stderr?.on("data", (chunk: Buffer) => {
       this.#log += chunk.toString();
     });
-  }
-
-  /** Starts once more what was stopped, and waits for nothing. */
-  restart(): void {
-    this.start(...this.#args);
   }
 
   /** Starts a server and waits until it is up. */
@@ -140,9 +131,7 @@ export class K3sMachine {
 
   /** Waits for a line of its log. */
   async says(text: string): Promise<void> {
-    await waitFor(`${this.name} says "${text}"`, () => this.#log.includes(text), {
-      withinMs: READY_WITHIN_MS,
-    }).catch((error: unknown) => {
+    await waitFor(`${this.name} says "${text}"`, () => this.#log.includes(text)).catch((error: unknown) => {
       throw new Error(`${this.name} said:\n${this.#log}`, { cause: error });
     });
   }
@@ -150,7 +139,7 @@ export class K3sMachine {
   /** Waits until K3s ends by itself. @returns its exit code */
   async ended(): Promise<number> {
     const child = this.#child;
-    await waitFor(`${this.name} ends`, () => child?.exitCode !== null, { withinMs: READY_WITHIN_MS });
+    await waitFor(`${this.name} ends`, () => child?.exitCode !== null);
     return child?.exitCode ?? 0;
   }
 

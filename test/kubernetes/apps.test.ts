@@ -1,19 +1,16 @@
+// Features: deployments, images
 import type { DeploymentView } from "@pi-controller/deployments/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { type AppGuide, prepareAppGuide } from "../support/machines/app-guide.ts";
-import { CLUSTER_WITHIN_MS } from "../support/machines/machine-cluster.ts";
 import { startTwoClusters, type TwoClusters } from "../support/machines/two-clusters.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 import { describeAppsPage } from "./describe-apps-page.ts";
 import { describeCalls } from "./describe-calls.ts";
-import { describeImages } from "./describe-images.ts";
 import { describeRollouts } from "./describe-rollouts.ts";
-import { describeWorkloads } from "./describe-workloads.ts";
 
-const PATIENTLY = { withinMs: 240_000, everyMs: 1_000 };
-const TEST_WITHIN_MS = 600_000;
+const PATIENTLY = { withinMs: 240_000, everyMs: 2_000 };
 
 interface Pod {
   readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
@@ -55,14 +52,12 @@ async function nodesOfReplicas(): Promise<string[]> {
 
 const skip = [capabilities.kubernetesMachines, capabilities.objectStores].some(skipWithout);
 
-describe.skipIf(skip)("apps on two clusters", { timeout: TEST_WITHIN_MS }, () => {
+describe.skipIf(skip)("apps on two clusters", () => {
   beforeAll(async () => {
     clusters = await startTwoClusters(cleanup);
     guide = await prepareAppGuide(cleanup, clusters);
-  }, CLUSTER_WITHIN_MS);
+  });
   afterAll(() => cleanup.run());
-
-  describeWorkloads(() => clusters);
 
   it("get their images from one upload", async () => {
     expect(await guide.follow("Upload the images")).toMatch(/greeter:1\.0 .*ready: pi-a, pi-b, pi-c, pi-d/);
@@ -145,5 +140,4 @@ describe.skipIf(skip)("apps on two clusters", { timeout: TEST_WITHIN_MS }, () =>
   });
 
   describeRollouts(() => clusters);
-  describeImages(cleanup, () => clusters);
 });

@@ -1,3 +1,4 @@
+// Features: clusters, kubernetes, jobs, backups, workloads, images
 import type { BackupList } from "@pi-controller/backups";
 import type { ClusterChange } from "@pi-controller/clusters";
 import type { GpioPage } from "@pi-controller/pins/contract";
@@ -6,7 +7,6 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { succeeds } from "../support/machines/installed-peer.ts";
 import {
-  CLUSTER_WITHIN_MS,
   type MachineCluster,
   relayedKubeconfig,
   startMachineCluster,
@@ -15,9 +15,11 @@ import { pinClaimTemplate, pod, podSpec, workload } from "../support/machines/po
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 import { describeClusterJobRuns } from "./describe-cluster-jobs.ts";
+import { describeImages } from "./describe-images.ts";
 import { describeKubernetes } from "./describe-kubernetes.ts";
+import { describeWorkloads } from "./describe-workloads.ts";
 
-const PATIENTLY = { withinMs: 180_000, everyMs: 500 };
+const PATIENTLY = { withinMs: 180_000, everyMs: 1_000 };
 const TIMEOUT = `--timeout=${PATIENTLY.withinMs}ms`;
 const RESTORED_WITHIN_MS = 480_000;
 const STORAGE = "/var/lib/rancher/k3s/storage";
@@ -31,13 +33,15 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
     cluster = await startMachineCluster(cleanup);
     kubeconfig = await relayedKubeconfig(cleanup, cluster.machine("pi-a"));
     await cluster.apply([pinClaimTemplate]);
-  }, CLUSTER_WITHIN_MS);
+  });
   afterAll(() => cleanup.run());
 
   const reservedPins = async () => (await cluster.command<GpioPage>("GET", "gpio")).items;
 
   describeKubernetes("through its API", () => kubeconfig);
   describeClusterJobRuns(() => cluster);
+  describeWorkloads(() => cluster);
+  describeImages(cleanup, () => cluster);
 
   it("runs Jobs that claim a pin, and scales a Deployment that another node reaches through a Service", async () => {
     const job = podSpec({ node: "pi-b", claimsPin: true, container: { command: ["true"] } });
@@ -64,9 +68,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
     await cluster.kubectl("delete", "--all", "--cascade=foreground", "jobs,hpa,deployments,statefulsets");
   });
 
-  it("keeps the files in a volume when it is restored in place", {
-    timeout: RESTORED_WITHIN_MS,
-  }, async () => {
+  it("keeps the files in a volume when it is restored in place", async () => {
     const inPod = (script: string) => cluster.kubectl("exec", "writer-0", "--", "sh", "-c", script);
     await createLocalVolume(cluster, "notes", "pi-a");
     const container = { volumeMounts: [{ name: "notes", mountPath: "/notes" }] };
@@ -120,7 +122,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
     });
 
     it("has given the pin back", async () => {
-      await expect.poll(reservedPins, { timeout: PATIENTLY.withinMs }).toEqual([]);
+      await expect.poll(reservedPins, { interval: 250 }).toEqual([]);
     });
 
     it.each(["pi-a", "pi-b"])("has left no process, packet rule or file of K3s on %s", async (name) => {

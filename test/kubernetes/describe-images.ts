@@ -1,26 +1,26 @@
 import { join } from "node:path";
 import type { ImageList } from "@pi-controller/images/contract";
 import { describe, expect, it } from "vitest";
-import type { TwoClusters } from "../support/machines/two-clusters.ts";
+import type { MachineCluster } from "../support/machines/machine-cluster.ts";
 import type { Cleanup } from "../support/peer-process.ts";
 import { writeTinyImage } from "../support/program-images.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 120_000, everyMs: 500 };
+const PATIENTLY = { everyMs: 1_000 };
 const REPOSITORY = "docker.io/library/note";
 
 /** Tests uploading and deleting images against a real containerd. */
-export function describeImages(cleanup: Cleanup, clusters: () => TwoClusters): void {
+export function describeImages(cleanup: Cleanup, cluster: () => MachineCluster): void {
   describe("an uploaded image", () => {
     /** The lines of `ctr images list` on a node that took no upload. */
     async function imagesOfNode(): Promise<string[]> {
-      const node = clusters().machine("pi-d");
+      const node = cluster().machine("pi-b");
       return (await node.run(["/usr/local/bin/k3s", "ctr", "images", "list"])).split("\n");
     }
 
     /** @returns its digest, once all nodes have it */
     async function upload(version: string): Promise<string> {
-      const { command, machines, pictl } = clusters();
+      const { command, machines, pictl } = cluster();
       const directory = cleanup.temporaryDirectory();
       await writeTinyImage(join(directory, "note.tar"), "note:1", version);
       await machines[0].copy(directory, `/root/${version}`);
@@ -36,7 +36,7 @@ export function describeImages(cleanup: Cleanup, clusters: () => TwoClusters): v
       expect(lineOf(`${REPOSITORY}:1`)).toContain(later);
       expect(lineOf(`${REPOSITORY}@${earlier}`)).toContain("io.cri-containerd.pinned=pinned");
 
-      await clusters().pictl("images", "delete", "note:1", "--yes");
+      await cluster().pictl("images", "delete", "note:1", "--yes");
       const isGone = async () =>
         !(await imagesOfNode()).some((line) => line.includes(earlier) || line.includes(later));
       await waitFor("containerd has no name for either image", isGone, PATIENTLY);

@@ -1,35 +1,31 @@
 import type { Quota, Workload } from "@pi-controller/workloads/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { MachineCluster } from "../support/machines/machine-cluster.ts";
 import { podSpec, workload } from "../support/machines/pod-manifests.ts";
-import type { TwoClusters } from "../support/machines/two-clusters.ts";
 import { waitFor } from "../support/wait.ts";
 
 const NAMESPACE = "workloads";
 const IN_NAMESPACE = `--namespace=${NAMESPACE}`;
-const PATIENTLY = { withinMs: 120_000, everyMs: 500 };
-const TIMEOUT_MS = 240_000;
+const PATIENTLY = { everyMs: 1_000 };
 
 /** An agent, so that the server's API stays unaffected. */
-const DRAINED = "pi-c";
+const DRAINED = "pi-b";
 
-/**
- * Quotas, health, logs and maintenance, with real kubelets. It drains a node of `home`, which is quickest while no apps are
- * deployed.
- */
-export function describeWorkloads(clusters: () => TwoClusters): void {
-  describe("the workloads of a cluster", { timeout: TIMEOUT_MS }, () => {
-    const pictl = (...args: readonly string[]) => clusters().pictl(...args);
+/** Quotas, health, logs and maintenance, with real kubelets. It drains the agent, which is quickest while that runs no other pods. */
+export function describeWorkloads(cluster: () => MachineCluster): void {
+  describe("the workloads of a cluster", () => {
+    const pictl = (...args: readonly string[]) => cluster().pictl(...args);
     const waitForWorkload = (name: string, matches: (found: Workload) => boolean) =>
-      waitFor(`the expected state of ${name}`, () => findWorkload(clusters(), name, matches), PATIENTLY);
+      waitFor(`the expected state of ${name}`, () => findWorkload(cluster(), name, matches), PATIENTLY);
 
     beforeAll(async () => {
       await pictl("quotas", "set", "home", NAMESPACE, "--memory=1Gi", "--pods=2", "--create-namespace");
-      await clusters().home.apply([talker(), crasher()], IN_NAMESPACE);
-    }, TIMEOUT_MS);
+      await cluster().apply([talker(), crasher()], IN_NAMESPACE);
+    });
     afterAll(async () => {
-      await clusters().home.kubectl("uncordon", DRAINED);
-      await clusters().home.kubectl("delete", "namespace", NAMESPACE, "--wait=false");
-    }, TIMEOUT_MS);
+      await cluster().kubectl("uncordon", DRAINED);
+      await cluster().kubectl("delete", "namespace", NAMESPACE, "--wait=false");
+    });
 
     it("shows their health, why a pod fails, and a pod's log", async () => {
       await waitForWorkload(
@@ -44,24 +40,24 @@ export function describeWorkloads(clusters: () => TwoClusters): void {
     });
 
     it("refuses a pod beyond the quota, and says so", async () => {
-      await clusters().home.apply([workload("Deployment", "extra", podSpec())], IN_NAMESPACE);
+      await cluster().apply([workload("Deployment", "extra", podSpec())], IN_NAMESPACE);
       await waitForWorkload(
         "extra",
         ({ health, reason }) => health === "failed" && /exceeded quota/.test(reason ?? ""),
       );
-      const { items } = await clusters().command<{ items: Quota[] }>("GET", `quotas?namespace=${NAMESPACE}`);
+      const { items } = await cluster().command<{ items: Quota[] }>("GET", `quotas?namespace=${NAMESPACE}`);
       // The pods name no memory, so they got the default.
       expect(items.flatMap(({ resources }) => resources)).toMatchObject([
         { name: "pods", used: "2", ratio: 1 },
         { name: "requests.memory", used: "64Mi", limit: "1Gi" },
       ]);
       await pictl("quotas", "delete", "home", NAMESPACE, "--yes");
-      expect(await clusters().home.kubectl("get", "quota,limits", IN_NAMESPACE, "--output=name")).toBe("");
+      expect(await cluster().kubectl("get", "quota,limits", IN_NAMESPACE, "--output=name")).toBe("");
     });
 
     it("drains a node, which stays cordoned until it is uncordoned", async () => {
       const isCordoned = () =>
-        clusters().home.kubectl("get", "node", DRAINED, "--output=jsonpath={.spec.unschedulable}");
+        cluster().kubectl("get", "node", DRAINED, "--output=jsonpath={.spec.unschedulable}");
       await pictl("clusters", "drain", "home", DRAINED);
       expect(await isCordoned()).toBe("true");
       await waitForWorkload(
@@ -78,7 +74,7 @@ export function describeWorkloads(clusters: () => TwoClusters): void {
 }
 
 async function findWorkload(
-  { command }: TwoClusters,
+  { command }: MachineCluster,
   name: string,
   matches: (found: Workload) => boolean,
 ): Promise<Workload | undefined> {
@@ -99,6 +95,6 @@ function crasher(): object {
   return workload(
     "Deployment",
     "crasher",
-    podSpec({ node: "pi-b", container: { command: ["sh", "-c", "exit 3"] } }),
+    podSpec({ node: "pi-a", container: { command: ["sh", "-c", "exit 3"] } }),
   );
 }

@@ -1,3 +1,4 @@
+// Features: kubernetes
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,11 +21,11 @@ import {
   startForeignCluster,
 } from "../support/machines/foreign-cluster.ts";
 import { askOver, commandOver, PORT } from "../support/machines/installed-peer.ts";
-import { CLUSTER_WITHIN_MS, restartPart } from "../support/machines/machine-cluster.ts";
+import { restartPart } from "../support/machines/machine-cluster.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 120_000, everyMs: 1_000 };
+const PATIENTLY = { withinMs: 240_000, everyMs: 1_000 };
 const POLL = { timeout: PATIENTLY.withinMs, interval: PATIENTLY.everyMs };
 const TIMEOUT = `--timeout=${PATIENTLY.withinMs}ms`;
 const NAMESPACE = "--namespace=pi-controller";
@@ -93,7 +94,7 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
       // Something for the board plugin to offer, which behaves like /dev/null.
       await machine.run(["mknod", "/dev/gpiochip0", "c", "1", "3"]);
     }
-  }, CLUSTER_WITHIN_MS);
+  });
 
   const ask = <Answer>(path: string, port = HELM_PORT) =>
     commandOver(askOver({ host: cluster.laptop }, cluster.server, port), access)<Answer>("GET", path);

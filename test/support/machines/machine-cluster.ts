@@ -3,7 +3,7 @@ import type { ReleaseList } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations";
 import type { NodePage } from "@pi-controller/schema";
 import { writeRelease } from "../../k3s/mirror.ts";
-import { KUBERNETES_VERSION } from "../kubernetes-tools.ts";
+import { KUBECTL_POLL_MS, KUBERNETES_VERSION } from "../kubernetes-tools.ts";
 import type { Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
 import { relayTo } from "../relay.ts";
@@ -17,13 +17,10 @@ import { type MachineMesh, startMachineMesh } from "./machine-mesh.ts";
 /** The K3s release that the stand-in claims to be on machines. */
 export const K3S_VERSION = `v${KUBERNETES_VERSION}+k3s1`;
 
-/** A deadline for {@link startMachineCluster} that allows for building the package and the machines' system. */
-export const CLUSTER_WITHIN_MS = 900_000;
-
 const CLUSTER = "home";
 const API_PORT = 6443;
 const CREATED_WITHIN_MS = 600_000;
-const PATIENTLY = { withinMs: 120_000, everyMs: 250 };
+const PATIENTLY = { everyMs: 250 };
 const IMPORT_DIRECTORY = "/var/lib/pi-controller/import";
 
 /** The cluster `home`, which the product has created on machines. Real kubelets run its pods. */
@@ -77,7 +74,7 @@ export async function adminOf(
     admin.shell(`
       kubectl get serviceaccount/default deviceclass/pin.pi-controller.io
       kubectl wait --for=condition=Established crd/gpiopins.hardware.pi-controller.io`);
-  await waitFor(`${cluster} accepts pods and pins`, isUsable, PATIENTLY);
+  await waitFor(`${cluster} accepts pods and pins`, isUsable, { everyMs: KUBECTL_POLL_MS });
   return admin;
 }
 

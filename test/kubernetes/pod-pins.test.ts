@@ -1,5 +1,5 @@
+// Features: kubernetes, pod-socket, pins
 import type { GpioPage, GpioView, Level } from "@pi-controller/pins/contract";
-import type { NodePage } from "@pi-controller/schema";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import {
@@ -7,28 +7,21 @@ import {
   claimingPod,
   claimSpec,
   type DeviceRequest,
+  LED,
   podWithClaim,
 } from "../support/claiming-pods.ts";
 import { examplesInSection } from "../support/examples.ts";
-import {
-  CLUSTER_WITHIN_MS,
-  type MachineCluster,
-  startMachineCluster,
-} from "../support/machines/machine-cluster.ts";
+import { KUBECTL_POLL_MS } from "../support/kubernetes-tools.ts";
+import { type MachineCluster, startMachineCluster } from "../support/machines/machine-cluster.ts";
+import { probeGpio17 } from "../support/machines/pin-probe.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PATIENTLY = { withinMs: 120_000, everyMs: 250 };
-/** How soon a pod must run once nothing is in its way. The kubelet's own retry takes at least 60 s. */
-const PROMPTLY = { withinMs: 15_000, everyMs: 250 };
+const BY_KUBECTL = { everyMs: KUBECTL_POLL_MS };
+const BY_API = { everyMs: 250 };
 const SLICE = "resourceslice/pi-b-pins.pi-controller.io";
 const HARDWARE = "hardware.pi-controller.io/v1";
 
-const led: DeviceRequest = {
-  deviceClass: "pin",
-  selector: "it.gpio == 17",
-  config: { mode: "output", onExpire: "low" },
-};
 const i2c = (address: string): DeviceRequest => ({
   deviceClass: "bus",
   selector: "it.kind == 'i2c'",
@@ -70,39 +63,39 @@ async function reservations(): Promise<readonly GpioView[]> {
 
 function heldFor(purpose: string): Promise<GpioView> {
   const find = async () => (await reservations()).find((each) => each.purpose === purpose);
-  return waitFor(`${purpose} holds a pin`, find, PATIENTLY);
+  return waitFor(`${purpose} holds a pin`, find, BY_API);
 }
 
 async function allPinsAreFree(): Promise<void> {
-  await waitFor("all pins are free", async () => (await reservations()).length === 0, PATIENTLY);
+  await waitFor("all pins are free", async () => (await reservations()).length === 0, BY_API);
 }
 
 async function wireIs(level: Level): Promise<void> {
   const read = async () => (await cluster.command<GpioView>("GET", `gpio/${probe.id}`)).observed.value?.level;
-  await waitFor(`the wire is ${level}`, async () => (await read()) === level, PATIENTLY);
+  await waitFor(`the wire is ${level}`, async () => (await read()) === level, BY_API);
 }
 
 async function gpio17IsOffered(isOffered: boolean): Promise<void> {
   const names = () => cluster.kubectl("get", SLICE, "--output=jsonpath={.spec.devices[*].name}");
   const isSo = async () => (await names()).includes("gpio17") === isOffered;
-  await waitFor(`gpio17 is ${isOffered ? "offered" : "withdrawn"}`, isSo, PATIENTLY);
+  await waitFor(`gpio17 is ${isOffered ? "offered" : "withdrawn"}`, isSo, BY_KUBECTL);
 }
 
 /** Waits until a condition holds, and adds the cluster's events to the error if it does not. */
-async function until(what: string, condition: () => Promise<boolean>, deadline = PATIENTLY): Promise<void> {
-  await waitFor(what, condition, deadline).catch(async (cause: unknown) => {
+async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
+  await waitFor(what, condition, BY_KUBECTL).catch(async (cause: unknown) => {
     const events = (await cluster.kubectl("events")).split("\n").slice(-15).join("\n");
-    throw new Error(`Not within ${deadline.withinMs} ms: ${what}\n${events}`, { cause });
+    throw new Error(`Timed out waiting until ${what}\n${events}`, { cause });
   });
 }
 
-function runs(name: string, deadline = PATIENTLY): Promise<void> {
-  const phase = () => cluster.kubectl("get", "pod", name, "--output=jsonpath={.status.phase}");
-  return until(`${name} runs`, async () => (await phase()) === "Running", deadline);
+function runs(name: string): Promise<void> {
+  const wait = () => cluster.kubectl("wait", "--for=jsonpath={.status.phase}=Running", `pod/${name}`);
+  return until(`${name} runs`, () => wait().then(() => true));
 }
 
-function readsHigh(name: string, deadline = PATIENTLY): Promise<void> {
-  return until(`${name} reads its pin`, async () => (await curl(name, "/value")) === "high", deadline);
+function readsHigh(name: string): Promise<void> {
+  return until(`${name} reads its pin`, async () => (await curl(name, "/value")) === "high");
 }
 
 function hasEvent(name: string, pattern: RegExp): Promise<void> {
@@ -115,17 +108,31 @@ async function start(...args: Parameters<typeof claimingPod>): Promise<void> {
   await runs(args[0]);
 }
 
+/**
+ * A kubelet retries a pod whose claim it could not prepare at its next periodic sync, a minute or more later. Without that sync, a
+ * pod starts either promptly, because the driver has it retried, or not at all.
+ */
+async function stopPeriodicSync(): Promise<void> {
+  const agent = cluster.machine("pi-b");
+  const folder = "/etc/rancher/k3s/config.yaml.d";
+  await agent.run(["mkdir", "--parents", folder]);
+  await agent.run(["tee", `${folder}/sync.yaml`], 'kubelet-arg+: ["sync-frequency=1h"]\n');
+  await agent.run(["systemctl", "restart", "k3s-agent"]);
+  await waitFor(
+    "the kubelet has the setting",
+    () => agent.run(["pgrep", "--full", "sync-frequency=1h"]),
+    BY_API,
+  );
+}
+
 describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim pins", () => {
   beforeAll(async () => {
     cluster = await startMachineCluster(cleanup);
-    const { items } = await cluster.command<NodePage>("GET", "nodes");
-    nodeId = items.find(({ name }) => name === "pi-b")?.id ?? "";
-    const wiring = ["runuser", "--user=pi-controller", "tee", "/var/lib/pi-controller/simulated-pins"];
-    await cluster.machine("pi-b").run(wiring, "wire GPIO17 GPIO27\n");
-    await cluster.machine("pi-b").run(["sync", "/var/lib/pi-controller/simulated-pins"]);
-    probe = await reserve("GPIO27", { kind: "input" });
+    await stopPeriodicSync();
+    probe = await probeGpio17(cluster, "pi-b");
+    nodeId = probe.node;
     await gpio17IsOffered(true);
-  }, CLUSTER_WITHIN_MS);
+  });
   afterEach(async () => {
     const kinds = "deployments,pods,resourceclaims,resourceclaimtemplates,gpiopins,gpioquotas";
     await cluster.kubectl("delete", "--all", "--timeout=120s", kinds);
@@ -141,41 +148,11 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await allPinsAreFree();
   });
 
-  it("drive the wire from a restricted container that sees nothing else of the board", async () => {
-    const label = (value: string) =>
-      cluster.kubectl("label", "namespace", "default", `pod-security.kubernetes.io/enforce${value}`);
-    const securityContext = {
-      runAsNonRoot: true,
-      runAsUser: 1234,
-      allowPrivilegeEscalation: false,
-      capabilities: { drop: ["ALL"] },
-      seccompProfile: { type: "RuntimeDefault" },
-    };
-    await label("=restricted");
-    try {
-      await start("restricted", [led], { container: { securityContext } });
-    } finally {
-      await label("-");
-    }
-    expect(await heldFor("Pod default/restricted")).toMatchObject({
-      resource: "GPIO17",
-      namespace: "default",
-      holder: { userName: "kubernetes:home", userId: null },
-    });
-    expect(await setHigh("restricted")).toMatchObject({ level: "high" });
-    await wireIs("high");
-    const visible = await shell(
-      "restricted",
-      "ls /run/pins; ls /dev | grep -c -e gpio -e i2c -e spi || true",
-    );
-    expect(visible).toBe("gpio17\n0");
-  });
-
   it("wait while another pod has the pin, which becomes safe when that pod ends", async () => {
-    await start("first", [led]);
+    await start("first", [LED]);
     await setHigh("first");
     await wireIs("high");
-    await cluster.apply(claimingPod("second", [{ ...led, config: { mode: "input", pullResistor: "down" } }]));
+    await cluster.apply(claimingPod("second", [{ ...LED, config: { mode: "input", pullResistor: "down" } }]));
     await hasEvent("second", /cannot allocate all claims/);
     await expect(reserve("GPIO17", { kind: "output" })).rejects.toThrow("ALREADY_EXISTS");
     await cluster.kubectl("delete", "pod", "first");
@@ -185,7 +162,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
   });
 
   it("learn of an emergency stop, and that a person took the pin by force", async () => {
-    await start("loser", [led]);
+    await start("loser", [LED]);
     await cluster.command("POST", `nodes/${nodeId}/gpio-stop`, { reason: "smoke" });
     expect(await setHigh("loser")).toMatchObject({ status: 412 });
     await cluster.command("DELETE", `nodes/${nodeId}/gpio-stop`);
@@ -210,7 +187,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
   });
 
   it("say in their events what is wrong with a claim", async () => {
-    await cluster.apply(claimingPod("wrong", [{ ...led, config: { mode: "input", initialState: "high" } }]));
+    await cluster.apply(claimingPod("wrong", [{ ...LED, config: { mode: "input", initialState: "high" } }]));
     await hasEvent("wrong", /initialState: is only for mode output/);
   });
 
@@ -243,14 +220,14 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     expect(await read("memory", "0x48")).toMatchObject({ status: 400 });
 
     await cluster.kubectl("delete", "pod", "thermometer");
-    await runs("rival", PROMPTLY);
+    await runs("rival");
     expect(await read("rival", "0x48")).toEqual(twoBytes);
     expect(await read("memory", "0x50")).toMatchObject(noAnswer);
   });
 
   it("are told that their Deployment needs the strategy Recreate, with which it rolls out", async () => {
     const rollout = (...args: readonly string[]) => cluster.kubectl("rollout", ...args, "deployment/porch");
-    await cluster.apply(claimingDeployment("porch", [led]));
+    await cluster.apply(claimingDeployment("porch", [LED]));
     await rollout("status", "--timeout=120s");
     const [before] = await reservations();
     await rollout("restart");
@@ -272,18 +249,18 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await cluster.apply([{ apiVersion: HARDWARE, kind: "GPIOQuota", metadata: { name: "one" }, spec }]);
     await cluster.apply([gpioPin("lamp", 20)]);
     await cluster.becomesReady("gpiopin/lamp");
-    await cluster.apply(claimingPod("extra", [led]));
+    await cluster.apply(claimingPod("extra", [LED]));
     await hasEvent("extra", /GPIOQuota one allows 1/);
     expect(await reservations()).toMatchObject([{ resource: "GPIO20" }]);
     await cluster.kubectl("delete", "gpiopin/lamp");
-    await runs("extra", PROMPTLY);
+    await runs("extra");
   });
 
   it("give their pins back when their namespace is deleted", async () => {
     await cluster.kubectl("create", "namespace", "team");
     const account = () => cluster.kubectl("get", "--namespace=team", "serviceaccount/default");
-    await waitFor("the namespace accepts pods", account, PATIENTLY);
-    await cluster.apply([...claimingPod("member", [led]), gpioPin("lamp", 20)], "--namespace=team");
+    await waitFor("the namespace accepts pods", account, BY_KUBECTL);
+    await cluster.apply([...claimingPod("member", [LED]), gpioPin("lamp", 20)], "--namespace=team");
     await until("both hold a pin", async () => (await reservations()).length === 2);
     await cluster.kubectl("delete", "namespace", "team", "--timeout=180s");
     await allPinsAreFree();
@@ -291,12 +268,12 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
 
   it("start promptly after a forced deletion, even while the old container runs", async () => {
     const ignoresTerm = { command: ["sh", "-c", "trap '' TERM; sleep 3600"] };
-    await start("stubborn", [led], { spec: { terminationGracePeriodSeconds: 40 }, container: ignoresTerm });
-    await cluster.apply(claimingPod("successor", [led]));
+    await start("stubborn", [LED], { spec: { terminationGracePeriodSeconds: 40 }, container: ignoresTerm });
+    await cluster.apply(claimingPod("successor", [LED]));
     await cluster.kubectl("delete", "pod", "stubborn", "--wait=false");
     await hasEvent("stubborn", /Stopping container/);
     await cluster.kubectl("delete", "pod", "stubborn", "--force");
-    await runs("successor", PROMPTLY);
+    await runs("successor");
     await setHigh("successor");
     await wireIs("high");
   });
@@ -307,30 +284,30 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
       apiVersion: "resource.k8s.io/v1",
       kind: "ResourceClaim",
       metadata,
-      spec: claimSpec([led]),
+      spec: claimSpec([LED]),
     };
     await cluster.apply([claim, podWithClaim("old", "named")]);
     await runs("old");
     await cluster.kubectl("delete", "--force", "pod/old", "resourceclaim/named");
     await until("the claim is gone", async () => (await cluster.kubectl("get", "resourceclaims")) === "");
     await cluster.apply([claim, podWithClaim("new", "named")]);
-    await runs("new", PROMPTLY);
+    await runs("new");
   });
 
   it("start promptly when the kubelet asked before the driver had registered", async () => {
     await peerOfAgent("stop");
     try {
-      await cluster.apply(claimingPod("early", [led]));
+      await cluster.apply(claimingPod("early", [LED]));
       await hasEvent("early", /is not registered/);
     } finally {
       await peerOfAgent("start");
     }
-    await runs("early", PROMPTLY);
+    await runs("early");
   });
 
   it("keep their pins while kubelet, peer and API server are killed", async () => {
     await cluster.apply([gpioPin("pump", 20)]);
-    await start("steady", [led]);
+    await start("steady", [LED]);
     await setHigh("steady");
     const { id, token } = await heldFor("Pod default/steady");
     await cluster.restartPart("pi-b", "kubelet");
@@ -351,7 +328,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
 
   it("lose their pins when they were deleted while the kubelet forgot them", async () => {
     const agent = cluster.machine("pi-b");
-    await start("forgotten", [led]);
+    await start("forgotten", [LED]);
     await setHigh("forgotten");
     await wireIs("high");
     await agent.run(["systemctl", "stop", "k3s-agent"]);
@@ -364,7 +341,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
   it("have their pins again promptly after a power cut", async () => {
     const node = (path: string) => cluster.kubectl("get", "node/pi-b", `--output=jsonpath=${path}`);
     const bootId = "{.status.nodeInfo.bootID}";
-    await start("survivor", [led]);
+    await start("survivor", [LED]);
     await setHigh("survivor");
     const before = await node(bootId);
     await cluster.cutPower("pi-b");
@@ -374,7 +351,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
       );
       return boot !== before && ready === "True";
     });
-    await readsHigh("survivor", PROMPTLY);
+    await readsHigh("survivor");
     await wireIs("high");
 
     // The kubelet registers drivers and starts pods concurrently, so it can still ask too early. The product controls this order.

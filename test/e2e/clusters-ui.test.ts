@@ -1,3 +1,4 @@
+// Features: clusters
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { K3S_VOLUMES_FOLDER } from "@pi-controller/hosts";
@@ -8,8 +9,8 @@ import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -20,10 +21,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
   it("are planned, created, used and deleted from any node's page", async () => {
     const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
     cleanup.add(() => mirror.stop());
-    const [first, second] = (await enrolMesh(cleanup, 2, {
-      meshName: "clusters-ui",
-      flags: ["--board", "simulated-pi-5", ...mirror.flags],
-    })) as [PeerProcess, PeerProcess];
+    const [first, second] = await startMesh(cleanup, 2, { flags: mirror.flags });
     for (const { dataDirectory } of [first, second]) prepareForStandIn(dataDirectory);
     const browser = await launchBrowser(cleanup);
     const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/clusters`, first.access);
@@ -62,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     await page.getByRole("combobox", { name: "Role of pi-b" }).waitFor();
     await create.click();
 
-    await page.getByText("All 2 nodes are ready").waitFor({ timeout: 60_000 });
+    await page.getByText("All 2 nodes are ready").waitFor();
     await expectFits(page, "clusters-ready");
     await expectAccessible(page, "a cluster");
     const [download] = await Promise.all([
@@ -88,8 +86,8 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     await expectFits(other.page, "clusters-delete");
     await expectAccessible(other.page, "a plan that deletes a volume");
     await other.page.getByRole("button", { name: "Delete cluster" }).click();
-    await other.page.getByRole("heading", { name: "Cluster home not found" }).waitFor({ timeout: 60_000 });
+    await other.page.getByRole("heading", { name: "Cluster home not found" }).waitFor();
     expect(existsSync(volume)).toBe(false);
     expect([...complaints, ...other.complaints].filter((text) => !REFUSED.test(text))).toEqual([]);
-  }, 180_000);
+  });
 });

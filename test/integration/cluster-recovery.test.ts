@@ -1,3 +1,4 @@
+// Features: clusters
 import { X509Certificate } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +23,6 @@ import { waitFor } from "../support/wait.ts";
 
 const QUARTER_HOUR_MS = 15 * 60_000;
 const DAY_MS = 24 * 3_600_000;
-const PATIENTLY = { withinMs: 60_000 };
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
@@ -39,7 +39,7 @@ describe("a node that was removed while offline", () => {
     expect(isEnabled()).toBe(true);
 
     await startPeer(mesh, "pi-b");
-    await waitFor("it has left", () => clusters.ownNode.get() === undefined, PATIENTLY);
+    await waitFor("it has left", () => clusters.ownNode.get() === undefined);
     expect((await host.k3s()).state).toBe("stopped");
     expect(isEnabled()).toBe(false);
     expect(existsSync(join(root, "var/lib/rancher/k3s/agent"))).toBe(true);
@@ -49,7 +49,7 @@ describe("a node that was removed while offline", () => {
     );
     expect(mesh.mesh.collection(removalNoticesCollection).get(node)).toBeDefined();
     expect(await nodeStates(mesh)).toEqual(["pi-a ready", "pi-b ready"]);
-  }, 180_000);
+  });
 });
 
 describe("a server that is being removed", () => {
@@ -74,7 +74,7 @@ describe("a server that is being removed", () => {
     await removeFromHome(mesh, "pi-b");
     expect(beforeLeavingEtcd).toEqual([{ atBoot: false, afterExit: false }]);
     expect(await nodeStates(mesh)).toEqual(["pi-a ready"]);
-  }, 180_000);
+  });
 });
 
 describe("a server whose certificates expire in a month", () => {
@@ -90,18 +90,14 @@ describe("a server whose certificates expire in a month", () => {
       return Math.round((Date.parse(validTo) - Date.now()) / DAY_MS);
     };
     expect(await daysLeft()).toBe(30);
-    await waitFor(
-      "it knows that",
-      async () => (await viewHome(mesh)).nodes[0]?.certificateExpiresAt,
-      PATIENTLY,
-    );
+    await waitFor("it knows that", async () => (await viewHome(mesh)).nodes[0]?.certificateExpiresAt);
 
     // A turn begins every quarter of an hour.
     vi.spyOn(mesh.clock, "now").mockReturnValue(Date.now() - (Date.now() % QUARTER_HOUR_MS));
     await restartPeer(mesh, "pi-a");
-    await expect.poll(daysLeft, { timeout: PATIENTLY.withinMs }).toBe(365);
-    await waitFor("K3s runs again", async () => (await server.host.k3s()).state === "running", PATIENTLY);
-  }, 180_000);
+    await expect.poll(daysLeft).toBe(365);
+    await waitFor("K3s runs again", async () => (await server.host.k3s()).state === "running");
+  });
 });
 
 describe("the health of a cluster", () => {
@@ -113,7 +109,7 @@ describe("the health of a cluster", () => {
     server.clusters.reportProblem("The pins controller is not running");
     const drift = async () => (await viewHome(mesh)).nodes[0]?.drift;
     await expect
-      .poll(drift, { timeout: PATIENTLY.withinMs })
+      .poll(drift)
       .toEqual([
         expect.stringMatching(/443.*move that program to another port/),
         "The pins controller is not running",
@@ -122,8 +118,8 @@ describe("the health of a cluster", () => {
 
     server.fault("");
     server.clusters.reportProblem(undefined);
-    await expect.poll(drift, { timeout: PATIENTLY.withinMs }).toEqual([]);
-  }, 180_000);
+    await expect.poll(drift).toEqual([]);
+  });
 });
 
 describe("a server that does not start with the next minor version", () => {
@@ -145,9 +141,9 @@ describe("a server that does not start with the next minor version", () => {
     mesh.clock.hurry(1);
     server.setVariables({});
     const isReported = async () => (await viewHome(mesh)).nodes[0]?.drift.join().includes(`runs K3s ${to}`);
-    await waitFor("K3s has started", async () => (await server.host.k3s()).state === "running", PATIENTLY);
-    await waitFor("the new version is reported", isReported, PATIENTLY);
+    await waitFor("K3s has started", async () => (await server.host.k3s()).state === "running");
+    await waitFor("the new version is reported", isReported);
     await upgrade();
     expect(await viewHome(mesh)).toMatchObject({ state: "ready", version: to });
-  }, 180_000);
+  });
 });

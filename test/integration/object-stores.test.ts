@@ -1,3 +1,4 @@
+// Features: deployments
 // The stores' own container commands and our adapters, on real valkey-server and etcd processes. A kill keeps the page cache, so
 // this shows replication and failover, but not that the engines sync their disks.
 import { execFile } from "node:child_process";
@@ -40,7 +41,6 @@ import { StoreProcesses } from "../support/store-processes.ts";
 import { retryTransient, waitFor } from "../support/wait.ts";
 
 const PASSWORD = "correct-horse";
-const DEADLINE = { withinMs: 90_000 };
 const isSkipped = skipWithout(capabilities.objectStores);
 const clock = systemClock();
 
@@ -77,7 +77,7 @@ async function expectNoLoss(store: ObjectStore, fault: () => Promise<void>): Pro
     }
   });
   const moreWrites = (wanted = acknowledged.length + 10) =>
-    waitFor("writes succeed", () => acknowledged.length >= wanted, DEADLINE);
+    waitFor("writes succeed", () => acknowledged.length >= wanted);
   try {
     await moreWrites();
     await fault();
@@ -115,14 +115,10 @@ async function startValkey(cleanup: Cleanup, replicas: number) {
     return (await promisify(execFile)("valkey-cli", [...target, ...args], { env })).stdout;
   };
   const primary = (except?: string) =>
-    waitFor(
-      "the Sentinels agree on a primary",
-      async () => {
-        const host = agreedPrimary(await sentinels.survey(), replicas);
-        return host !== except && host;
-      },
-      DEADLINE,
-    );
+    waitFor("the Sentinels agree on a primary", async () => {
+      const host = agreedPrimary(await sentinels.survey(), replicas);
+      return host !== except && host;
+    });
   return { processes, location, store, cli, primary };
 }
 
@@ -185,7 +181,7 @@ describe.skipIf(isSkipped).concurrent("three Valkeys", () => {
       const infos = await Promise.all(hosts.map((host) => valkey.cli(host, "info", "replication")));
       return infos.filter((info) => /link_status:up.*slave_priority:100/s.test(info)).length === 2;
     };
-    const redundancy = () => waitFor("two replicas have caught up", isRedundant, DEADLINE);
+    const redundancy = () => waitFor("two replicas have caught up", isRedundant, { everyMs: 500 });
     await redundancy();
     const first = await valkey.primary();
     return { ...valkey, redundancy, first, others: hosts.filter((host) => host !== first) };
@@ -210,7 +206,7 @@ describe.skipIf(isSkipped).concurrent("three Valkeys", () => {
         (await Promise.all(others.map((host) => cli(host, "role")))).some((role) =>
           role.startsWith("master"),
         );
-      await waitFor("a replica is promoted", isPromoted, { ...DEADLINE, everyMs: 100 });
+      await waitFor("a replica is promoted", isPromoted, { everyMs: 100 });
       processes.signal("SIGCONT", first);
       await primary(first);
     });
@@ -307,12 +303,12 @@ describeStore("three etcds", () => {
       if (found !== undefined) await member("remove", { ID: found.ID });
       return true;
     };
-    await waitFor("the member is removed", isRemoved, DEADLINE);
+    await waitFor("the member is removed", isRemoved);
     const isAdded = async () =>
       (await member("list", {})).length === 3 ||
       member("add", { peerURLs: [`https://${lost}:${processes.ports.peerPort}`] });
     // etcd refuses until the remaining members have been connected for five seconds.
-    await waitFor("a member is added", isAdded, { ...DEADLINE, everyMs: 500 });
+    await waitFor("a member is added", isAdded, { everyMs: 500 });
     await processes.wipe(lost);
     env[CLUSTER_STATE_VARIABLE] = "existing";
     await processes.start(lost);

@@ -1,9 +1,10 @@
+// Features: clusters
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { k3sProgram } from "../support/k3s-program.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
@@ -18,8 +19,8 @@ async function upload(peer: PeerProcess, content: Buffer): Promise<{ status: num
   return { status: answer.status, body: await answer.json() };
 }
 
-it("takes a file of K3s that is sent to a member, and nothing that is none", async () => {
-  const [peer] = (await enrolMesh(cleanup, 1, { meshName: "files" })) as [PeerProcess];
+it("stores an uploaded K3s program, and refuses a web page in its place", async () => {
+  const [peer] = await startMesh(cleanup, 1);
   const content = k3sProgram();
   const sha256 = createHash("sha256").update(content).digest("hex");
   expect(await upload(peer, Buffer.from("<html>Log in</html>"))).toMatchObject({
@@ -28,4 +29,4 @@ it("takes a file of K3s that is sent to a member, and nothing that is none", asy
   });
   expect(await upload(peer, content)).toMatchObject({ status: 201, body: { sha256, architecture: "arm64" } });
   expect((await readFile(join(peer.dataDirectory, "files", sha256))).equals(content)).toBe(true);
-}, 120_000);
+});

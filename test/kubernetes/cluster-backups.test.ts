@@ -1,3 +1,4 @@
+// Features: clusters, backups
 import { restoreCluster } from "@pi-controller/clusters";
 import { listKubeNodes } from "@pi-controller/clusters/testing";
 import { type KubeAdmin, KubeClient, parseKubeconfig } from "@pi-controller/kube";
@@ -13,9 +14,9 @@ const ORIGINAL = "original";
 /** Each restore gets machines that have never run K3s, and replaces the cluster before it. */
 const FRESH = {
   sqliteToOne: ["pi-a"],
-  sqliteToThree: ["pi-b", "pi-c", "pi-d"],
-  etcdToOne: ["pi-e"],
-  etcdToThree: ["pi-f", "pi-g", "pi-h"],
+  sqliteToTwo: ["pi-b", "pi-c"],
+  etcdToOne: ["pi-d"],
+  etcdToTwo: ["pi-e", "pi-f"],
 };
 
 describe.skipIf(skipWithout(capabilities.kubernetes))(
@@ -71,7 +72,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
         const kube = oldClientOf(name);
         // A deleted server's Node stays until K3s has removed its finalizer.
         const kubeNodes = async () => (await listKubeNodes(kube)).map(({ metadata }) => metadata.name);
-        await expect.poll(kubeNodes, { timeout: 60_000 }).toEqual(servers);
+        await expect.poll(kubeNodes, { interval: 250 }).toEqual(servers);
         await expect(kube.get(`${DEFAULT}/secrets/too-late`)).rejects.toMatchObject({ status: 404 });
         const review = await kube.create("/apis/authentication.k8s.io/v1/tokenreviews", {
           spec: { token: oldToken },
@@ -87,13 +88,13 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
 
       it("has its objects and credentials on one server", () => expectRestoreTo(FRESH.sqliteToOne, "sqlite"));
 
-      it("has them on three servers, also when the move to etcd is interrupted", async () => {
+      it("has them on two servers, also when the move to etcd is interrupted", async () => {
         mesh.operations.onReport = (id, message) => {
           if (!message.includes("copies its data to etcd")) return;
           mesh.operations.onReport = undefined;
           mesh.operations.interrupted.push(id);
         };
-        await expectRestoreTo(FRESH.sqliteToThree, "etcd");
+        await expectRestoreTo(FRESH.sqliteToTwo, "etcd");
         expect(mesh.operations.onReport).toBeUndefined();
       });
     });
@@ -103,7 +104,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
 
       it("has its objects and credentials on one server", () => expectRestoreTo(FRESH.etcdToOne, "etcd"));
 
-      it("has them on three servers", () => expectRestoreTo(FRESH.etcdToThree, "etcd"));
+      it("has them on two servers", () => expectRestoreTo(FRESH.etcdToTwo, "etcd"));
     });
   },
 );

@@ -1,3 +1,4 @@
+// Features: clusters
 import { admittedAgentsCollection, evictPods, isReady, listKubeNodes } from "@pi-controller/clusters/testing";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -6,8 +7,6 @@ import { Cleanup } from "../support/peer-process.ts";
 import { createHome, nodeStates, removeFromHome, restartPeer } from "../support/played-cluster.ts";
 import { PlayedMesh } from "../support/played-mesh.ts";
 import { waitFor } from "../support/wait.ts";
-
-const PATIENTLY = { withinMs: 120_000, everyMs: 250 };
 
 describe.skipIf(skipWithout(capabilities.kubernetes))("an agent", () => {
   const cleanup = new Cleanup();
@@ -27,7 +26,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("an agent", () => {
   async function createHeldPods(namespace: string, nodeName: string): Promise<() => Promise<unknown>> {
     const path = `/api/v1/namespaces/${namespace}`;
     await kube.create("/api/v1/namespaces", { metadata: { name: namespace } });
-    await waitFor("the namespace is usable", () => kube.get(`${path}/serviceaccounts/default`), PATIENTLY);
+    await waitFor("the namespace is usable", () => kube.get(`${path}/serviceaccounts/default`));
     const { metadata } = await kube.create<{ metadata: { name: string; uid: string } }>(
       `${path}/configmaps`,
       {
@@ -68,11 +67,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("an agent", () => {
     await restartPeer(mesh, "server");
     const { node } = mesh.machine("deleted");
     const { own } = mesh.machine("server");
-    await waitFor(
-      "the server knows its agent",
-      () => own.collection(admittedAgentsCollection).get(node),
-      PATIENTLY,
-    );
+    await waitFor("the server knows its agent", () => own.collection(admittedAgentsCollection).get(node));
     for (const name of await joinTokens())
       await kube.delete(`/api/v1/namespaces/kube-system/secrets/${name}`);
     await kube.delete("/api/v1/nodes/deleted");
@@ -80,7 +75,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("an agent", () => {
     await restartPeer(mesh, "deleted");
     const isBack = async () =>
       (await listKubeNodes(kube)).some((it) => it.metadata.name === "deleted" && isReady(it));
-    await waitFor("the agent is ready again", isBack, PATIENTLY);
+    await waitFor("the agent is ready again", isBack);
     expect(await joinTokens()).toHaveLength(1);
   });
 

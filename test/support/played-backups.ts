@@ -27,7 +27,7 @@ export class PlayedBackups implements ClusterBackups {
       const data = Buffer.concat(chunks);
       if (data.length !== bytes) throw new Error(`${bytes} bytes were promised, and ${data.length} came`);
       writeFileSync(this.#file, data, { mode: 0o600 });
-      await checkDatastore(this.#file, AbortSignal.timeout(30_000));
+      await checkDatastore(this.#file, new AbortController().signal);
       const madeAt = new Date().toISOString();
       this.#saved = {
         id: "01KCWQ7M1V0000000000000009",

@@ -41,9 +41,7 @@ describe("releases of K3s", () => {
   const list = async (node: ReleaseNode) => (await call(node, "list")) as ReleaseList;
   const ended = async (node: ReleaseNode) =>
     expect
-      .poll(async () => (await list(node)).transfers.some(({ state }) => /running|waiting/.test(state)), {
-        timeout: 15_000,
-      })
+      .poll(async () => (await list(node)).transfers.some(({ state }) => /running|waiting/.test(state)))
       .toBe(false);
 
   function upload(
@@ -109,7 +107,7 @@ describe("releases of K3s", () => {
     mesh.website.files.delete(`/download/${VERSION}/k3s-arm64`);
     const refused = nodes.map(({ releases }) =>
       expect(
-        releases.provide.provide(VERSION, "arm64", { signal: AbortSignal.timeout(15_000) }),
+        releases.provide.provide(VERSION, "arm64", { signal: new AbortController().signal }),
       ).rejects.toThrow("k3s-arm64"),
     );
     await Promise.all(refused);

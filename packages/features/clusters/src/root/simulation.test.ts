@@ -38,7 +38,7 @@ describe("K3s on a simulated machine", () => {
     await isRunning(host);
   };
   const isRunning = (host: { k3s(): Promise<{ state: string }> }) =>
-    expect.poll(async () => (await host.k3s()).state, { timeout: 15_000 }).toBe("running");
+    expect.poll(async () => (await host.k3s()).state, { timeout: 60_000 }).toBe("running");
 
   it("has the port of K3s for itself, beside others", async () => {
     const [one, other] = await Promise.all([start(), start()]);

@@ -12,6 +12,7 @@ const basicPackages = [
     "ca-certificates",
     "curl",
     "dbus",
+    "e2fsprogs",
     "fdisk",
     "iproute2",
     "iptables",

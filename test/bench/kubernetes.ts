@@ -1,9 +1,12 @@
 // How long people wait for pins in Kubernetes: `npm run bench -- kubernetes`.
 //
 // A real kubelet starts, in turns, a pod that claims a pin and one that claims nothing. Each is timed until the API server reports it
-// ready. The last figure is the time for 100 GPIOPins that are created at once, on six nodes under a real control plane.
+// ready. The last figures are the time for 100 GPIOPins that are created at once, on six nodes under a real control plane, and the
+// memory that they add to the controller's peer, which should stay below 40 MB.
+import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
+import { runtimeEnvironment, runtimeFlags } from "../../scripts/build.ts";
 import { capabilities } from "../capabilities.ts";
 import { startKubeMesh } from "../support/kube-mesh.ts";
 import { relayedKubeconfig, startMachineCluster } from "../support/machines/machine-cluster.ts";
@@ -29,10 +32,11 @@ const { name, missing } = capabilities.kubernetesMachines;
 if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 const pods = await withCleanup(timePods);
 console.log(`pods: ${pods.claim.toFixed(0)} ms with a pin, ${pods.plain.toFixed(0)} ms without`);
-const pinsMs = await withCleanup(timeManyPins);
+const pins = await withCleanup(timeManyPins);
 console.log(
   `kubernetes claim_ms=${pods.claim.toFixed(0)} plain_pod_ms=${pods.plain.toFixed(0)} ` +
-    `claim_ratio=${(pods.claim / pods.plain).toFixed(2)} crd_100_s=${(pinsMs / 1_000).toFixed(1)}`,
+    `claim_ratio=${(pods.claim / pods.plain).toFixed(2)} crd_100_s=${(pins.ms / 1_000).toFixed(1)} ` +
+    `crd_100_mb=${pins.addedMb.toFixed(0)}`,
 );
 process.exit(0);
 
@@ -73,13 +77,20 @@ async function timePod(kube: KubeClient, claimsPin: boolean): Promise<number> {
   return tookMs;
 }
 
-/** @returns the ms until all GPIOPins are ready */
-async function timeManyPins(cleanup: Cleanup): Promise<number> {
-  const mesh = await startKubeMesh(cleanup, NODES, { servers: 1 });
+/** @returns the time until all GPIOPins are ready, and how much the server's peer has grown by then */
+async function timeManyPins(cleanup: Cleanup): Promise<{ readonly ms: number; readonly addedMb: number }> {
+  // Without the launcher's settings, V8 may grow its young generation by tens of MB at any time.
+  const asLaunched = { ...runtimeEnvironment, NODE_OPTIONS: runtimeFlags.join(" ") };
+  const mesh = await startKubeMesh(cleanup, NODES, { servers: 1, env: [asLaunched] });
   const [leader] = mesh.peers;
   if (leader === undefined) throw new Error("The mesh has no peers");
   await waitFor("the definitions are installed", () => mesh.kubectl(["get", "--raw", GPIO_PINS]), WITHIN);
   const kube = new KubeClient(parseKubeconfig(mesh.kubeconfig()));
   cleanup.add(() => kube.close());
-  return reserveAtOnce(kube, PINS, { free: await freePinsOf(leader), withinMs: WITHIN.withinMs });
+  const free = await freePinsOf(leader);
+  const residentMb = () =>
+    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${leader.pid}/status`, "utf8"))?.[1]) / 1_024;
+  const idleMb = residentMb();
+  const ms = await reserveAtOnce(kube, PINS, { free, withinMs: WITHIN.withinMs });
+  return { ms, addedMb: residentMb() - idleMb };
 }

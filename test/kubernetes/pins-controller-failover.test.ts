@@ -1,3 +1,4 @@
+// Features: kubernetes, pins
 import type { ClusterView } from "@pi-controller/clusters";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -9,8 +10,6 @@ import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
-
-const POLL = { timeout: PATIENCE.withinMs, interval: PATIENCE.everyMs };
 
 describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on three servers", () => {
   let mesh: KubeMesh;
@@ -71,17 +70,15 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     const grants = async () =>
       (await cluster.held()).map(({ id, purpose, token }) => ({ id, purpose, token }));
     // The lamp, the valve and one blocker. A node learns of the reservations of others by gossip.
-    await expect.poll(grants, POLL).toHaveLength(3);
+    await expect.poll(grants, { interval: 250 }).toHaveLength(3);
     const kept = (await grants()).filter(({ purpose }) => !purpose.endsWith("valve"));
 
     await cutPower(leader);
-    const killedMs = performance.now();
     const dropMarks = () =>
       cluster.patch("gpiopin/lamp", { metadata: { annotations: null, finalizers: null } });
     await waitFor("the other servers accept writes", dropMarks, PATIENCE);
     await cluster.apply(manifest("GPIOPin", "after", { ...onNode(second.name), pin: 5, mode: "output" }));
     await cluster.reaches("gpiopin/after", "Ready");
-    console.log(`taken over after ${Math.round(performance.now() - killedMs)} ms`);
     const { status } = await cluster.reaches("gpiopin/lamp", "NodeUnreachable");
     expect(status?.assignedNode).toBe(leader.name);
     await cluster.kubectl("delete", "gpiopin/after");
@@ -89,15 +86,15 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
 
     await startAgain(leader);
     await cluster.reaches("gpiopin/lamp", "Ready");
-    await expect.poll(grants, POLL).toEqual(kept);
-  }, 480_000);
+    await expect.poll(grants, { interval: 250 }).toEqual(kept);
+  });
 
   it("leaves pins as they are while Kubernetes does not answer", async () => {
     const [leader] = await byRole();
     const cluster = via(leader);
     await cluster.apply(manifest("GPIOPin", "siren", { pin: 27, mode: "output", state: "high" }));
     await cluster.reaches("gpiopin/siren", "Ready");
-    await expect.poll(() => cluster.held(), POLL).toHaveLength(1);
+    await expect.poll(() => cluster.held(), { interval: 250 }).toHaveLength(1);
     const before = (await cluster.held()).map(({ id, token }) => ({ id, token }));
     const logged = leader.log.length;
     const programs = peers.flatMap(({ pid }) => descendantsOf(pid));

@@ -9,6 +9,7 @@ import {
   type RuntimeExtension,
 } from "@pi-controller/deployments/testing";
 import { type Clock, silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
+import { PATIENCE_MS } from "./wait.ts";
 
 const REQUESTS = "http.client.request.created";
 
@@ -60,7 +61,7 @@ export async function startLeader(
     },
     { cluster: { id: "home", uid: "1" }, buildDateMs: 0 },
   );
-  await leader.start(AbortSignal.timeout(60_000));
+  await leader.start(AbortSignal.timeout(PATIENCE_MS));
   return {
     runtimes: await term.promise,
     skip(durationMs) {

@@ -7,10 +7,10 @@ import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import type { OperationView } from "@pi-controller/operations";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { kubernetesPath, REAL_CONTROL_PLANE } from "./kubernetes-tools.ts";
-import { enrolMesh } from "./meshes.ts";
+import { CLIENT_VARIABLES, kubernetesPath, REAL_CONTROL_PLANE } from "./kubernetes-tools.ts";
+import { type MeshOptions, startMesh } from "./meshes.ts";
 import { endOf } from "./operation-end.ts";
-import { type Cleanup, type PeerProcess } from "./peer-process.ts";
+import type { Cleanup, PeerProcess } from "./peer-process.ts";
 
 const VERSION = "v1.37.2+k3s1";
 const CLUSTER = "home";
@@ -32,8 +32,7 @@ export interface KubeMesh {
 
 /**
  * @param options.servers how many of them serve Kubernetes' API; all when left out
- * @param options.env environment variables for each peer, in peer order
- * @param options.variablesOf more variables of the stand-in for K3s on a peer's machine
+ * @param options.env environment variables of the peers
  */
 export async function startKubeMesh(
   cleanup: Cleanup,
@@ -41,23 +40,18 @@ export async function startKubeMesh(
   {
     servers = count,
     env = [],
-    variablesOf = async () => ({}),
   }: {
     readonly servers?: number;
-    readonly env?: readonly Readonly<Record<string, string>>[];
-    readonly variablesOf?: (peer: PeerProcess) => Promise<Readonly<Record<string, string>>>;
+    readonly env?: MeshOptions["env"];
   } = {},
 ): Promise<KubeMesh> {
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), [VERSION]);
   cleanup.add(() => mirror.stop());
   const flags = [...mirror.flags, "--log-level", "debug"];
-  const peers = await enrolMesh(cleanup, count, { meshName: "pis", flags, env });
+  const peers = await startMesh(cleanup, count, { flags, env });
   const [first] = peers;
   if (first === undefined) throw new Error("A mesh has at least one peer");
-  for (const peer of peers) {
-    const variables = { ...REAL_CONTROL_PLANE, ...(await variablesOf(peer)) };
-    prepareForStandIn(peer.dataDirectory, variables);
-  }
+  for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory, REAL_CONTROL_PLANE);
   const found = (await first.nodes()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const nodes = found.map(({ id }, index) => ({ node: id, role: index < servers ? "server" : "agent" }));
   const created = await first.send("POST", "/api/v1/clusters", { id: CLUSTER, nodes });
@@ -73,7 +67,7 @@ export async function startKubeMesh(
     const KUBECONFIG = kubeconfigOf(via);
     const PATH = kubernetesPath;
     const { stdout } = await promisify(execFile)(program, args, {
-      env: { ...process.env, PATH, KUBECONFIG },
+      env: { ...process.env, ...CLIENT_VARIABLES, PATH, KUBECONFIG },
       cwd,
     });
     return stdout.trim();

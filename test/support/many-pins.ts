@@ -6,7 +6,7 @@ import { waitFor } from "./wait.ts";
 
 /** Lists pins across all namespaces. */
 export const GPIO_PINS = "/apis/hardware.pi-controller.io/v1/gpiopins";
-const DEFAULT_PINS = GPIO_PINS.replace("gpiopins", "namespaces/default/gpiopins");
+export const DEFAULT_PINS = GPIO_PINS.replace("gpiopins", "namespaces/default/gpiopins");
 
 interface PinList {
   readonly items: readonly {

@@ -1,11 +1,13 @@
 import type { GpioView } from "@pi-controller/pins/contract";
 import type { KubeMesh } from "./kube-mesh.ts";
+import { KUBECTL_POLL_MS } from "./kubernetes-tools.ts";
 import type { PeerProcess } from "./peer-process.ts";
 import { clientOf } from "./pins.ts";
 import { waitFor } from "./wait.ts";
 
-/** Generous, because real control planes share the machine with everything else. */
-export const PATIENCE = { withinMs: 60_000, everyMs: 250 } as const;
+/** Options of `waitFor` and of `expect.poll`, for checks that run kubectl. */
+export const PATIENCE = { everyMs: KUBECTL_POLL_MS } as const;
+export const POLL = { interval: KUBECTL_POLL_MS } as const;
 
 export interface PinObject {
   readonly metadata: {
@@ -66,6 +68,11 @@ export class PinObjects {
     return this.kubectl("patch", object, "--type=merge", "-p", JSON.stringify(change));
   }
 
+  /** Waits until a pin's status shows a level. */
+  async shows(object: string, level: string): Promise<void> {
+    await this.kubectl("wait", `--for=jsonpath={.status.state}=${level}`, "--timeout=2m", object);
+  }
+
   /** Waits until the object's condition `Ready` has that reason. */
   reaches(object: string, reason: string): Promise<PinObject> {
     const check = async () => {
@@ -82,15 +89,14 @@ export class PinObjects {
 
   /** Waits until the cluster serves all kinds. */
   async installed(): Promise<void> {
-    const kinds =
-      "gpiopins,pwmcontrollers,i2cdevices,spidevices,gpioquotas,deviceclass/bus.pi-controller.io".split(",");
-    for (const kind of kinds) {
-      await waitFor(`${kind} can be read`, () => this.kubectl("get", kind).then(() => true), PATIENCE);
+    const kinds = "gpiopins,pwmcontrollers,i2cdevices,spidevices,gpioquotas";
+    for (const what of ["deviceclass/bus.pi-controller.io", kinds]) {
+      await waitFor(`${what} can be read`, () => this.kubectl("get", what), PATIENCE);
     }
   }
 
   async deleteAll(): Promise<void> {
-    await this.kubectl("delete", "pi-controller", "--all", "--timeout=60s");
-    await waitFor("nothing is held", async () => (await this.held()).length === 0, PATIENCE);
+    await this.kubectl("delete", "pi-controller", "--all", "--timeout=2m");
+    await waitFor("nothing is held", async () => (await this.held()).length === 0);
   }
 }

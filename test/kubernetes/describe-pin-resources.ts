@@ -1,13 +1,9 @@
 import { join } from "node:path";
 import { GROUP, VERSION } from "@pi-controller/kubernetes";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { capabilities, skipWithout } from "../capabilities.ts";
-import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
-import { Cleanup } from "../support/peer-process.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import type { K3sMachine } from "../support/k3s-machines.ts";
+import { KUBECTL_POLL_MS } from "../support/kubernetes-tools.ts";
 import { waitFor } from "../support/wait.ts";
-
-const cleanup = new Cleanup();
-afterAll(() => cleanup.run());
 
 const definitions = join(import.meta.dirname, "../../crds");
 
@@ -59,58 +55,58 @@ const manifestOf = (kind: string, spec: object, name: string) => ({
   spec,
 });
 
-/** What people type, and what the API says to it: custom resources as they are, without a controller. */
-describe.skipIf(skipWithout(capabilities.kubernetes))("the custom resources of pins", () => {
-  let server: K3sMachine;
-  let files = 0;
+/** How the API server validates the custom resources of pins. @param machine runs a control plane, and no peer */
+export function describePinResources(machine: () => K3sMachine): void {
+  describe("the custom resources of pins", () => {
+    let server: K3sMachine;
+    let files = 0;
 
-  beforeAll(async () => {
-    const machines = await K3sMachines.create(cleanup);
-    server = machines.add("pi-a");
-    await server.startServer();
-    await server.kubectl("apply", "-f", definitions);
-    // `kubectl wait` fails on a definition that has no conditions yet, and discovery lags behind them.
-    const kinds = "gpiopins,pwmcontrollers,i2cdevices,spidevices,gpioquotas";
-    await waitFor("all kinds are served", () => server.kubectl("get", kinds), { withinMs: 60_000 });
+    beforeAll(async () => {
+      server = machine();
+      await server.kubectl("apply", "-f", definitions);
+      // `kubectl wait` fails on a definition that has no conditions yet, and discovery lags behind them.
+      const kinds = "gpiopins,pwmcontrollers,i2cdevices,spidevices,gpioquotas";
+      await waitFor("all kinds are served", () => server.kubectl("get", kinds), { everyMs: KUBECTL_POLL_MS });
+    });
+
+    /** @returns what kubectl answers or complains of */
+    async function apply(kind: string, spec: object, name = `it-${files++}`): Promise<string> {
+      server.write("/manifest.json", JSON.stringify(manifestOf(kind, spec, name)));
+      const file = join(server.root, "manifest.json");
+      return server.kubectl("apply", "-f", file).catch((error: { readonly stderr: string }) => error.stderr);
+    }
+
+    it.each(good)("takes a %s of %j", async (kind, spec) => {
+      expect(await apply(kind, spec)).toContain("created");
+    });
+
+    it.each(bad)("refuses a %s of %j", async (kind, spec, reason) => {
+      expect(await apply(kind, spec)).toContain(reason);
+    });
+
+    it("refuses names that are too long to be shown with a pin", async () => {
+      expect(await apply("GPIOPin", { pin: 17 }, "p".repeat(64))).toContain("at most 63 characters");
+    });
+
+    it("lets the level be changed, and no pin or mode", async () => {
+      await apply("GPIOPin", { pin: 17, mode: "output" }, "pump");
+      expect(await apply("GPIOPin", { pin: 17, mode: "output", state: "high" }, "pump")).toContain(
+        "configured",
+      );
+      expect(await apply("GPIOPin", { pin: 18, mode: "output", state: "high" }, "pump")).toContain(
+        "pin can't be changed: delete the object and create it again",
+      );
+      expect(await apply("GPIOPin", { pin: 17, mode: "output", power: "1W" }, "pump")).toContain(
+        "power can't be changed",
+      );
+    });
+
+    it("explains its fields", async () => {
+      // The API server publishes a schema a moment after it serves the kind.
+      await expect
+        .poll(() => server.kubectl("explain", "gpiopin.spec.pin"), { interval: KUBECTL_POLL_MS })
+        .toContain("A number is its BCM number");
+      expect(await server.kubectl("get", "gpio", "pump")).toMatch(/PIN +MODE +NODE +STATE +READY/);
+    });
   });
-
-  /** @returns what kubectl answers or complains of */
-  async function apply(kind: string, spec: object, name = `it-${files++}`): Promise<string> {
-    server.write("/manifest.json", JSON.stringify(manifestOf(kind, spec, name)));
-    const file = join(server.root, "manifest.json");
-    return server.kubectl("apply", "-f", file).catch((error: { readonly stderr: string }) => error.stderr);
-  }
-
-  it.each(good)("takes a %s of %j", async (kind, spec) => {
-    expect(await apply(kind, spec)).toContain("created");
-  });
-
-  it.each(bad)("refuses a %s of %j", async (kind, spec, reason) => {
-    expect(await apply(kind, spec)).toContain(reason);
-  });
-
-  it("refuses names that are too long to be shown with a pin", async () => {
-    expect(await apply("GPIOPin", { pin: 17 }, "p".repeat(64))).toContain("at most 63 characters");
-  });
-
-  it("lets the level be changed, and no pin or mode", async () => {
-    await apply("GPIOPin", { pin: 17, mode: "output" }, "pump");
-    expect(await apply("GPIOPin", { pin: 17, mode: "output", state: "high" }, "pump")).toContain(
-      "configured",
-    );
-    expect(await apply("GPIOPin", { pin: 18, mode: "output", state: "high" }, "pump")).toContain(
-      "pin can't be changed: delete the object and create it again",
-    );
-    expect(await apply("GPIOPin", { pin: 17, mode: "output", power: "1W" }, "pump")).toContain(
-      "power can't be changed",
-    );
-  });
-
-  it("explains its fields", async () => {
-    // The API server publishes a schema a moment after it serves the kind.
-    await expect
-      .poll(() => server.kubectl("explain", "gpiopin.spec.pin"), { timeout: 30_000 })
-      .toContain("A number is its BCM number");
-    expect(await server.kubectl("get", "gpio", "pump")).toMatch(/PIN +MODE +NODE +STATE +READY/);
-  });
-});
+}

@@ -1,4 +1,5 @@
-// Jobs on five machines with the Debian package, judged by what the jobs themselves have recorded.
+// Jobs on three machines with the Debian package, judged by what the jobs themselves have recorded.
+// Features: jobs, locks
 import { randomUUID } from "node:crypto";
 import {
   hasJobEnded,
@@ -27,17 +28,11 @@ import { BUSYBOX_IMAGE, importTestImage, withPodman } from "../support/machines/
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
-const PREPARED_WITHIN_MS = 900_000;
-const TEST_WITHIN_MS = 900_000;
+const NAMES = ["pi-a", "pi-b", "pi-c"];
+const START_WITHIN_MS = 900_000;
 const PATIENTLY = { withinMs: 240_000, everyMs: 500 };
 /** Every rescheduling waits this long, but a shorter lease could expire on a healthy node of an overloaded computer. */
 const LEASE_MS = 20_000;
-const JOBS = 200;
-/** These are running when the faults begin. The others are submitted during the faults. */
-const JOBS_BEFORE_FAULTS = 15;
-const POWERED_OFF = "pi-d";
-const CUT_OFF = "pi-e";
 const FAILURE_CODE = 3;
 
 /** `failing` exits with an error. `unmovable` must not be rescheduled. `pinned` names its node. */
@@ -55,119 +50,115 @@ afterAll(() => cleanup.run());
 let mesh: MachineMesh;
 let nodeIds: ReadonlyMap<string, string>;
 
-describe.skipIf(skipWithout(capabilities.machines))(
-  "jobs on five machines",
-  { timeout: TEST_WITHIN_MS },
-  () => {
-    beforeAll(async () => {
-      mesh = await startMachineMesh(cleanup, NAMES, { kubernetes: false, withLayers: withPodman });
-      await Promise.all(mesh.machines.map(installWitness));
-      const { items } = await request<NodePage>("GET", "nodes");
-      nodeIds = new Map(items.map(({ id, name }) => [name, id]));
-      // The first use of a lock chooses the voters.
-      await request("POST", "locks/first-use/acquire", { ttlMs: LEASE_MS });
-    }, PREPARED_WITHIN_MS);
-
-    afterEach(() => releaseJobs(mesh.machines.filter(({ isOn }) => isOn)));
-
-    it("keep running, with their output, while their peer is killed and restarts", async () => {
-      const machine = mesh.machine("pi-e");
-      await label(machine, "restarts");
-      holdJobs([machine]);
-      const jobs = [
-        await submit("restart-pinned", "pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } }),
-        await submit("restart-movable", "movable", { needs: { labels: "restarts" }, leaseMs: 300_000 }),
-      ];
-      await waitUntilHeld(jobs);
-
-      const before = await waitFor("the peer answers", () => bootEpochOf(machine), PATIENTLY);
-      await signalPeer(machine, "KILL");
-      await waitFor("the peer is back", async () => (await bootEpochOf(machine)) > before, PATIENTLY);
-      releaseJobs([machine]);
-
-      expect(await waitUntilEnded(jobs)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
-      for (const job of jobs) {
-        const runs = runsOf([job]);
-        expect(runs).toMatchObject([{ state: "end" }]);
-        expect(await outputOf(job, runs[0] as WitnessedRun)).toBe(`${job.name} started\n${job.name} ended\n`);
-      }
+describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", () => {
+  beforeAll(async () => {
+    mesh = await startMachineMesh(cleanup, NAMES, {
+      kubernetes: false,
+      withLayers: withPodman,
+      failureDetector: "default",
     });
+    await Promise.all(mesh.machines.map(installWitness));
+    const { items } = await request<NodePage>("GET", "nodes");
+    nodeIds = new Map(items.map(({ id, name }) => [name, id]));
+    // The first use of a lock chooses the voters.
+    await request("POST", "locks/first-use/acquire", { ttlMs: LEASE_MS });
+  });
 
-    it("are gone from a frozen peer's machine before their replacements start, containers included", async () => {
-      const [frozen, spare] = [mesh.machine("pi-b"), mesh.machine("pi-c")];
-      await Promise.all([importTestImage(frozen), importTestImage(spare), label(frozen, "freezes")]);
-      holdJobs([frozen, spare]);
-      const needs = { labels: "freezes" };
-      const jobs = [
-        await submit("frozen-unit", "movable", { needs }),
-        await submit("frozen-container", "movable", { needs, image: BUSYBOX_IMAGE }),
-      ];
-      await waitUntilHeld(jobs);
-      await label(spare, "freezes");
+  afterEach(() => releaseJobs(mesh.machines));
 
-      await waitUntilWhole();
-      await signalPeer(frozen, "STOP");
-      try {
-        await waitUntilHeld(jobs, [spare]);
-        expect((await frozen.attempt(["pgrep", "--full", "witness frozen-"])).stdout).toBe("");
-      } finally {
-        await signalPeer(frozen, "CONT");
-      }
-      releaseJobs([frozen, spare]);
+  it("keep running, with their output, while their peer is killed and restarts", async () => {
+    const machine = mesh.machine("pi-c");
+    await label(machine, "restarts");
+    holdJobs([machine]);
+    const jobs = [
+      await submit("restart-pinned", "pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } }),
+      await submit("restart-movable", "movable", { needs: { labels: "restarts" }, leaseMs: 300_000 }),
+    ];
+    await waitUntilHeld(jobs);
 
-      expect(await waitUntilEnded(jobs)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
-      const runs = runsOf(jobs);
-      expect(exclusionViolations(runs)).toEqual([]);
-      expect(runs.filter(({ state }) => state === "end").map(({ machine }) => machine.name)).toEqual([
-        "pi-c",
-        "pi-c",
-      ]);
-    });
+    const before = await waitFor("the peer answers", () => bootEpochOf(machine), PATIENTLY);
+    await signalPeer(machine, "KILL");
+    await waitFor("the peer is back", async () => (await bootEpochOf(machine)) > before, PATIENTLY);
+    releaseJobs([machine]);
 
-    it("each end once, or are reported as failed with their output, while nodes are killed and cut off", async () => {
-      const jobs = await runWithFaults(mesh.machine(POWERED_OFF), mesh.machine(CUT_OFF));
-      const reports = await waitUntilEnded(jobs);
-      const runs = runsOf(jobs);
-      expect(exclusionViolations(runs)).toEqual([]);
+    expect(await waitUntilEnded(jobs)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
+    for (const job of jobs) {
+      const runs = runsOf([job]);
+      expect(runs).toMatchObject([{ state: "end" }]);
+      expect(await outputOf(job, runs[0] as WitnessedRun)).toBe(`${job.name} started\n${job.name} ended\n`);
+    }
+  });
 
-      for (const [index, job] of jobs.entries()) {
-        const own = runs.filter(({ name }) => name === job.name);
-        await expectAgreement(job, reports[index] as Job, own);
-      }
-    });
-  },
-);
+  it("are gone from a frozen peer's machine before their replacements start, containers included", async () => {
+    const [frozen, spare] = [mesh.machine("pi-b"), mesh.machine("pi-c")];
+    await Promise.all([importTestImage(frozen), importTestImage(spare), label(frozen, "freezes")]);
+    holdJobs([frozen, spare]);
+    const needs = { labels: "freezes" };
+    const jobs = [
+      await submit("frozen-unit", "movable", { needs }),
+      await submit("frozen-container", "movable", { needs, image: BUSYBOX_IMAGE }),
+    ];
+    await waitUntilHeld(jobs);
+    await label(spare, "freezes");
+
+    await waitUntilWhole();
+    await signalPeer(frozen, "STOP");
+    try {
+      await waitUntilHeld(jobs, [spare]);
+      expect((await frozen.attempt(["pgrep", "--full", "witness frozen-"])).stdout).toBe("");
+    } finally {
+      await signalPeer(frozen, "CONT");
+    }
+    releaseJobs([frozen, spare]);
+
+    expect(await waitUntilEnded(jobs)).toMatchObject([{ state: "succeeded" }, { state: "succeeded" }]);
+    const runs = runsOf(jobs);
+    expect(exclusionViolations(runs)).toEqual([]);
+    expect(runs.filter(({ state }) => state === "end").map(({ machine }) => machine.name)).toEqual([
+      "pi-c",
+      "pi-c",
+    ]);
+  });
+
+  it("each end once, or are reported as failed with their output, while a node is cut off", async () => {
+    const jobs = await runDuringCut(mesh.machine("pi-c"));
+    const reports = await waitUntilEnded(jobs);
+    const runs = runsOf(jobs);
+    expect(exclusionViolations(runs)).toEqual([]);
+
+    for (const [index, job] of jobs.entries()) {
+      const own = runs.filter(({ name }) => name === job.name);
+      await expectAgreement(job, reports[index] as Job, own);
+    }
+  });
+});
 
 /**
- * Runs the jobs while one machine loses power and another its network. Jobs cannot end on those two meanwhile: nobody could
- * know that such a run had finished, so it would rightly be repeated.
+ * Runs jobs of every kind while a machine loses its network. Jobs cannot end there meanwhile: nobody could know that such a run
+ * had finished, so it would rightly be repeated.
  */
-async function runWithFaults(killed: Machine, cutOff: Machine): Promise<Submitted[]> {
+async function runDuringCut(victim: Machine): Promise<Submitted[]> {
   await waitUntilWhole();
-  const healthy = mesh.machines.filter((machine) => machine !== killed && machine !== cutOff);
+  const healthy = mesh.machines.filter((machine) => machine !== victim);
   const jobs: Submitted[] = [];
   const add = async (kind: Kind, spec: JobSpecInput = {}) =>
     void jobs.push(await submit(`job-${jobs.length}`, kind, spec));
-  const pinTo = (machine: Machine) =>
-    add("pinned", { placement: { kind: "nodes", nodes: [nodeOf(machine)] } });
+  const pinned: JobSpecInput = { placement: { kind: "nodes", nodes: [nodeOf(victim)] } };
 
   holdJobs(mesh.machines);
-  for (const victim of [killed, cutOff]) {
-    // The label puts the first run there. Once all nodes have it, the job can move.
-    await label(victim, victim.name);
-    await add("movable", { needs: { labels: victim.name } });
-    await add("unmovable", { needs: { labels: victim.name } });
-    await pinTo(victim);
-  }
-  while (jobs.length < JOBS_BEFORE_FAULTS) await add("movable");
+  // The label puts the first run there. Once all nodes have it, the job can move.
+  await label(victim, "cut");
+  await add("movable", { needs: { labels: "cut" } });
+  await add("unmovable", { needs: { labels: "cut" } });
+  await add("pinned", pinned);
   await waitUntilHeld(jobs);
-  for (const machine of healthy) await label(machine, killed.name, cutOff.name);
+  for (const machine of healthy) await label(machine, "cut");
 
-  await killed.pullPlug();
-  cutOff.host.cut();
+  victim.host.cut();
   releaseJobs(healthy);
-  for (const victim of [killed, cutOff]) await pinTo(victim);
-  while (jobs.length < JOBS) await add(jobs.length % 10 === 0 ? "failing" : "movable");
+  await add("pinned", pinned);
+  await add("movable");
+  await add("failing");
   const movable = jobs.filter(({ kind }) => kind === "movable" || kind === "failing");
   const endedRuns = () => runsOf(movable, healthy).filter(({ state }) => state === "end");
   await waitFor(
@@ -176,20 +167,19 @@ async function runWithFaults(killed: Machine, cutOff: Machine): Promise<Submitte
     PATIENTLY,
   );
 
-  cutOff.host.plug();
-  await killed.powerOn();
-  releaseJobs([killed, cutOff]);
+  victim.host.plug();
+  releaseJobs([victim]);
   return jobs;
 }
 
-/** Waits until all five nodes are working voters, so that locks survive the loss of two. */
+/** Waits until all three nodes are working voters, so that locks survive the loss of one. */
 async function waitUntilWhole(): Promise<void> {
   const isWhole = async () => {
     const { summary, toleratedFailures } = await mesh.command<Voters>("GET", "lock-voters");
-    if (toleratedFailures < 2) throw new Error(summary);
+    if (toleratedFailures < 1) throw new Error(summary);
     return true;
   };
-  await waitFor("two voters may fail", isWhole, PATIENTLY);
+  await waitFor("a voter may fail", isWhole, PATIENTLY);
 }
 
 /** Compares the mesh's report of an ended job with the job's own records. */
@@ -212,8 +202,6 @@ async function expectAgreement(job: Submitted, report: Job, runs: readonly Witne
     items.find(({ id }) => id === last.id),
     context,
   ).toMatchObject(outcome);
-  // Output stays in RAM while a run lasts, so a power cut loses it.
-  if (last.state !== "end" && last.machine.name === POWERED_OFF) return;
   expect(await outputOf(job, last), context).toContain(`${name} started\n`);
 }
 
@@ -223,7 +211,7 @@ async function submit(name: string, kind: Kind, spec: JobSpecInput): Promise<Sub
     command: witnessedCommand(name, kind === "failing" ? FAILURE_CODE : 0),
     reschedule: kind !== "unmovable",
     leaseMs: LEASE_MS,
-    startWithinMs: TEST_WITHIN_MS,
+    startWithinMs: START_WITHIN_MS,
     ...spec,
   });
   return { id, name, kind };

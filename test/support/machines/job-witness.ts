@@ -63,12 +63,9 @@ export function releaseJobs(machines: readonly Machine[]): void {
   for (const machine of machines) rmSync(machine.path(HOLD), { force: true });
 }
 
-/** The runs on those of the machines that are on, in the order in which they started. */
+/** The runs on these machines, in the order in which they started. */
 export function witnessedRuns(machines: readonly Machine[]): WitnessedRun[] {
-  return machines
-    .filter(({ isOn }) => isOn)
-    .flatMap(runsOn)
-    .toSorted((one, other) => one.firstS - other.firstS);
+  return machines.flatMap(runsOn).toSorted((one, other) => one.firstS - other.firstS);
 }
 
 /** Describes each run that started before an earlier run of its job had stopped, or without a higher fencing token. */

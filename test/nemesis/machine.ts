@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { type Client, createClient } from "@pi-controller/client";
 import type { NodeId } from "@pi-controller/schema";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
+import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
 import type { SettableClock } from "../support/fake-time.ts";
 import type { Host } from "../support/namespaces.ts";
 import { PeerProcess } from "../support/peer-process.ts";
@@ -13,8 +14,6 @@ import { type ApiCall, REQUEST_TIMEOUT_MS, recordingFetch } from "./recording-fe
 /** As by default; each machine has a network of its own. */
 const FLAGS = ["--listen", "0.0.0.0", "--port", "8080", "--mesh-port", "4101"];
 const API = "http://127.0.0.1:8080";
-/** Others start at the same time, on two cores perhaps. */
-const START_WITHIN_MS = 90_000;
 
 export interface MachineParts {
   readonly name: string;
@@ -92,7 +91,7 @@ export class Machine {
       flags: [...FLAGS, ...(options.flags ?? [])],
       wrapper: this.host.wrapper,
       fetchJson: this.host.fetchJson,
-      env: this.clock.env,
+      env: { ...DEFAULT_DETECTOR, ...this.clock.env },
       ...(access === undefined ? {} : { access }),
     });
     this.#isDown = false;

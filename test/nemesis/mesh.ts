@@ -12,7 +12,6 @@ import { Machine, type MachineParts } from "./machine.ts";
 
 /** Room for the audit log and the event log of a long run. The image is a sparse file. */
 const DISK_MEGABYTES = 256;
-const ALIVE_WITHIN_MS = 90_000;
 
 /** Machines that are one mesh, found by multicast, each with a network, a disk and a clock of its own. */
 export async function startMachines(
@@ -48,7 +47,7 @@ export async function startMachines(
   });
   await Promise.all(joining);
   const peers = peersOf(machines);
-  await allSee(peers, names, "alive", ALIVE_WITHIN_MS);
+  await allSee(peers, names, "alive");
   await allConnected(peers);
   for (const machine of machines) machine.id = await nodeOf(machine.peer);
   return machines;

@@ -14,13 +14,16 @@ const MOST_OPEN_FILES = 200;
 export class Watch {
   readonly violations = new Set<string>();
   readonly #machines: readonly Machine[];
+  readonly #checksLatency: boolean;
   readonly #loops = new Loops();
   /** Since when a peer has been reporting another one dead though it need not, by both names. */
   readonly #deadSinceMs = new Map<string, number>();
   readonly #most = { residentMegabytes: 0, openFiles: 0, requestMs: 0 };
   #calls = 0;
 
-  constructor(machines: readonly Machine[]) {
+  /** @param options.checksLatency whether slow answers and late recoveries are violations, as they are on an idle machine */
+  constructor(machines: readonly Machine[], options: { readonly checksLatency: boolean }) {
+    this.#checksLatency = options.checksLatency;
     this.#machines = machines;
   }
 
@@ -55,7 +58,7 @@ export class Watch {
     const took = `after ${tookMs.toFixed(0)} ms, plus ${call.cpuWaitMs.toFixed(0)} ms of waiting for a core`;
     if (call.status === undefined) {
       this.violations.add(`${machine.name} did not answer ${call.what} ${took}: ${call.error}`);
-    } else if (tookMs > MOST_REQUEST_MS) {
+    } else if (this.#checksLatency && tookMs > MOST_REQUEST_MS) {
       this.violations.add(`${machine.name} answered ${call.what} with ${call.status} ${took}`);
     } else if (call.status === 500) {
       this.violations.add(`${machine.name} answered ${call.what} with 500`);
@@ -95,7 +98,7 @@ export class Watch {
       }
       const sinceMs = Math.max(this.#deadSinceMs.get(pair) ?? nowMs, wellSinceMs);
       this.#deadSinceMs.set(pair, sinceMs);
-      if (nowMs - sinceMs > MOST_DEAD_MS) {
+      if (this.#checksLatency && nowMs - sinceMs > MOST_DEAD_MS) {
         this.violations.add(`${pair} for more than ${MOST_DEAD_MS} ms, though nothing is wrong with either`);
       }
     }

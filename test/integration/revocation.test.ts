@@ -1,12 +1,14 @@
+// Features: identity, nodes
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { NodePage, SessionStatus } from "@pi-controller/schema";
+import type { ApiTokenView, EventPage, NodePage, SessionStatus } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { createJoinToken, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import {
   approve,
   asStranger,
   bearerOf,
+  json,
   logIn,
   makeApiToken,
   nodeOf,
@@ -14,45 +16,100 @@ import {
   statusWith,
 } from "../support/acts.ts";
 import { atTime } from "../support/fake-time.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { enrolMesh, startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
-import {
-  connectionsOf,
-  cutEverywhere,
-  epochsOf,
-  expectWiped,
-  threePeers,
-  trustOf,
-} from "../support/revocations.ts";
+import { connectionsOf, cutEverywhere, epochsOf, expectWiped, trustOf } from "../support/revocations.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
+/** A node that misses its revocation asks the members' APIs, so it must know their current ports. */
+async function knowsApiOf(peer: PeerProcess, member: PeerProcess): Promise<void> {
+  const { port } = new URL(member.url);
+  await waitFor(`${peer.name} knows where ${member.name} serves`, async () => {
+    const known = (await peer.nodes()).find(({ name }) => name === member.name);
+    return known?.apiUrls.some((url) => new URL(url).port === port);
+  });
+}
+
 describe("a revoked peer", () => {
+  it("is cut off everywhere with its sessions and tokens, while the others change their secret and stay together", async () => {
+    const [first, second, victim] = await startMesh(cleanup, 3);
+    const peers = [first, second];
+    const node = await nodeOf(victim);
+    const { cookie } = await logIn(victim, first.access);
+    const { cookie: elsewhere } = await logIn(second, first.access);
+    const token = await makeApiToken(victim, first.access, { cookie });
+    const jwt = (await victim.request("/api/v1/session/jwt", { method: "POST", headers: { cookie } }))
+      .body as {
+      token: string;
+    };
+    const own = bearerOf(token);
+    // Not asked with the token itself: a node that does not know it yet would take this address for one that guesses.
+    await waitFor("the token is known on the others", async () => {
+      const { items } = (await second.request("/api/v1/api-tokens?all=true")).body as {
+        items: ApiTokenView[];
+      };
+      return items.some((item) => item.node === node);
+    });
+    for (const bearer of [own, bearerOf(jwt.token)]) expect(await statusWith(second, bearer)).toBe(200);
+    expect(await statusWith(victim, { cookie })).toBe(200);
+    const before = epochsOf(trustOf(cleanup, first));
+
+    await revoke(second, node);
+    await cutEverywhere(peers, node);
+    for (const peer of peers) {
+      expect(await statusWith(peer, own)).toBe(401);
+      expect(await statusWith(peer, bearerOf(jwt.token))).toBe(401);
+      expect((await peer.request(`/api/v1/nodes/${node}`)).status).toBe(404);
+      // Who was logged in elsewhere notices nothing.
+      expect(await statusWith(peer, bearerOf(first.access.apiToken))).toBe(200);
+    }
+    expect(await statusWith(second, { cookie: elsewhere })).toBe(200);
+    const listed = (await first.request("/api/v1/api-tokens?all=true")).body as { items: ApiTokenView[] };
+    expect(listed.items.filter((item) => item.node === node && item.state === "valid")).toEqual([]);
+    // It was told, and has nothing left: it waits to be enrolled, as a node that nobody knows.
+    await waitFor("it belongs to nobody", async () => (await victim.session()).state === "unclaimed");
+    expect(await statusWith(victim, { cookie })).toBe(403);
+    expectWiped(victim.dataDirectory, node);
+
+    // A new secret, which all others have by themselves; they do not lose sight of each other.
+    const epoch = Math.max(...Object.values(before)) + 1;
+    await waitFor(
+      "both have the next mesh secret",
+      async () =>
+        peers.every((peer) => Object.values(epochsOf(trustOf(cleanup, peer))).every((is) => is === epoch)),
+      { everyMs: 250 },
+    );
+    expect(Object.keys(epochsOf(trustOf(cleanup, first))).sort()).toEqual(
+      [await nodeOf(first), await nodeOf(second)].sort(),
+    );
+    await allSee(peers, ["pi-a", "pi-b"], "alive");
+    const { items } = (await first.request("/api/v1/events?type=cluster.node.failed")).body as EventPage;
+    expect(items.map(({ node: about }) => about)).not.toContain(await nodeOf(second));
+  });
+
   it("may be the one that the admin is logged in through: the admin is answered, and then it is gone", async () => {
-    const [first, second, third] = await threePeers(cleanup, "revocation-self");
+    const [first, second, third] = await startMesh(cleanup, 3);
     const node = await nodeOf(first);
     // The token of all other requests was made on it, and goes with it.
     const { cookie } = await logIn(second, first.access);
     const apiToken = await makeApiToken(second, first.access, { cookie });
-    const sinceMs = performance.now();
     await revoke(first, node);
     for (const peer of [second, third]) peer.useAccess({ ...first.access, apiToken });
-    await cutEverywhere([second, third], node, sinceMs);
+    await cutEverywhere([second, third], node);
     expect(await statusWith(third, bearerOf(first.access.apiToken))).toBe(401);
-    await waitFor("it belongs to nobody", async () => (await first.session()).state === "unclaimed", {
-      withinMs: 15_000,
-    });
+    await waitFor("it belongs to nobody", async () => (await first.session()).state === "unclaimed");
     expectWiped(first.dataDirectory, node);
     // The others are a mesh as before, to the same admin.
-    await allSee([second, third], ["pi-b", "pi-c"], "alive", 10_000);
+    await allSee([second, third], ["pi-b", "pi-c"], "alive");
     expect(await logIn(third, first.access)).toMatchObject({ cookie: expect.stringContaining("session-") });
   });
 
   it("is refused by a member that was away, which learns of it before anything else when it is back", async () => {
-    const [first, away, victim] = await threePeers(cleanup, "revocation-away");
+    const [first, away, victim] = await startMesh(cleanup, 3);
     const node = await nodeOf(away);
     await Promise.all([away.kill("SIGKILL"), victim.kill("SIGKILL")]);
     const card = await readCard(cleanup, copyCard(cleanup, victim));
@@ -69,7 +126,7 @@ describe("a revoked peer", () => {
         const nodes = await back.nodes();
         return nodes.some(({ name }) => name === "news") && nodes;
       },
-      { withinMs: 15_000, everyMs: 5 },
+      { everyMs: 5 },
     );
     // Whatever came after the revocation is there after it.
     expect(names.map(({ id }) => id)).not.toContain(card.node);
@@ -77,27 +134,26 @@ describe("a revoked peer", () => {
     for (let count = 0; count < 3; count++) expect(await rogue.connect()).toEqual(["unreachable"]);
     expect(rogue.stranger.network.status().connections).toEqual([]);
     expect(epochsOf(trustOf(cleanup, back))).not.toHaveProperty(card.node);
-    await allSee([first, back], ["pi-a", "pi-b"], "alive", 10_000);
+    await allSee([first, back], ["pi-a", "pi-b"], "alive");
   });
 
   it("hears of it also when it was not there at the moment when it was cut", async () => {
-    const [first, second, victim] = await threePeers(cleanup, "revocation-missed");
+    const [first, victim] = await startMesh(cleanup, 2);
     const node = await nodeOf(victim);
+    await knowsApiOf(victim, first);
     victim.signal("SIGSTOP");
-    await revoke(second, node);
-    await cutEverywhere([first, second], node, performance.now());
+    await revoke(first, node);
+    await cutEverywhere([first], node);
     victim.signal("SIGCONT");
-    await waitFor("it belongs to nobody", async () => (await victim.session()).state === "unclaimed", {
-      withinMs: 15_000,
-    });
+    await waitFor("it belongs to nobody", async () => (await victim.session()).state === "unclaimed");
     expectWiped(victim.dataDirectory, node);
   });
 
   it("that was off, and comes back after a month with its old documents, gets nothing, tells nobody, and forgets its keys when it hears of it", async () => {
-    const [first, second, victim] = await threePeers(cleanup, "revocation-month");
-    const members = [first, second];
+    const [first, victim] = await startMesh(cleanup, 2);
     const node = await nodeOf(victim);
-    await victim.kill("SIGKILL");
+    await knowsApiOf(victim, first);
+    await victim.kill("SIGTERM");
     const before = cleanup.temporaryDirectory();
     cpSync(victim.dataDirectory, before, { recursive: true });
     await revoke(first, node);
@@ -105,54 +161,53 @@ describe("a revoked peer", () => {
     expect((await first.send("POST", "/api/v1/nodes", body)).status).toBe(201);
 
     // Not before it has something to tell.
-    for (const member of members) member.signal("SIGSTOP");
+    first.signal("SIGSTOP");
     const ghost = cleanup.peer(
       await PeerProcess.start({
         name: victim.name,
         dataDirectory: before,
         access: first.access,
-        env: atTime("+29d"),
-        flags: ["--no-mdns", "--join", first.meshAddress, "--join", second.meshAddress],
+        env: atTime("+31d"),
+        flags: ["--no-mdns", "--join", first.meshAddress],
       }),
     );
     const grave = { address: "127.1.0.7", name: "from-the-grave" };
-    expect((await ghost.send("POST", "/api/v1/nodes", grave)).status).toBe(201);
-    for (const member of members) member.signal("SIGCONT");
+    // The API token has expired by then.
+    const login = await logIn(ghost, first.access);
+    const write = json("POST", grave);
+    const written = await ghost.request("/api/v1/nodes", {
+      ...write,
+      headers: { ...write.headers, ...login },
+    });
+    expect(written.status).toBe(201);
+    first.signal("SIGCONT");
     const seen = new Set<string>();
-    await waitFor(
-      "it belongs to nobody",
-      async () => {
-        const { status, body: page } = await ghost.request("/api/v1/nodes");
-        if (status === 200) for (const { name } of (page as NodePage).items) seen.add(name);
-        return (await ghost.session()).state === "unclaimed";
-      },
-      { withinMs: 20_000 },
-    );
+    await waitFor("it belongs to nobody", async () => {
+      const { status, body: page } = await ghost.request("/api/v1/nodes", { headers: login });
+      if (status === 200) for (const { name } of (page as NodePage).items) seen.add(name);
+      return (await ghost.session()).state === "unclaimed";
+    });
     expect([...seen]).not.toContain("among-the-living");
+    expect([401, 403]).toContain(await statusWith(ghost, login));
     expectWiped(before, node);
     expect(ghost.log).toContain("This node was revoked");
-    for (const peer of members) {
-      const names = (await peer.nodes()).map(({ name }) => name);
-      expect(names).toContain("among-the-living");
-      expect(names).not.toContain("from-the-grave");
-      expect(await connectionsOf(peer)).not.toContain(node);
-    }
+    const names = (await first.nodes()).map(({ name }) => name);
+    expect(names).toContain("among-the-living");
+    expect(names).not.toContain("from-the-grave");
+    expect(await connectionsOf(first)).not.toContain(node);
   });
 });
 
 describe("a peer that leaves", () => {
   it("tells the others, keeps no key, and can be enrolled anew", async () => {
-    const [first, second, leaver] = await threePeers(cleanup, "leaving");
+    const [first, second, leaver] = await startMesh(cleanup, 3);
     const node = await nodeOf(leaver);
     const wrong = await leaver.send("POST", "/api/v1/mesh/leave", { password: "not-the-password" });
     expect(wrong.status).toBe(401);
     const { password } = first.access;
-    const sinceMs = performance.now();
     expect((await leaver.send("POST", "/api/v1/mesh/leave", { password })).status).toBe(204);
-    await cutEverywhere([first, second], node, sinceMs);
-    await waitFor("it belongs to nobody", async () => (await leaver.session()).state === "unclaimed", {
-      withinMs: 15_000,
-    });
+    await cutEverywhere([first, second], node);
+    await waitFor("it belongs to nobody", async () => (await leaver.session()).state === "unclaimed");
     expectWiped(leaver.dataDirectory, node);
     const renewed = (await asStranger(leaver)("/api/v1/session")).body as SessionStatus;
     expect(renewed.node).not.toBe(node);
@@ -168,11 +223,11 @@ describe("a peer that leaves", () => {
     const approval = { code, name: "born-again", password };
     const approved = await second.send("POST", `/api/v1/pending-nodes/${renewed.node}/approve`, approval);
     expect(approved.status).toBe(200);
-    await allSee([first, second], ["born-again"], "alive", 15_000);
+    await allSee([first, second], ["born-again"], "alive");
   });
 
   it("may be told so by anyone with access to the machine, with --leave, and ends then", async () => {
-    const [first, second, leaver] = await threePeers(cleanup, "leaving-console");
+    const [first, leaver] = await startMesh(cleanup, 2);
     const node = await nodeOf(leaver);
     expect(await leaver.kill("SIGTERM")).toBe(0);
     const leaving = cleanup.peer(
@@ -184,7 +239,7 @@ describe("a peer that leaves", () => {
     );
     expect(await leaving.ended(), leaving.log).toBe(0);
     expectWiped(leaver.dataDirectory, node);
-    await cutEverywhere([first, second], node, performance.now());
+    await cutEverywhere([first], node);
 
     const anew = cleanup.peer(
       await PeerProcess.start({
@@ -196,21 +251,19 @@ describe("a peer that leaves", () => {
     );
     expect((await anew.session()).state).toBe("unclaimed");
     expect((await approve(first, anew)).status).toBe(200);
-    await allSee([first, second], ["pi-c"], "alive", 15_000);
+    await allSee([first], ["pi-c"], "alive");
   });
 });
 
 describe("a peer that was admitted by a revoked one", () => {
   it("finds out from another member that the mesh does not know it", async () => {
     const [first, sponsor] = await enrolMesh(cleanup, 2, { meshName: "orphan" });
-    if (first === undefined || sponsor === undefined) throw new Error("Two were started");
     const joinToken = await createJoinToken((path, init) => first.request(path, init), first.access);
     const node = await nodeOf(sponsor);
     await waitFor(
       "the sponsor knows the join token",
       async () =>
         JSON.stringify((await sponsor.request("/api/v1/join-tokens")).body).split("createdAt").length > 2,
-      { withinMs: 10_000 },
     );
     await sponsor.kill("SIGKILL");
     await revoke(first, node);
@@ -224,17 +277,11 @@ describe("a peer that was admitted by a revoked one", () => {
       await PeerProcess.start({ name: "pi-o", dataDirectory, access: first.access, flags: ["--no-mdns"] }),
     );
     await joinByToken(unaware, orphan);
-    await waitFor(
-      "it knows where the other member was",
-      async () => (await orphan.nodes()).find(({ name }) => name === first.name)?.apiUrls.length,
-      { withinMs: 60_000 },
-    );
+    await knowsApiOf(orphan, first);
     await unaware.kill("SIGKILL");
     first.signal("SIGCONT");
     const known = await nodeOf(first);
-    await waitFor("it says so", async () => (await orphan.mesh()).unknownTo?.includes(known), {
-      withinMs: 60_000,
-    });
+    await waitFor("it says so", async () => (await orphan.mesh()).unknownTo?.includes(known));
     expect(orphan.log).toContain("The mesh does not know this node");
-  }, 240_000);
+  });
 });

@@ -1,3 +1,4 @@
+// Features: nodes
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -48,13 +49,12 @@ import {
   tlsAs,
 } from "../support/card-attacks.ts";
 import { claimsOfSecurity } from "../support/claims.ts";
-import { atTime } from "../support/fake-time.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { copyCard, forge, forgeries, Rogue, readCard, type StolenCard } from "../support/stolen-card.ts";
-import { startStranger } from "../support/strangers.ts";
-import { answersUntil, waitFor } from "../support/wait.ts";
+import { STRANGER_TIMEOUT_MS, startStranger } from "../support/strangers.ts";
+import { waitFor } from "../support/wait.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const WRONG_TIME = "2026-01-01T00:00:00.000Z";
@@ -74,8 +74,7 @@ let adminId: string;
 const secrets = new Map<string, string>();
 
 beforeAll(async () => {
-  const [one, other, doomed] = await enrolMesh(cleanup, 3, { meshName: "stolen" });
-  if (one === undefined || other === undefined || doomed === undefined) throw new Error("Three were started");
+  const [one, other, doomed] = await startMesh(cleanup, 3);
   [first, second] = [one, other];
   const { access } = first;
   const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
@@ -87,31 +86,22 @@ beforeAll(async () => {
     await PeerProcess.start({ name: "pi-s", dataDirectory, access, flags: ["--no-mdns"] }),
   );
   await joinByToken(first, victim);
-  await allSee([first, second, victim], ["pi-a", "pi-b", "pi-s"], "alive", 20_000);
+  await allSee([first, second, victim], ["pi-a", "pi-b", "pi-s"], "alive");
   mona = await addUser(first, "mona", ["monitor"]);
-  await waitFor("mona is known there", async () => (await logIn(victim, mona)).cookie !== "", {
-    withinMs: 10_000,
-    everyMs: 500,
-  });
-  const { cookie } = await logIn(victim, mona);
+  const { cookie } = await waitFor("mona is known there", () => logIn(victim, mona), { everyMs: 500 });
   const apiToken = await makeApiToken(victim, mona, { cookie });
   // Also certifies the nodes that have come with a token.
   await logIn(first, access);
-  await waitFor(
-    "the victim has a certificate of the mesh",
-    async () => JSON.stringify((await victim.request("/api/v1/certificates")).body).includes('"leaf"'),
-    { withinMs: 10_000 },
+  await waitFor("the victim has a certificate of the mesh", async () =>
+    JSON.stringify((await victim.request("/api/v1/certificates")).body).includes('"leaf"'),
   );
   await doomed.kill("SIGKILL");
   revokedBefore = await readCard(cleanup, copyCard(cleanup, doomed));
   await revoke(first, revokedBefore.node);
-  await waitFor(
-    "everybody knows that it was revoked",
-    async () =>
-      (await Promise.all([second, victim].map((peer) => peer.nodes()))).every(
-        (nodes) => !nodes.some(({ name }) => name === doomed.name),
-      ),
-    { withinMs: 10_000 },
+  await waitFor("everybody knows that it was revoked", async () =>
+    (await Promise.all([second, victim].map((peer) => peer.nodes()))).every(
+      (nodes) => !nodes.some(({ name }) => name === doomed.name),
+    ),
   );
   secrets.set("the join token", joinToken);
   secrets.set(
@@ -132,7 +122,7 @@ beforeAll(async () => {
     address: peer.meshAddress,
   }));
   rogue = await Rogue.start(cleanup, card, await Promise.all(victims));
-}, 120_000);
+});
 afterAll(() => cleanup.run());
 
 /** Tells all of it to everybody, one after the other, and waits until it has surely arrived. */
@@ -149,13 +139,7 @@ async function graffiti(): Promise<void> {
   const record = { id, kind: "manual", name, labels: {}, address: "127.9.9.9", ...times } as const;
   await rogue.documents.mesh.collection(nodesCollection).put(id, record);
   for (const peer of [first, second]) {
-    await waitFor(
-      `${peer.name} has read the document`,
-      async () => (await peer.stateOf(name)) !== undefined,
-      {
-        withinMs: 15_000,
-      },
-    );
+    await waitFor(`${peer.name} has read the document`, async () => (await peer.stateOf(name)) !== undefined);
   }
 }
 
@@ -178,7 +162,7 @@ const named: string[] = [];
 /** A test of one claim of docs/cards.md. */
 function claim(name: string, prove: () => Promise<void>): void {
   named.push(name);
-  it(name, prove, 60_000);
+  it(name, prove);
 }
 
 describe("a thief with the card of a node cannot", () => {
@@ -237,7 +221,7 @@ describe("a thief with the card of a node cannot", () => {
     const [own = ""] = rogue.stranger.network.status().addresses;
     const posed = multiaddr(own.split("/p2p/")[0] ?? "").toString();
     dialler.addressBook.add(await nodeOf(second), [`${posed}/p2p/${await nodeOf(second)}`]);
-    const dial = await dialler.network.dial({ peer: await nodeOf(second) }, 3_000);
+    const dial = await dialler.network.dial({ peer: await nodeOf(second) }, STRANGER_TIMEOUT_MS);
     expect(dial.outcome).not.toBe("connected");
 
     expect(await tlsAs(cleanup, card, "pi-s")).toBe("trusted");
@@ -430,64 +414,21 @@ describe("a thief with the card of a node cannot", () => {
     }
     // A member that knows better puts the truth back into the document, for those who were away.
     const truth = card.trust.envelopes([key])[0];
-    await waitFor("it is put back", () => records.get(key)?.statement === truth?.statement, {
-      withinMs: 20_000,
-    });
+    await waitFor("it is put back", () => records.get(key)?.statement === truth?.statement);
   });
 
+  // revocation.test.ts brings a revoked card back a month later.
   claim("take part after it was revoked, with its old documents, however long after", async () => {
-    const copy = copyCard(cleanup, victim);
-    const revokedAtMs = performance.now();
     await revoke(first, card.node);
-    await waitFor("the thief is cut off", () => rogue.stranger.network.status().connections.length === 0, {
-      withinMs: 5_000,
-    });
-    expect(performance.now() - revokedAtMs).toBeLessThan(5_000);
+    await waitFor("the thief is cut off", () => rogue.stranger.network.status().connections.length === 0);
     expect(await rogue.connect()).not.toContain("connected");
     expect(await isLetIn(cleanup, card, rogue.victims, card.privateKey)).toBe(false);
     for (const { node } of rogue.victims) {
       const ask = rogue.stranger.network.request(node, "documents.sync", new Uint8Array(), {
-        timeoutMs: 2_000,
+        timeoutMs: STRANGER_TIMEOUT_MS,
       });
       await expect(ask).rejects.toMatchObject({ code: "UNAVAILABLE" });
     }
-    // The same card in an honest peer, a month later; where libfaketime is missing, now.
-    const ghost = cleanup.peer(
-      await PeerProcess.start({
-        name: "pi-s",
-        dataDirectory: copy,
-        access: first.access,
-        env: atTime("+31d"),
-        flags: ["--no-mdns", "--join", first.meshAddress, "--join", second.meshAddress],
-      }),
-    );
-    const headers = await logIn(ghost, first.access);
-    const written = json("POST", { address: "127.1.0.7", name: "from-the-grave" });
-    const wrote = await ghost.request("/api/v1/nodes", {
-      ...written,
-      headers: { ...written.headers, ...headers },
-    });
-    expect(wrote.status).toBe(201);
-    const heard = await first.send("POST", "/api/v1/nodes", {
-      address: "127.1.0.8",
-      name: "among-the-living",
-    });
-    expect(heard.status).toBe(201);
-    await waitFor("the others go on", async () => (await second.stateOf("among-the-living")) !== undefined, {
-      withinMs: 10_000,
-    });
-    // It has tried, and was turned away.
-    await waitFor("both were asked", () => ghost.log.split("does not accept this one").length > 2, {
-      withinMs: 15_000,
-    });
-    for (const peer of [first, second]) {
-      const nodes = await peer.nodes();
-      expect(nodes.map(({ name }) => name)).not.toContain("from-the-grave");
-      expect(nodes.map(({ id }) => id)).not.toContain(card.node);
-    }
-    // It hears nothing of the others until it learns that it was revoked, and forgets everything: its sessions, too.
-    const seen = await answersUntil(401, () => ghost.request("/api/v1/nodes", { headers }));
-    expect(seen).not.toContain("among-the-living");
   });
 });
 

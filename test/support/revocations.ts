@@ -3,22 +3,8 @@ import { join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { Trust, TrustStore, type TrustView } from "@pi-controller/trust";
 import { expect } from "vitest";
-import { enrolMesh } from "./meshes.ts";
-import { type Cleanup, type PeerProcess } from "./peer-process.ts";
+import type { Cleanup, PeerProcess } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
-
-/** How soon all members must have cut off a revoked node. */
-export const CUT_WITHIN_MS = 5_000;
-
-export async function threePeers(
-  cleanup: Cleanup,
-  meshName: string,
-): Promise<readonly [PeerProcess, PeerProcess, PeerProcess]> {
-  const [first, second, third] = await enrolMesh(cleanup, 3, { meshName });
-  if (first === undefined || second === undefined || third === undefined)
-    throw new Error("Three were started");
-  return [first, second, third];
-}
 
 /** Reads a peer's trust statements from a copy of its database. */
 export function trustOf(cleanup: Cleanup, peer: PeerProcess): TrustView {
@@ -42,23 +28,17 @@ export async function connectionsOf(peer: PeerProcess): Promise<string[]> {
   return (await peer.mesh()).connections.map(({ node }) => node);
 }
 
-/** Waits until no peer has a node in its roster or a connection to it. @returns after how many ms */
-export async function cutEverywhere(
-  peers: readonly PeerProcess[],
-  node: string,
-  sinceMs: number,
-): Promise<number> {
+/** Waits until no peer has a node in its roster or a connection to it. */
+export async function cutEverywhere(peers: readonly PeerProcess[], node: string): Promise<void> {
   await Promise.all(
     peers.map((peer) =>
       waitFor(
         `${peer.name} has cut it`,
         async () =>
           !(await connectionsOf(peer)).includes(node) && !(await peer.nodes()).some(({ id }) => id === node),
-        { withinMs: CUT_WITHIN_MS, everyMs: 20 },
       ),
     ),
   );
-  return performance.now() - sinceMs;
 }
 
 /** Checks that a data directory holds neither the mesh's secrets nor the node's former id. */

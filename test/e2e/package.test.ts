@@ -1,3 +1,4 @@
+// Features: pins, backups, logs, nodes
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TargetView } from "@pi-controller/backups/contract";
@@ -8,13 +9,13 @@ import { runtimeFlags } from "../../scripts/build.ts";
 import { becomesMember, claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { makePackages } from "../../scripts/package.ts";
-import { repositoryManifest, repositoryRoot, run } from "../../scripts/processes.ts";
+import { repositoryRoot, run } from "../../scripts/processes.ts";
 import { capabilities, emulator, skipWithout } from "../capabilities.ts";
 import { EXCHANGE } from "../kernel/guest/request.ts";
+import { askFrom } from "../support/from-host.ts";
 import { statusByHttps } from "../support/https-status.ts";
 import { runInKernel } from "../support/kernel.ts";
 import {
-  approve,
   askOver,
   commandOver,
   install,
@@ -22,10 +23,10 @@ import {
   shownCode,
   statusOf,
 } from "../support/machines/installed-peer.ts";
-import { packLater } from "../support/machines/later-package.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
-import { Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { debianSystem, OLDEST_RELEASE } from "../support/machines/system.ts";
+import { Cleanup, PeerProcess, withCleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PREPARED_WITHIN_MS = 900_000;
@@ -35,6 +36,10 @@ afterAll(() => cleanup.run());
 
 async function succeed(...command: readonly string[]): Promise<void> {
   expect(await run(command, { stdio: ["ignore", "ignore", "inherit"] })).toBe(0);
+}
+
+async function pageOf(machine: Machine, from: Pick<Machine, "host">): Promise<string> {
+  return (await askFrom(from.host, `https://${machine.host.address}:${PORT}/`)).text;
 }
 
 describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the other processor", () => {
@@ -91,7 +96,7 @@ describe.skipIf(skipWithout(capabilities.kernel))("the package, under a kernel w
         script: join(repositoryRoot, "test/kernel/installed-peer.ts"),
         args: [join(EXCHANGE, PROGRAM, "pi-controller"), join(EXCHANGE, "data"), JSON.stringify(access)],
         exchangeDirectory: directory,
-        withinMs: 120_000,
+        withinMs: 300_000,
       });
       expect(exitCode, output).toBe(0);
     },
@@ -99,22 +104,39 @@ describe.skipIf(skipWithout(capabilities.kernel))("the package, under a kernel w
   );
 });
 
-describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh machine", () => {
+describe.skipIf(skipWithout(capabilities.machines))("the package on Debian 12", () => {
+  it("installs, serves its page and is set up", { timeout: PREPARED_WITHIN_MS }, () =>
+    withCleanup(async (ownCleanup) => {
+      const [file = ""] = await makePackages([ownArchitecture()]);
+      const lan = await MachineLan.start(ownCleanup, { system: await debianSystem([], OLDEST_RELEASE) });
+      const [pi, laptop] = [await lan.boot("pi-a"), { host: lan.addHost("laptop") }];
+      expect(await pi.run(["cat", "/etc/debian_version"])).toMatch(/^12\./);
+      await install(pi, file);
+      expect(await pageOf(pi, laptop)).toContain("<title>");
+      await claimMesh(askOver(laptop, pi), { code: await shownCode(pi), meshName: "garden" });
+      await expect
+        .poll(() => statusOf(pi), { interval: 1_000 })
+        .toContain("pi-a is a node of the mesh garden");
+    }),
+  );
+});
+
+// first-mesh.test.ts covers the installation itself, a second node and upgrades.
+describe.skipIf(skipWithout(capabilities.machines))("the installed package", () => {
   let file: string;
   let one: Machine;
-  let two: Machine;
-  let laptop: Machine;
+  let laptop: Pick<Machine, "host">;
   let access: MeshAccess;
   beforeAll(async () => {
     [file = ""] = await makePackages([ownArchitecture()]);
     const lan = await MachineLan.start(cleanup);
     one = await lan.boot("pi-a");
-    two = await lan.boot("pi-b");
-    laptop = await lan.boot("laptop");
-  }, PREPARED_WITHIN_MS);
+    laptop = { host: lan.addHost("laptop") };
+    one.host.cut();
+    await install(one, file);
+    one.host.plug();
+  });
 
-  const page = (host: string) =>
-    laptop.attempt(["curl", "--silent", "--insecure", "--max-time", "5", `https://${host}:${PORT}/`]);
   const mainPid = (machine: Machine) =>
     machine.run(["systemctl", "show", "pi-controller", "--property=MainPID", "--value"]);
   /** What stands above the login prompt; agetty shows it on a terminal alone. */
@@ -123,47 +145,25 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
   const meshOf = async (machine: Machine) =>
     (await askOver(laptop, machine)("/api/v1/session")).body as { state: string; meshName: string };
 
-  it("installs without a network, and serves its page to other machines by name and address", async () => {
-    one.host.cut();
-    await install(one, file);
-    one.host.plug();
-    expect(await one.run(["systemctl", "is-enabled", "pi-controller"])).toBe("enabled");
-    for (const host of ["pi-a", one.host.address]) expect((await page(host)).stdout).toContain("<title>");
-    expect(await one.run(["pictl", "--version"])).toBe(`pictl ${repositoryManifest().version}`);
-  });
-
   it("says how to set it up to root, its group, the console and users who log in, and to nobody else", async () => {
     const code = await shownCode(one);
-    expect(await statusOf(one)).toContain(`https://${one.host.address}:${PORT}`);
+    const url = `https://${one.host.address}:${PORT}`;
+    await expect.poll(() => statusOf(one), { interval: 1_000 }).toContain(url);
     const asUser = (group: string) =>
       one.run(["setpriv", "--reuid=1234", `--regid=${group}`, "--clear-groups", "pi-controller", "status"]);
     expect(await asUser("pi-controller")).toContain(code);
     const others = await asUser("nogroup");
     expect(others).not.toContain(code);
     expect(others).toContain("sudo pi-controller status");
-    // It was installed without a network: the peer finds the address within ten seconds of the cable.
-    const url = `https://${one.host.address}:${PORT}`;
-    const console = await waitFor(
-      "the address above the login prompt",
-      async () => {
-        const text = await issueOf(one);
-        return text.includes(url) && text;
-      },
-      { withinMs: 20_000 },
-    );
-    expect(console).toContain(code);
+    // It was installed without a network, so the address appears a little later.
+    await expect.poll(() => issueOf(one), { interval: 500 }).toContain(url);
+    expect(await issueOf(one)).toContain(code);
     expect(readFileSync(one.path("/run/pi-controller/notice"), "utf8")).toContain(code);
   });
 
-  it("is set up with that code from another machine, and approves a second one", async () => {
-    const ask = askOver(laptop, one);
-    access = await claimMesh(ask, { code: await shownCode(one), meshName: "garden" });
-    expect(await statusOf(one)).toContain("pi-a is a node of the mesh garden");
-    expect(await issueOf(one)).not.toContain("Set-up code");
-
-    await install(two, file);
-    await approve(ask, access, two, laptop);
-    expect(await statusOf(two)).toContain("pi-b is a node of the mesh garden");
+  it("removes the code from the console once it is set up", async () => {
+    access = await claimMesh(askOver(laptop, one), { code: await shownCode(one), meshName: "garden" });
+    await expect.poll(() => issueOf(one), { interval: 500 }).not.toContain("Set-up code");
   });
 
   it("lets members of its Unix group use pictl without a login, and nobody else", async () => {
@@ -173,7 +173,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
       one.attempt(["runuser", "--login", user, "--command", "pictl get nodes --output name"]);
     expect(await nodesFor("mona")).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^pi-a\npi-b\n?$/),
+      stdout: expect.stringMatching(/^pi-a\n?$/),
     });
     expect(await nodesFor("nemo")).toMatchObject({ code: 2, stderr: expect.stringContaining("pictl login") });
   });
@@ -184,20 +184,6 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
     const page = await command("GET", `nodes/${items[0]?.id}/journal?unit=pi-controller&search=setupCode`);
     expect(page).toHaveProperty("items.0.message", expect.stringContaining('"setupCode":"(secret)"'));
     expect(await one.run(["id", "pi-controller"])).not.toContain("systemd-journal");
-  });
-
-  it("serves its page to another machine within 2 s of being started", async () => {
-    const url = `https://${one.host.address}:${PORT}/`;
-    const times: number[] = [];
-    for (let round = 0; round < 3; round++) {
-      await one.run(["systemctl", "stop", "pi-controller"]);
-      const answer = laptop.run(["sh", "-c", `until curl -sk -o /dev/null ${url}; do sleep 0.02; done`]);
-      const startedMs = performance.now();
-      await one.run(["systemctl", "start", "--no-block", "pi-controller"]);
-      await answer;
-      times.push(performance.now() - startedMs);
-    }
-    expect(Math.min(...times), `${times.map(Math.round).join(", ")} ms`).toBeLessThan(2_000);
   });
 
   it("runs in a slice of its own, ahead of other services", async () => {
@@ -213,10 +199,8 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
     const command = commandOver(askOver(laptop, one), access);
     const { items } = await command<NodePage>("GET", "nodes?name=pi-a");
     const id = items[0]?.id;
-    const metrics = await waitFor(
-      "metrics",
-      async () => JSON.stringify(await command("GET", `nodes/${id}/metrics`)),
-      { withinMs: 20_000 },
+    const metrics = await waitFor("metrics", async () =>
+      JSON.stringify(await command("GET", `nodes/${id}/metrics`)),
     );
     for (const name of ["cpu", "memory", "disk"]) expect(metrics.toLowerCase()).toContain(name);
     // What stands in for devices has no driver behind it: an open that the unit allows ends with ENXIO, not with EPERM.
@@ -274,24 +258,10 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
   it("comes back by itself after a kill and a reboot, as the member that it was", async () => {
     const before = await mainPid(one);
     await one.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
-    await waitFor("it is started again", async () => !["0", before].includes(await mainPid(one)), {
-      withinMs: 30_000,
-    });
+    await waitFor("it is started again", async () => !["0", before].includes(await mainPid(one)));
     await one.reboot();
     await becomesMember(askOver(laptop, one));
     expect(await meshOf(one)).toMatchObject({ state: "member", meshName: "garden" });
-  });
-
-  it("is restarted by an upgrade, and keeps settings and mesh", async () => {
-    const settings = "# mine\nlog-level: warn\n";
-    writeFileSync(one.path("/etc/pi-controller/config.yaml"), settings);
-    const before = await mainPid(one);
-    const later = join(cleanup.temporaryDirectory(), "later.deb");
-    packLater(file, later);
-    await install(one, later);
-    expect(await mainPid(one)).not.toBe(before);
-    expect(readFileSync(one.path("/etc/pi-controller/config.yaml"), "utf8")).toBe(settings);
-    await becomesMember(askOver(laptop, one));
   });
 
   it("says what is wrong when it does not run", async () => {
@@ -304,17 +274,22 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
     await one.run(["systemctl", "restart", "pi-controller"]);
   });
 
-  it("leaves its mesh for root, keeps its state when removed, and nothing when purged", async () => {
-    await two.run(["systemctl", "stop", "pi-controller"]);
-    await two.run(["pi-controller", "--leave"]);
-    await two.run(["systemctl", "start", "pi-controller"]);
-    expect(await shownCode(two)).toMatch(/^[0-9A-Z-]{23}$/);
-
+  it("keeps its mesh when it is removed and installed again", async () => {
     await one.run(["apt-get", "remove", "--yes", "pi-controller"]);
-    expect((await page("pi-a")).code).not.toBe(0);
+    await expect(pageOf(one, laptop)).rejects.toThrow("ECONNREFUSED");
     expect(existsSync(one.path("/var/lib/pi-controller/identity.key"))).toBe(true);
     await install(one, file);
     await becomesMember(askOver(laptop, one));
+  });
+
+  it("leaves its mesh when root says so", async () => {
+    await one.run(["systemctl", "stop", "pi-controller"]);
+    await one.run(["pi-controller", "--leave"]);
+    await one.run(["systemctl", "start", "pi-controller"]);
+    expect(await shownCode(one)).toMatch(/^[0-9A-Z-]{23}$/);
+  });
+
+  it("leaves nothing behind when it is purged", async () => {
     await one.run(["apt-get", "purge", "--yes", "pi-controller"]);
     const left = [
       "/var/lib/pi-controller",

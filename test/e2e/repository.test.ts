@@ -1,23 +1,25 @@
+// Features: provisioning
 import { spawn } from "node:child_process";
-import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { type InstallationPage, installCommand } from "@pi-controller/provisioning/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { becomesMember, claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { writeRepository } from "../../scripts/package/repository.ts";
 import { keptKey } from "../../scripts/package/signing-key.ts";
-import { makePackages } from "../../scripts/package.ts";
 import { repositoryManifest } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { askOver, commandOver, shownCode, statusOf } from "../support/machines/installed-peer.ts";
 import { packLater } from "../support/machines/later-package.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
+import { smallPackage } from "../support/machines/small-package.ts";
+import { debianSystem } from "../support/machines/system.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PREPARED_WITHIN_MS = 900_000;
+const SETTINGS = "/etc/pi-controller/config.yaml";
 const SOURCES = "/etc/apt/sources.list.d/pi-controller.sources";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -38,22 +40,25 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       writeRepository(directory, { address, key: await keptKey(join(keys, keyName)) });
 
     beforeAll(async () => {
-      [packageFile = ""] = await makePackages([ownArchitecture()]);
-      copyFileSync(packageFile, join(directory, basename(packageFile)));
-      lan = await MachineLan.start(cleanup);
-      const shop = await lan.boot("shop");
+      const small = await smallPackage(cleanup);
+      packageFile = small.packageFile;
+      copyFileSync(packageFile, join(directory, `pi-controller_${version}_${ownArchitecture()}.deb`));
+      lan = await MachineLan.start(cleanup, { system: small.withNode(await debianSystem()) });
+      const shop = lan.addHost("shop");
       [pi, other] = [await lan.boot("pi-a"), await lan.boot("pi-b")];
-      address = `http://${shop.host.address}:8000`;
-      const [program, ...args] = [...shop.host.wrapper, "python3", "-m", "http.server", "8000"];
+      address = `http://${shop.address}:8000`;
+      const [program, ...args] = [...shop.wrapper, "python3", "-m", "http.server", "8000"];
       const server = spawn(program, args, { cwd: directory, stdio: "ignore" });
       cleanup.add(() => server.kill());
       await publish();
       const answers = async () => (await pi.attempt(["curl", "--silent", "--head", address])).code === 0;
-      await waitFor("the web server", answers, { withinMs: 10_000 });
-    }, PREPARED_WITHIN_MS);
+      await waitFor("the web server", answers);
+    });
 
     const installed = (machine: Machine) =>
       machine.run(["dpkg-query", "--show", "--showformat=${Version}", "pi-controller"]);
+    const mainPid = (machine: Machine) =>
+      machine.run(["systemctl", "show", "pi-controller", "--property=MainPID"]);
     /** As people type it. */
     const script = (machine: Machine, ...args: readonly string[]) =>
       machine.attempt([
@@ -64,16 +69,23 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
         ...args,
       ]);
 
-    it("installs and upgrades by apt alone", async () => {
+    it("lets apt install the peer, and restart it with its settings in an upgrade", async () => {
       await pi.copy(join(directory, "pi-controller.sources"), SOURCES);
       await pi.run(["apt-get", "update"]);
       await pi.run(["apt-get", "install", "--yes", "pi-controller"]);
       expect(await installed(pi)).toBe(version);
-      packLater(packageFile, join(directory, `pi-controller_${version}+later_${ownArchitecture()}.deb`));
+      const settings = "# mine\nlog-level: warn\n";
+      writeFileSync(pi.path(SETTINGS), settings);
+      const before = await mainPid(pi);
+      packLater(packageFile, join(directory, `pi-controller_${version}+later_${ownArchitecture()}.deb`), {
+        isPacked: true,
+      });
       await publish();
       await pi.run(["apt-get", "update"]);
       await pi.run(["apt-get", "upgrade", "--yes"]);
       expect(await installed(pi)).toBe(`${version}+later`);
+      expect(await mainPid(pi)).not.toBe(before);
+      expect(readFileSync(pi.path(SETTINGS), "utf8")).toBe(settings);
       expect(await shownCode(pi)).toMatch(/^[0-9A-Z-]{23}$/);
     });
 
@@ -81,7 +93,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       await publish("another");
       const { code, stderr } = await pi.attempt(["apt-get", "update", "--error-on=any"]);
       expect(code).not.toBe(0);
-      expect(stderr).toMatch(/NO_PUBKEY|not signed/);
+      expect(stderr).toMatch(/Missing key|not signed/);
       await publish();
     });
 
@@ -96,10 +108,9 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       expect(first.stdout).toContain(`https://${other.host.address}:8081`);
       expect(first.stdout).toContain(await shownCode(other));
       expect(first.stdout).toContain("sudo apt purge pi-controller");
-      const process = () => other.run(["systemctl", "show", "pi-controller", "--property=MainPID"]);
-      const before = await process();
+      const before = await mainPid(other);
       expect((await script(other, ...wanted)).code).toBe(0);
-      expect(await process()).toBe(before);
+      expect(await mainPid(other)).toBe(before);
     });
 
     it("has a script that joins a mesh by token, from a folder as well", async () => {

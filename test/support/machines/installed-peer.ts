@@ -16,7 +16,7 @@ export async function install(machine: Machine, packageFile: string): Promise<st
 }
 
 /** Asks the API of a machine over HTTPS, from another host. */
-export function askOver(from: Pick<Machine, "host">, to: Machine, port = PORT): AskApi {
+export function askOver(from: Pick<Machine, "host">, to: Pick<Machine, "host">, port = PORT): AskApi {
   return async (path, request) => {
     const { status, headers, text } = await askFrom(
       from.host,
@@ -33,7 +33,7 @@ export function askOver(from: Pick<Machine, "host">, to: Machine, port = PORT): 
   };
 }
 
-/** Asks the API of a machine on the machine itself, which takes this computer much less than asking from another one. */
+/** Asks the API of a machine over plain HTTP on its own loopback, which also works while its cable is pulled. */
 export function askItself({ host }: Machine): AskApi {
   return (path, request) => host.fetchJson(`http://127.0.0.1:${PORT}${path}`, request);
 }
@@ -76,6 +76,17 @@ export async function succeeds(
   return ended;
 }
 
+/** Uploads a package of this computer to a machine's mesh, with curl on that machine. */
+export async function upload(machine: Machine, access: MeshAccess, packageFile: string): Promise<void> {
+  await machine.copy(packageFile, "/root/new.deb");
+  const url = `https://${machine.host.address}:${PORT}/api/v1/upgrades/packages/`;
+  const curl = ["curl", "--silent", "--show-error", "--insecure", "--fail-with-body", "--header", "@-"];
+  await machine.run(
+    [...curl, "--upload-file", "/root/new.deb", url],
+    `Authorization: ${bearer(access).authorization}\n`,
+  );
+}
+
 /** What `pi-controller status` says on a machine. */
 export async function statusOf(machine: Machine): Promise<string> {
   return (await machine.attempt(["pi-controller", "status"])).stdout;
@@ -83,9 +94,9 @@ export async function statusOf(machine: Machine): Promise<string> {
 
 /** The set-up code, as a person reads it there. */
 export async function shownCode(machine: Machine): Promise<string> {
-  const [, code] = /Set-up code +(\S+)/.exec(await statusOf(machine)) ?? [];
-  if (code === undefined)
-    throw new Error(`${machine.name} shows no set-up code:\n${await statusOf(machine)}`);
+  const status = await statusOf(machine);
+  const [, code] = /Set-up code +(\S+)/.exec(status) ?? [];
+  if (code === undefined) throw new Error(`${machine.name} shows no set-up code:\n${status}`);
   return code;
 }
 
@@ -94,18 +105,14 @@ export async function approve(
   ask: AskApi,
   access: MeshAccess,
   machine: Machine,
-  from: Machine,
+  from: Pick<Machine, "host">,
 ): Promise<void> {
   const headers = { ...bearer(access), "content-type": "application/json" };
-  const pending = await waitFor(
-    `${machine.name} is found`,
-    async () => {
-      const { body } = await ask("/api/v1/pending-nodes", { headers });
-      const { items } = body as { items: readonly { id: string; name: string }[] };
-      return items.find(({ name }) => name === machine.name);
-    },
-    { withinMs: 30_000 },
-  );
+  const pending = await waitFor(`${machine.name} is found`, async () => {
+    const { body } = await ask("/api/v1/pending-nodes", { headers });
+    const { items } = body as { items: readonly { id: string; name: string }[] };
+    return items.find(({ name }) => name === machine.name);
+  });
   const { status, body } = await ask(`/api/v1/pending-nodes/${pending.id}/approve`, {
     method: "POST",
     headers,
@@ -118,5 +125,5 @@ export async function approve(
     const node = (await ask(`/api/v1/nodes/${pending.id}`, { headers })).body as Partial<NodeView>;
     return node.membership?.state === "alive" && node.addresses?.length !== 0;
   };
-  await waitFor(`${machine.name} has announced itself`, hasJoined, { withinMs: 60_000 });
+  await waitFor(`${machine.name} has announced itself`, hasJoined);
 }

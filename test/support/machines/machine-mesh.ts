@@ -11,7 +11,7 @@ import type { Machine } from "./machine.ts";
 import { MachineLan, type MachineLanOptions } from "./machine-lan.ts";
 
 const SIMULATED_PINS = { "etc/pi-controller/config.yaml": "gpio-driver: simulated\n" };
-const PATIENTLY = { withinMs: 180_000, everyMs: 250 };
+const PATIENTLY = { withinMs: 180_000, everyMs: 500 };
 
 /** Machines, each with the Debian package and simulated pins, in one mesh. */
 export interface MachineMesh {
@@ -29,6 +29,8 @@ export interface MachineMesh {
 export interface MachineMeshOptions extends Pick<MachineLanOptions, "failureDetector"> {
   /** Whether the machines can run a kubelet, as they can by default. */
   readonly kubernetes?: boolean;
+  /** The Debian package to install; that of these sources by default. */
+  readonly packageFile?: string;
   /** Adds to the machines' file system, as `withPodman` does. */
   readonly withLayers?: (system: string) => string;
 }
@@ -45,11 +47,12 @@ export async function startMachineMesh(
     kubernetes = true,
     withLayers = (system) => system,
     failureDetector = "patient",
+    packageFile,
   }: MachineMeshOptions = {},
 ): Promise<MachineMesh> {
   const [firstName = "pi-a", ...otherNames] = names;
-  const [packageFile = ""] = await makePackages([ownArchitecture()]);
-  const system = withLayers(await installedSystem(cleanup, packageFile));
+  const [file = ""] = packageFile === undefined ? await makePackages([ownArchitecture()]) : [packageFile];
+  const system = withLayers(await installedSystem(cleanup, file));
   const lan = await MachineLan.start(cleanup, { system, kubernetes, failureDetector });
 
   const first = await lan.boot(firstName, SIMULATED_PINS);

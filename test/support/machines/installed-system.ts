@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { copyFile, mkdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { copyFile } from "node:fs/promises";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Cleanup } from "../peer-process.ts";
 import { debianSystem } from "./system.ts";
@@ -15,24 +15,15 @@ const INSTALL = `
 /**
  * The machines' file system with a package installed that has never run, for several machines that start with it.
  *
- * @param files of this computer that all machines have, by their paths there
  * @returns for `MachineLan.start`, as its `system`
  */
-export async function installedSystem(
-  cleanup: Cleanup,
-  packageFile: string,
-  files: Readonly<Record<string, string>> = {},
-): Promise<string> {
+export async function installedSystem(cleanup: Cleanup, packageFile: string): Promise<string> {
   const system = await debianSystem();
   const directory = cleanup.temporaryDirectory("pi-controller-installed-");
   const run = (program: string, ...args: readonly string[]) =>
     promisify(execFile)(program, args, { cwd: directory });
   await run("mkdir", "upper", "work", "root");
   await copyFile(packageFile, join(directory, "upper", "pi-controller.deb"));
-  for (const [path, from] of Object.entries(files)) {
-    await mkdir(dirname(join(directory, "upper", path)), { recursive: true });
-    await copyFile(from, join(directory, "upper", path));
-  }
   await run("unshare", "--mount", "sh", "-euc", INSTALL, "sh", system);
   return `${join(directory, "upper")}:${system}`;
 }

@@ -1,50 +1,48 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { GpioPage } from "@pi-controller/pins/contract";
 import { bearer, type MeshAccess } from "../../../scripts/mesh-setup.ts";
 import { askItself } from "./installed-peer.ts";
 import type { Machine } from "./machine.ts";
 
-const EVERY_MS = 250;
+const PAUSE_MS = 500;
 
-/** Asks all machines for the pins of the mesh, again and again: a load, and a witness of what they answer. */
+/** Asks all machines for the pins of the mesh, round after round, and records what they answer. */
 export class MeshWatch {
-  /** Time in which no machine had an answer. */
-  longestSilenceMs = 0;
-  answers = 0;
-  /** Levels of all pins, as anybody has shown them. */
+  rounds = 0;
+  /** Rounds in which no machine answered. */
+  silentRounds = 0;
+  /** Every level that any node has reported for any pin. */
   readonly levels = new Set<string>();
-  readonly #ended: Promise<unknown>;
+  readonly #ended: Promise<void>;
   #isRunning = true;
-  #heardMs = performance.now();
 
   constructor(machines: readonly Machine[], access: MeshAccess) {
-    this.#ended = Promise.all(machines.map((machine) => this.#follow(machine, access)));
+    this.#ended = this.#follow(machines, access);
   }
 
   async end(): Promise<void> {
     this.#isRunning = false;
     await this.#ended;
-    this.#hear();
   }
 
-  async #follow(machine: Machine, access: MeshAccess): Promise<void> {
+  async #follow(machines: readonly Machine[], access: MeshAccess): Promise<void> {
     while (this.#isRunning) {
-      const answer = await askItself(machine)("/api/v1/gpio", { headers: bearer(access) }).catch(
-        () => undefined,
-      );
-      if (answer?.status === 200) {
-        this.#hear();
-        this.answers++;
-        for (const { observed } of (answer.body as GpioPage).items) {
-          if (observed.value?.level) this.levels.add(observed.value.level);
-        }
-      }
-      await new Promise((wake) => setTimeout(wake, EVERY_MS));
+      const answered = await Promise.all(machines.map((machine) => this.#ask(machine, access)));
+      this.rounds++;
+      if (!answered.includes(true)) this.silentRounds++;
+      await sleep(PAUSE_MS);
     }
   }
 
-  #hear(): void {
-    const nowMs = performance.now();
-    this.longestSilenceMs = Math.max(this.longestSilenceMs, nowMs - this.#heardMs);
-    this.#heardMs = nowMs;
+  /** @returns whether the machine has answered */
+  async #ask(machine: Machine, access: MeshAccess): Promise<boolean> {
+    const answer = await askItself(machine)("/api/v1/gpio", { headers: bearer(access) }).catch(
+      () => undefined,
+    );
+    if (answer?.status !== 200) return false;
+    for (const { observed } of (answer.body as GpioPage).items) {
+      if (observed.value?.level) this.levels.add(observed.value.level);
+    }
+    return true;
   }
 }

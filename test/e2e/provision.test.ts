@@ -1,4 +1,5 @@
-import { existsSync, writeFileSync } from "node:fs";
+// Features: provisioning
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { FoundMachines, Provisioning } from "@pi-controller/provisioning";
 import type { NodeView } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -20,7 +21,6 @@ import { MachineLan } from "../support/machines/machine-lan.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PREPARED_WITHIN_MS = 900_000;
 const CHANGED_WITHIN_MS = 300_000;
 const PASSWORD = "raspberry, 'quoted' $HOME";
 /** As that of a Pi 4. */
@@ -43,9 +43,14 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     const ask = askOver(two, one);
     access = await claimMesh(ask, { code: await shownCode(one), meshName: "garden" });
     command = commandOver(ask, access);
+    // Otherwise the check of the host key would prove nothing.
+    const hostKeys = [one, two].map((machine) =>
+      readFileSync(machine.path("/etc/ssh/ssh_host_ed25519_key.pub"), "utf8"),
+    );
+    expect(new Set(hostKeys).size).toBe(2);
     await two.run(["useradd", "--create-home", "--groups=sudo", "mona"]);
     await two.run(["chpasswd"], `mona:${PASSWORD}\n`);
-  }, PREPARED_WITHIN_MS);
+  });
 
   const nodes = async () => (await command<{ items: readonly NodeView[] }>("GET", "nodes")).items;
 
@@ -70,9 +75,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     expect(ranges).toEqual(["10.99.0.0/24"]);
   });
 
-  it("gets the peer from another node, and joins its mesh as what it was registered as", {
-    timeout: CHANGED_WITHIN_MS,
-  }, async () => {
+  it("gets the peer from another node, and joins its mesh as what it was registered as", async () => {
     const { id } = await command<NodeView>("POST", "nodes", {
       address: two.host.address,
       macAddress: MAC_ADDRESS,
@@ -89,13 +92,13 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
         addresses: expect.arrayContaining([expect.stringContaining(two.host.address)]),
       },
     ]);
-    await expect.poll(() => statusOf(two), { timeout: 30_000 }).toContain("a node of the mesh garden");
+    await expect.poll(() => statusOf(two), { interval: 1_000 }).toContain("a node of the mesh garden");
     const isKnown = async () =>
       (await command<FoundMachines>("POST", "machines/find", {})).items.length === 0;
-    await waitFor("it is found no more", isKnown, { withinMs: 30_000, everyMs: 500 });
+    await waitFor("it is found no more", isKnown, { everyMs: 500 });
   });
 
-  it("loses it the same way, with all that it has brought", { timeout: CHANGED_WITHIN_MS }, async () => {
+  it("loses it the same way, with all that it has brought", async () => {
     const id = (await nodes()).find(({ name }) => name === "shed")?.id;
     await bySsh(`nodes/${id}/deprovision`, { remove: "peer" });
     expect((await nodes()).map(({ name }) => name)).toEqual(["pi-a"]);

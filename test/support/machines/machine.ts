@@ -65,15 +65,6 @@ export class Machine {
     await this.waitUntilRunning();
   }
 
-  /** Shuts it down in good order; its disk stays. */
-  async powerOff(): Promise<void> {
-    const container = this.#container;
-    if (container === undefined) return;
-    // SIGRTMIN+4 is systemd's for powering off; Node has no name for it.
-    await promiseOf("kill", ["-s", "RTMIN+4", String(this.#init)]);
-    await waitFor(`${this.name} is off`, () => this.#container === undefined);
-  }
-
   /** Takes its power away. What it had written stays: the disk is this computer's. */
   async pullPlug(): Promise<void> {
     const container = this.#container;
@@ -193,10 +184,4 @@ function initOf(container: number): number {
     // It ended meanwhile, or has not begun.
     return 0;
   }
-}
-
-function promiseOf(program: string, args: readonly string[]): Promise<void> {
-  return new Promise((resolve, reject) =>
-    execFile(program, args, (error) => (error === null ? resolve() : reject(error))),
-  );
 }

@@ -7,7 +7,7 @@ import { architectures, ownArchitecture } from "../../scripts/package/architectu
 import { capabilities, emulator, skipWithout } from "../capabilities.ts";
 import { CONTAINER_IMAGE, containerImage } from "../support/container-image.ts";
 import { Containerd } from "../support/containerd.ts";
-import { askFrom } from "../support/from-host.ts";
+import { askOver } from "../support/machines/installed-peer.ts";
 import { Ethernet, type Host } from "../support/namespaces.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
@@ -35,17 +35,9 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
     containerd = await Containerd.start(cleanup, { network: host.namespace });
     await containerd.importImage(archive);
     data = cleanup.temporaryDirectory("pi-controller-container-");
-  }, PREPARED_WITHIN_MS);
+  });
 
-  const ask: AskApi = async (path, request) => {
-    const { status, headers, text } = await askFrom(laptop, `https://${host.address}:8080${path}`, request);
-    const cookies = [headers["set-cookie"] ?? ""].flat().join("; ");
-    return {
-      status,
-      headers: { ...headers, "set-cookie": cookies },
-      body: text === "" ? undefined : (JSON.parse(text) as unknown),
-    };
-  };
+  const ask: AskApi = (path, request) => askOver({ host: laptop }, { host })(path, request);
   /** As compose.yaml does: with the machine's network, a volume, and next to none of root's rights. */
   const start = async (name: string) => {
     await containerd.ctr(
@@ -56,12 +48,12 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
       ...[CONTAINER_IMAGE, name],
     );
     const answers = async () => (await ask("/api/v1/session")).status === 200;
-    await waitFor("the peer answers", answers, { withinMs: 60_000 });
+    await waitFor("the peer answers", answers);
   };
   const stop = async (name: string) => {
     await containerd.ctr("task", "kill", "--signal", "SIGTERM", name);
     const hasEnded = async () => !(await containerd.ctr("task", "list")).includes("RUNNING");
-    await waitFor("the container has ended", hasEnded, { withinMs: 30_000 });
+    await waitFor("the container has ended", hasEnded, { everyMs: 500 });
     await containerd.ctr("container", "delete", name);
   };
 

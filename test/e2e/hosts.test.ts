@@ -1,3 +1,4 @@
+// Features: clusters, firewall, mesh-address, upgrades
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { k3sActions } from "@pi-controller/clusters/root";
@@ -22,7 +23,6 @@ import { MachineLan } from "../support/machines/machine-lan.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { relayTo } from "../support/relay.ts";
 
-const SYSTEM_WITHIN_MS = 900_000;
 const PROGRAM = "/usr/lib/pi-controller";
 const FIRST_PACKAGE = "/root/0.1.0.deb";
 const UPGRADES = "/var/lib/pi-controller-upgrade";
@@ -54,6 +54,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
   let machine: Machine;
   let files: ReturnType<typeof writeK3sFiles>;
   let sshPort: number;
+  let hostKey: string;
 
   beforeAll(async () => {
     const directory = cleanup.temporaryDirectory();
@@ -83,7 +84,9 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     // As on Raspberry Pi OS. It is quicker, too: sudo hashes a password with each command.
     writeFileSync(machine.path("/etc/sudoers.d/pi"), "pi ALL=(ALL) NOPASSWD: ALL\n", { mode: 0o440 });
     sshPort = await relayTo(cleanup, machine.host, 22);
-  }, SYSTEM_WITHIN_MS);
+    // Only once: sshd penalizes an address for each connection without a login.
+    hostKey = await fetchHostKey({ address: "127.0.0.1", port: sshPort });
+  });
 
   const underTest = (rootClient: RootClientFactory, stop = () => {}): MachineUnderTest => ({
     rootClient,
@@ -119,20 +122,20 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
   };
   const login = async (userName: string, password = PASSWORD) => {
     const target = { address: "127.0.0.1", port: sshPort, userName };
-    return SshConnection.open(target, { password }, await fetchHostKey(target));
+    return SshConnection.open(target, { password }, hostKey);
   };
 
   const throughHelper: RootClientFactory = (set) =>
     helperClient(set, { socket: machine.path(HELPER_SOCKET), access: ownView });
 
-  describe.each(suites)("the actions of $name", ({ suite }) => {
+  describe.each(suites)("the actions of $name", ({ name, suite }) => {
     describeContract("through the root helper", suite, async () => {
-      await withFirstPackage();
+      if (name === "upgrades") await withFirstPackage();
       return underTest(throughHelper);
     });
 
     describeContract("over SSH", suite, async () => {
-      await withFirstPackage();
+      if (name === "upgrades") await withFirstPackage();
       const connection = await login("pi");
       const access = await sshAccess(connection);
       const writes = new SerialQueue();
@@ -154,12 +157,12 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     const mainProcess = () =>
       machine.run(["systemctl", "show", "--value", "--property=MainPID", "pi-controller"]);
     const identity = () => statSync(machine.path(socket), { throwIfNoEntry: false })?.ctimeMs;
-    const answers = () => expect.poll(answer, { timeout: 20_000 }).toMatch(/^\d+$/);
+    const answers = () => expect.poll(answer, { interval: 500 }).toMatch(/^\d+$/);
     await answers();
     expect(await answer()).toBe(await mainProcess());
     const before = identity();
     await machine.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
-    await expect.poll(answer, { timeout: 20_000 }).not.toBe("");
+    await expect.poll(answer, { interval: 500 }).not.toBe("");
     expect(await answer()).toBe(await mainProcess());
     expect(identity()).not.toBe(before);
     await machine.run(["systemctl", "stop", "pi-controller"]);
@@ -169,7 +172,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     await host.removeK3s();
     expect(identity()).toBeUndefined();
     await machine.run(["systemctl", "stop", "pi-controller"]);
-  }, 120_000);
+  });
 
   describe("what pods have left in the running system", () => {
     const host = () => ({ ...throughHelper(hostActions), ...throughHelper(k3sActions) });
@@ -206,7 +209,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     afterEach(async () => {
       await host().removeK3s();
       await shell(`umount -R ${K3S_DATA} && rm -r /var/lib/rancher && iptables -t nat -X OWNERS-CHAIN`);
-    }, 120_000);
+    });
 
     it("goes with K3s, while disks that are mounted for it stay", async () => {
       await installWithPod();
@@ -215,14 +218,14 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
       expect((await host().k3s()).state).toBe("removed");
       await host().deleteK3sVolumes();
       expect(await shell(`find ${K3S_DATA} -mindepth 1 -printf '%P\\n' | sort`)).toBe("lost+found\nstorage");
-    }, 120_000);
+    });
 
     it("is cleared by k3s-killall.sh, which keeps K3s installed", async () => {
       await installWithPod();
       await machine.run(["/usr/local/bin/k3s-killall.sh"]);
       await expectOnlyOwnersThings();
       expect((await host().k3s()).version).toBe(files.version);
-    }, 120_000);
+    });
   });
 
   it("lets nobody but the peer's group use the helper", async () => {

@@ -1,3 +1,4 @@
+// Features: machine
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +17,6 @@ import { debianSystem } from "../support/machines/system.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PREPARED_WITHIN_MS = 900_000;
 const SETTINGS = "boot/firmware/pi-controller.yaml";
 const CODE = "ABCDE-FGHJK-MNPQR-STVWX";
 const WIFI = "wifi:\r\n  name: Home\r\n  password: wifi-secret\r\n  country: DE\r\n";
@@ -55,18 +55,18 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       const system = await cardWith(`name: pi-kitchen\r\nsetup-code: ${CODE}\r\n${WIFI}`);
       lan = await MachineLan.start(cleanup, { system });
       pi = await lan.boot("pi-a");
-    }, PREPARED_WITHIN_MS);
+    });
 
     const runs = (machine: Machine) =>
       waitFor("the peer runs", async () => (await machine.attempt(["pi-controller", "status"])).code === 0, {
-        withinMs: 60_000,
+        everyMs: 1_000,
       });
 
     it("installs the peer by itself at the first start, without a network, and leaves nothing of that", async () => {
       await runs(pi);
       expect(await statusOf(pi)).toContain(`https://${pi.host.address}:8080`);
       const isGone = () => !existsSync(pi.path("/etc/issue.d/pi-controller-install.issue"));
-      await waitFor("the installation has ended", isGone, { withinMs: 20_000 });
+      await waitFor("the installation has ended", isGone);
     });
 
     it("takes name and set-up code from the card's file, and says which line cannot be done", async () => {
@@ -104,7 +104,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
         await pi.run(["systemctl", "restart", "pi-controller"]);
         expect(existsSync(pi.path("/boot/firmware/pi-controller-errors.txt"))).toBe(false);
         await waitFor("the key logs in", async () => (await logIn(key)).stdout.trim() === "pi", {
-          withinMs: 20_000,
+          everyMs: 1_000,
         });
       }
       expect((await logIn("/root/first")).stderr).toContain("Permission denied");
@@ -130,7 +130,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       const { items } = await command<NodePage>("GET", "nodes?name=pi-attic");
       const path = `nodes/${items[0]?.id}/protection`;
       const off = { available: true, protected: false, afterRestart: false, problem: null };
-      await expect.poll(() => command("GET", path), { timeout: 30_000 }).toEqual(off);
+      await expect.poll(() => command("GET", path)).toEqual(off);
       const { password } = access;
       expect(await command("PUT", path, { protected: true, password })).toEqual({
         ...off,

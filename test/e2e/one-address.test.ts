@@ -1,3 +1,4 @@
+// Features: mesh-address, firewall
 import { writeFileSync } from "node:fs";
 import type { FirewallPreview, FirewallResult } from "@pi-controller/firewall/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -18,9 +19,8 @@ import { MachineLan } from "../support/machines/machine-lan.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const PREPARED_WITHIN_MS = 900_000;
-/** For a machine to start, and its peer on it. */
-const PATIENTLY = { withinMs: 60_000 };
+/** Most polls here start a program on a machine. */
+const SLOWLY = { everyMs: 500 };
 const HOST = "pi-controller.local";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -50,7 +50,7 @@ WantedBy=multi-user.target
 `;
 
 describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => {
-  let machines: readonly Machine[];
+  let machines: readonly [Machine, Machine];
   let laptop: Machine;
   let access: MeshAccess;
   beforeAll(async () => {
@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     machines = [await lan.boot("pi-a"), await lan.boot("pi-b")];
     laptop = await lan.boot("laptop");
     for (const machine of machines) await install(machine, file);
-  }, PREPARED_WITHIN_MS);
+  });
 
   /** Which machine the laptop's resolver finds. */
   const found = async () => {
@@ -68,31 +68,34 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     return machines.find(({ host }) => stdout.startsWith(`${host.address} `));
   };
   const page = (...flags: readonly string[]) =>
-    laptop.run(["curl", "--silent", "--fail", "--max-time", "5", ...flags, `https://${HOST}:${PORT}/`]);
+    laptop.run(["curl", "--silent", "--fail", "--max-time", "60", ...flags, `https://${HOST}:${PORT}/`]);
 
-  const isOpen = async (machine: Machine, port: number) => {
-    const command = ["timeout", "1", "bash", "-c", `</dev/tcp/${machine.host.address}/${port}`];
-    return (await laptop.attempt(command)).code === 0;
+  /** A port behind the firewall does not answer, so every check of a closed one takes the whole time. */
+  const isOpen = async (machine: Machine, port: number, withinSeconds = 1) => {
+    const connect = ["bash", "-c", `</dev/tcp/${machine.host.address}/${port}`];
+    return (await laptop.attempt(["timeout", String(withinSeconds), ...connect])).code === 0;
   };
+  const expectOpen = async (machine: Machine, port: number) =>
+    expect(await isOpen(machine, port, 60)).toBe(true);
 
   it("have an address that leads to a node that is not set up, to a member once there is one, and to another when that is off", async () => {
-    const [one, two] = machines as [Machine, Machine];
-    await waitFor("a new node is found", found, { withinMs: 15_000 });
+    const [one, two] = machines;
+    await waitFor("a new node is found", found, SLOWLY);
     expect(await page("--insecure")).toContain("<title>");
 
     const ask = askOver(laptop, one);
     access = await claimMesh(ask, { code: await shownCode(one), meshName: "garden" });
-    await waitFor("the member is found", async () => (await found()) === one, { withinMs: 15_000 });
+    await waitFor("the member is found", async () => (await found()) === one, SLOWLY);
     await approve(ask, access, two, laptop);
     const { body } = await ask("/root.pem");
     await laptop.run(["tee", "/root/root.pem"], String(body));
     const trusted = ["--cacert", "/root/root.pem"];
-    const answering = await waitFor("a member is found", found, { withinMs: 15_000 });
+    const answering = await waitFor("a member is found", found, SLOWLY);
     expect(await page(...trusted)).toContain("<title>");
 
     await answering.pullPlug();
     const other = answering === one ? two : one;
-    await waitFor("the other one is found", async () => (await found()) === other, { withinMs: 15_000 });
+    await waitFor("the other one is found", async () => (await found()) === other, SLOWLY);
     expect(await page(...trusted)).toContain("<title>");
 
     // Nobody has taken the machine's own name from it meanwhile.
@@ -102,7 +105,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
   });
 
   it("let in what they use, and take rules back by themselves that nobody confirms", async () => {
-    const [one, two] = machines as [Machine, Machine];
+    const [one, two] = machines;
     const asking = (machine: Machine) => commandOver(askOver(laptop, machine), access);
     await waitFor(
       "both are there",
@@ -110,14 +113,14 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
         const { items } = await asking(two)<{ items: readonly { state: string }[] }>("GET", "firewall");
         return items.length === 2 && items.every(({ state }) => state === "off");
       },
-      PATIENTLY,
+      SLOWLY,
     );
     for (const machine of machines) {
       writeFileSync(machine.path("/etc/systemd/system/other.service"), OTHER_UNIT);
       await machine.run(["systemctl", "enable", "--now", "other"]);
     }
     const opens = (machine: Machine) =>
-      waitFor(`${machine.name} is open again`, () => isOpen(machine, OTHER_PORT), PATIENTLY);
+      waitFor(`${machine.name} is open again`, () => isOpen(machine, OTHER_PORT), SLOWLY);
     await Promise.all(machines.map(opens));
     const results = async (machine: Machine, act: string, body: object = {}) => {
       const { items } = await asking(machine)<{ items: readonly FirewallResult[] }>(
@@ -133,7 +136,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
       waitFor(
         "the firewall is confirmed",
         async () => (await results(machine, "confirm").catch(() => [])).join() === "on,on",
-        PATIENTLY,
+        SLOWLY,
       );
 
     const { items } = await asking(one)<{ items: readonly { id: string; name: string }[] }>(
@@ -143,14 +146,12 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     const id = items.find(({ name }) => name === one.name)?.id ?? "";
     const preview = await asking(two)<FirewallPreview>("POST", `nodes/${id}/firewall/preview`, {});
     expect(preview.closes).toContainEqual({ protocol: "tcp", port: OTHER_PORT, program: "node" });
-    expect(await isOpen(one, OTHER_PORT)).toBe(true);
+    await expectOpen(one, OTHER_PORT);
 
     // Nobody confirms. One has lost its peer and its root helper meanwhile, the other one its power.
-    expect(await results(one, "try", { withinSeconds: 15 })).toEqual(["trying", "trying"]);
-    for (const machine of machines) {
-      expect(await isOpen(machine, OTHER_PORT)).toBe(false);
-      expect(await isOpen(machine, PORT)).toBe(true);
-    }
+    expect(await results(one, "try", { withinSeconds: 25 })).toEqual(["trying", "trying"]);
+    expect(await Promise.all(machines.map((machine) => isOpen(machine, OTHER_PORT)))).toEqual([false, false]);
+    for (const machine of machines) await expectOpen(machine, PORT);
     await one.run(["systemctl", "kill", "--signal=KILL", "pi-controller", "pi-controller-helper"]);
     await losePower(two);
     await Promise.all(machines.map(opens));
@@ -162,14 +163,14 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
         const tried = await results(one, "try").catch(() => []);
         return tried.length === 2 && tried.every((state) => state === "trying");
       },
-      PATIENTLY,
+      SLOWLY,
     );
     await confirmed(one);
     expect(await isOpen(one, OTHER_PORT)).toBe(false);
-    expect(await isOpen(one, 22)).toBe(true);
+    await expectOpen(one, 22);
     await losePower(two);
     expect(await isOpen(two, OTHER_PORT)).toBe(false);
-    await waitFor("the page is back", () => isOpen(two, PORT), PATIENTLY);
+    await waitFor("the page is back", () => isOpen(two, PORT), SLOWLY);
 
     await waitFor(
       "one port more is open",
@@ -177,14 +178,14 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
         const tried = await results(two, "try", { ports: [`${OTHER_PORT}/tcp`] }).catch(() => []);
         return tried.length === 2 && tried.every((state) => state === "trying");
       },
-      PATIENTLY,
+      SLOWLY,
     );
     await confirmed(two);
-    expect(await isOpen(one, OTHER_PORT)).toBe(true);
-  }, 180_000);
+    await expectOpen(one, OTHER_PORT);
+  });
 
   it("share a virtual address, which moves on when its node goes", async () => {
-    const [one, two] = machines as [Machine, Machine];
+    const [one, two] = machines;
     const set = (address: string) =>
       commandOver(askOver(laptop, one), access)("PUT", "mesh/address", { address });
     await expect(set(laptop.host.address)).rejects.toThrow("in use by another machine");
@@ -200,15 +201,11 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
       return machines.filter((_, index) => having[index]);
     };
     const answers = () =>
-      waitFor(
-        "the virtual address answers",
-        async () => {
-          const url = `https://${VIRTUAL}:${PORT}/healthz`;
-          const command = ["curl", "--silent", "--insecure", "--fail", "--max-time", "1", url];
-          return (await laptop.attempt(command)).code === 0;
-        },
-        { withinMs: 20_000 },
-      );
+      waitFor("the virtual address answers", async () => {
+        const url = `https://${VIRTUAL}:${PORT}/healthz`;
+        const command = ["curl", "--silent", "--insecure", "--fail", "--max-time", "3", url];
+        return (await laptop.attempt(command)).code === 0;
+      });
     const oneHolder = () =>
       waitFor(
         "just one node has the address",
@@ -216,7 +213,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
           const [holder, ...others] = await holders();
           return others.length === 0 && holder;
         },
-        PATIENTLY,
+        SLOWLY,
       );
     await answers();
     const first = await oneHolder();
@@ -227,21 +224,21 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     expect(await oneHolder()).toBe(other);
 
     await first.run(["nft", "--file", "-"], withoutHost(other));
-    await waitFor("each side has the address", async () => (await holders()).length === 2, PATIENTLY);
+    await waitFor("each side has the address", async () => (await holders()).length === 2, SLOWLY);
     await first.run(["nft", "delete", "table", "inet", "cut"]);
     await oneHolder();
     await answers();
     await commandOver(askOver(laptop, one), access)("DELETE", "mesh/address");
-    await waitFor("nobody has it", async () => (await holders()).length === 0, PATIENTLY);
-  }, 180_000);
+    await waitFor("nobody has it", async () => (await holders()).length === 0, SLOWLY);
+  });
 
   it("open another port with the page, and leave no rules behind", async () => {
-    const [one] = machines as [Machine];
+    const [one] = machines;
     // The port of the page is another one from now on.
     writeFileSync(one.path("/etc/pi-controller/config.yaml"), "port: 8443\n");
     await one.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
-    await waitFor("the new port is open", () => isOpen(one, 8_443), PATIENTLY);
+    await waitFor("the new port is open", () => isOpen(one, 8_443), SLOWLY);
     await one.run(["apt-get", "remove", "--yes", "pi-controller"]);
     expect(await one.run(["nft", "list", "tables"])).not.toContain("pi_controller");
-  }, 180_000);
+  });
 });

@@ -1,3 +1,4 @@
+// Features: machine, upgrades
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +13,6 @@ import { ProtectedCard } from "../support/protected-card.ts";
 import { makeTrialPackage } from "../support/trial-package.ts";
 import { TwoSystems } from "../support/two-systems.ts";
 
-const PREPARED_WITHIN_MS = 600_000;
 const CARD_MEBIBYTES = 2_800;
 const MEBIBYTE_SECTORS = 2_048;
 /** Where its partitions end. */
@@ -65,7 +65,7 @@ describe.skipIf(
     fresh = join(directory, "fresh.img");
     makeCardImage(fresh, system, { rootMebibytes: CARD_MEBIBYTES });
     card = another("card");
-  }, PREPARED_WITHIN_MS);
+  });
 
   /** The card as it was before its first start. */
   const another = (name: string) => {

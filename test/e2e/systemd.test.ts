@@ -28,7 +28,7 @@ describe.skipIf(skipWithout(capabilities.systemd))("a peer under systemd", () =>
     listener.stdout.on("data", (chunk: Buffer) => {
       heard += chunk.toString();
     });
-    await waitFor("the socket is there", () => heard.includes("bound"), { withinMs: 30_000 });
+    await waitFor("the socket is there", () => heard.includes("bound"));
     const peer = cleanup.peer(
       await PeerProcess.start({
         name: "pi-a",
@@ -37,8 +37,8 @@ describe.skipIf(skipWithout(capabilities.systemd))("a peer under systemd", () =>
         env: { NOTIFY_SOCKET: socket, WATCHDOG_USEC: "1000000" },
       }),
     );
-    await waitFor("ready", () => heard.includes("READY=1"), { withinMs: 30_000 });
-    await waitFor("the watchdog is fed", () => heard.split("WATCHDOG=1").length > 2, { withinMs: 5_000 });
+    await waitFor("ready", () => heard.includes("READY=1"));
+    await waitFor("the watchdog is fed", () => heard.split("WATCHDOG=1").length > 2);
     // systemd would kill it soon after it said that it stops.
     await peer.claim("garden");
     expect(heard).not.toContain("STOPPING=1");

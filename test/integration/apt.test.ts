@@ -158,7 +158,7 @@ describe.skipIf(isSkipped)("an upgrade of Pi-Controller", () => {
     const onChange = vi.fn();
     cleanup.add(watchDpkg(onChange, root.path("var/lib/dpkg")));
     await root.run("apt-mark", ["hold", "pi-controller"]);
-    await vi.waitFor(() => expect(onChange).toHaveBeenCalled());
+    await expect.poll(() => onChange.mock.calls.length).toBeGreaterThan(0);
     expect(await host().installedPeer()).toMatchObject({ version: "1", isHeld: true });
     const file = { path: root.build("pi-controller", "2"), sha256: "0".repeat(64) };
     const upgrade = { id: "1", version: "2", package: file, before: file, withinMs: 5_000, needsMesh: false };

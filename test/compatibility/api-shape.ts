@@ -92,7 +92,7 @@ function answersOf({ responses }: Operation): RouteShape["answers"] {
 }
 
 /** Without texts for people. Properties may be called like those: they are no such texts. */
-function bare({ prefixItems, ...schema }: Json): Schema {
+export function bare({ prefixItems, ...schema }: Json): Schema {
   if (Array.isArray(prefixItems)) {
     // A tuple, which today's document describes as a list of so many items.
     const count = { minItems: prefixItems.length, maxItems: prefixItems.length };

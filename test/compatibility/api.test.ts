@@ -1,16 +1,20 @@
+// Features: all
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { type ApiShape, type RouteShape, shapeOf } from "./api-shape.ts";
 import { uncorrected } from "./corrected.ts";
 import { misfits } from "./fits.ts";
+import { listMcpTools, type McpTools } from "./mcp.ts";
 import { recordings } from "./releases.ts";
 
 const cleanup = new Cleanup();
 let now: ApiShape;
+let tools: McpTools;
 beforeAll(async () => {
-  const [peer] = await enrolMesh(cleanup, 1, { meshName: "api" });
-  now = shapeOf((await peer?.request("/api/v1/openapi.json"))?.body);
+  const [peer] = await startMesh(cleanup, 1);
+  now = shapeOf((await peer.request("/api/v1/openapi.json")).body);
+  tools = await listMcpTools(peer.url, peer.access);
 });
 afterAll(() => cleanup.run());
 
@@ -73,3 +77,11 @@ describe.each(recordings("api.json"))(
     });
   },
 );
+
+describe.each(recordings("mcp.json"))("the MCP tools, compared with those of $commit", ({ recorded }) => {
+  it.each(Object.entries(recorded))("%s accepts all arguments that were valid", (name, schema) => {
+    expect(tools).toHaveProperty(name);
+    const refused = misfits({ schema, schemas: {} }, { schema: tools[name] ?? {}, schemas: {} }, name);
+    expect(uncorrected(refused)).toEqual([]);
+  });
+});

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { buildCache } from "../support/build-cache.ts";
@@ -15,6 +15,19 @@ export interface BuiltRelease {
 
 const run = promisify(execFile);
 
+/** Builds commit `$1` in folder `$2`. It runs under a lock, because several test files may ask for the same release at once. */
+const BUILD = `
+if [ -e "$2/built" ]; then exit; fi
+rm -rf "$2"
+mkdir "$2"
+git archive --output "$2/sources.tar" "$1"
+cd "$2"
+tar --extract --file sources.tar
+rm sources.tar
+npm run build
+touch built
+`;
+
 /**
  * Takes a release from the repository's history and builds it with its own `npm run build`. The result is cached.
  *
@@ -22,17 +35,8 @@ const run = promisify(execFile);
  */
 export async function buildRelease({ commit, unknownVariables = [] }: Release): Promise<BuiltRelease> {
   const tree = buildCache("release", commit, []);
-  const stamp = join(tree, "built");
-  if (!existsSync(stamp)) {
-    rmSync(tree, { recursive: true, force: true });
-    mkdirSync(tree, { recursive: true });
-    const archive = join(tree, "sources.tar");
-    await run("git", ["archive", "--output", archive, commit], { cwd: repositoryRoot });
-    await run("tar", ["--extract", "--file", archive], { cwd: tree });
-    rmSync(archive);
-    await run("npm", ["run", "build"], { cwd: tree });
-    writeFileSync(stamp, "");
-  }
+  mkdirSync(dirname(tree), { recursive: true });
+  await run("flock", [`${tree}.lock`, "sh", "-ec", BUILD, "sh", commit, tree], { cwd: repositoryRoot });
   const peer = [process.execPath, "--disable-warning=ExperimentalWarning", join(tree, "dist", "peer.mjs")];
   return { tree, program: ["env", ...unknownVariables.flatMap((name) => ["-u", name]), ...peer] };
 }

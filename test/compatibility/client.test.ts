@@ -1,3 +1,4 @@
+// Features: nodes, pins
 import { afterAll, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import { certificateRequest, pisOf } from "./client-inputs.ts";
@@ -12,4 +13,4 @@ it("a program that was written for the released client does what it did", async 
   const [first, second] = pisOf((await startPeers(cleanup, [{}, {}])).names);
   const results = await work(first, second, certificateRequest);
   for (const { commit, recorded } of recordings("client.json")) expect(results, commit).toEqual(recorded);
-}, 120_000);
+});

@@ -1,38 +1,24 @@
+// Features: all
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { uncorrected } from "./corrected.ts";
 import { recordings } from "./releases.ts";
-import { openDataDirectory, startForRestore } from "./stored-data.ts";
+import { startFor } from "./stored-data.ts";
 
-const TIMEOUT_MS = 300_000;
+const CLAIMS = [
+  ["the data directory opens two years later, with everything in force", "found"],
+  ["the data directory still has its history, runs and alerts an hour later", "recent"],
+  ["the backup restores two years later", "restored"],
+] as const;
 const isSkipped = skipWithout(capabilities.fakeTime) || skipWithout(capabilities.mounts);
 
-describe.skipIf(isSkipped).each(recordings("data.json"))(
-  "two years after $commit",
-  ({ commit, recorded }) => {
-    const { at, names, found, restored } = recorded;
-    const cleanup = new Cleanup();
-    afterEach(() => cleanup.run());
+describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit", ({ commit, recorded }) => {
+  const cleanup = new Cleanup();
+  afterEach(() => cleanup.run());
 
-    it(
-      "its data directory opens whole",
-      async () => {
-        const player = await openDataDirectory(cleanup, { commit, at, names });
-        expect(uncorrected(await player.differences(found))).toEqual([]);
-      },
-      TIMEOUT_MS,
-    );
-
-    if (restored !== undefined) {
-      it(
-        "its backup restores whole",
-        async () => {
-          const player = await startForRestore(cleanup, { commit, at, names });
-          expect(uncorrected(await player.differences(restored))).toEqual([]);
-        },
-        TIMEOUT_MS,
-      );
-    }
-  },
-);
+  it.each(CLAIMS.filter(([, occasion]) => occasion in recorded))("%s", async (_claim, occasion) => {
+    const player = await startFor(cleanup, { ...recorded, commit }, occasion);
+    expect(uncorrected(await player.differences(recorded[occasion] ?? []))).toEqual([]);
+  });
+});

@@ -28,6 +28,7 @@ export function fill<Written>(written: Written, names: Names): Written {
  * @returns a line each: the place, what was there then, and what is there now
  */
 export function differences(then: unknown, now: unknown, place = ""): string[] {
+  if (then === now) return [];
   const kind = typeof then === "string" ? KINDS[then] : undefined;
   if (kind !== undefined) return kind(now) ? [] : [told(place, then, now)];
   if (Array.isArray(then)) {
@@ -41,7 +42,7 @@ export function differences(then: unknown, now: unknown, place = ""): string[] {
       differences(value, fields[key], place === "" ? key : `${place}.${key}`),
     );
   }
-  return then === now ? [] : [told(place, then, now)];
+  return [told(place, then, now)];
 }
 
 /**

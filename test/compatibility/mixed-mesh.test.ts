@@ -1,4 +1,5 @@
 // Runs the latest release, built from the repository's history, in one mesh with today's peer.
+// Features: all
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { capabilities } from "../capabilities.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
@@ -19,11 +20,6 @@ function patient(step: Step): Step {
   return "ask" in step && step.ask.startsWith("GET ") ? { ...step, until: step.answer } : step;
 }
 
-/** Today's peer refuses to delete a cluster that has an older node, because that node would delete its volumes. */
-function deletingClustersAt(peer: string, step: Step): Step {
-  return "ask" in step && step.ask.startsWith("DELETE /api/v1/clusters/") ? { ...step, at: peer } : step;
-}
-
 // A shallow clone is common in CI, so unlike a missing program it is no failure there.
 describe.skipIf(capabilities.history.missing !== undefined)(
   `a mesh with a peer of ${latestRelease.commit}`,
@@ -33,7 +29,7 @@ describe.skipIf(capabilities.history.missing !== undefined)(
     beforeAll(async () => {
       const [{ program }, flags] = await Promise.all([buildRelease(latestRelease), serveK3s(cleanup)]);
       versions = { released: { program, flags }, current: { flags } };
-    }, TIMEOUT_MS);
+    });
     afterAll(() => cleanup.run());
 
     /** Stops the peers, and starts each one on its own data with the given program. */
@@ -68,10 +64,8 @@ describe.skipIf(capabilities.history.missing !== undefined)(
       async ({ founder, joiner }, { expect }) => {
         const { peers, names } = await startPeers(cleanup, [versions[founder], versions[joiner]]);
         const player = new Player(cleanup, { peers, names });
-        const releasedPeer = founder === "released" ? "pi-a" : "pi-b";
         for (const { about, steps } of session) {
-          const routed = steps.map((step) => deletingClustersAt(releasedPeer, step));
-          expect(uncorrected(await player.differences(routed)), about).toEqual([]);
+          expect(uncorrected(await player.differences(steps)), about).toEqual([]);
         }
         const swapped = await restart(peers, [versions[joiner], versions[founder]]);
         const found = await new Player(cleanup, { peers: swapped, names }).differences(

@@ -1,17 +1,23 @@
+// Features: all
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { run } from "../../packages/cli/src/run.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { loggedInPictl } from "./pictl.ts";
 import { recordings } from "./releases.ts";
-import { type SentRequest, startWatchedPeer } from "./watched-peer.ts";
+import { type SentRequest, startWatchedPeer, type WatchedPeer } from "./watched-peer.ts";
+
+const cleanup = new Cleanup();
+let peer: WatchedPeer;
+beforeAll(async () => {
+  peer = await startWatchedPeer(cleanup);
+});
+afterAll(() => cleanup.run());
 
 describe.each(recordings("pictl.json"))("a command line written for $commit", ({ recorded }) => {
-  const cleanup = new Cleanup();
   let pictl: ReturnType<typeof loggedInPictl>;
-  beforeAll(async () => {
-    pictl = loggedInPictl(run, await startWatchedPeer(cleanup), cleanup.temporaryDirectory());
+  beforeAll(() => {
+    pictl = loggedInPictl(run, peer, cleanup.temporaryDirectory());
   });
-  afterAll(() => cleanup.run());
 
   it.each(recorded.map((command) => [command.run, command] as const))("pictl %s", async (_line, command) => {
     const { exitCode, requests, stdout, stderr } = await pictl(command);
@@ -21,7 +27,7 @@ describe.each(recordings("pictl.json"))("a command line written for $commit", ({
   });
 });
 
-/** The release added the fencing token to `pins get`, which takes none, and left it out of a batch, which needs it. */
+/** e8588053 added the fencing token to `pins get`, which takes none, and left it out of a batch, which needs it. */
 function corrected(request: SentRequest): SentRequest {
   if (request.ask.startsWith("GET /api/v1/gpio/{lamp}?token=")) return { ask: "GET /api/v1/gpio/{lamp}" };
   if (request.ask !== "POST /api/v1/gpio/batch") return request;

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ApiShape } from "./api-shape.ts";
+import type { McpTools } from "./mcp.ts";
 import type { RecordedCommand } from "./pictl.ts";
 import type { RecordedSdk } from "./sdk.ts";
 import type { Part, Request } from "./session.ts";
@@ -13,15 +14,18 @@ export interface Release {
   readonly unknownVariables?: readonly string[];
 }
 
+const TOLERATED_STALL = "PI_CONTROLLER_TOLERATED_STALL_SECONDS";
+
 /** The release that runs beside today's peer in a mixed mesh. */
-export const latestRelease: Release = { commit: "e8588053" };
+export const latestRelease: Release = { commit: "ca314f6b", unknownVariables: [TOLERATED_STALL] };
 
 /** Every release that today's code stays compatible with, oldest first. */
 export const releases: readonly Release[] = [
   {
     commit: "5d809ce",
-    unknownVariables: ["PI_CONTROLLER_K3S_CHANNELS_URL", "PI_CONTROLLER_K3S_DOWNLOAD_URL"],
+    unknownVariables: ["PI_CONTROLLER_K3S_CHANNELS_URL", "PI_CONTROLLER_K3S_DOWNLOAD_URL", TOLERATED_STALL],
   },
+  { commit: "e8588053", unknownVariables: [TOLERATED_STALL] },
   latestRelease,
 ];
 
@@ -32,8 +36,10 @@ export interface RecordedData {
   readonly names: Readonly<Record<string, string>>;
   /** The requests that filled the directory. */
   readonly made: readonly Request[];
-  /** The release's answers after a start on the directory. */
+  /** The release's answers after a start on the directory, two years later. */
   readonly found: readonly Request[];
+  /** Its answers an hour later, about records that expire, such as history and the runs of jobs. */
+  readonly recent?: readonly Request[];
   /** Restoring the backup in `drive/` on a new node, and the release's answers afterwards. */
   readonly restored?: readonly Request[];
 }
@@ -48,6 +54,7 @@ export interface Recordings {
   readonly "api.json": ApiShape;
   readonly "client.json": unknown;
   readonly "data.json": RecordedData;
+  readonly "mcp.json": McpTools;
   readonly "pictl.json": readonly RecordedCommand[];
   readonly "sdk.json": RecordedSdk;
   readonly "session.json": readonly Part[];

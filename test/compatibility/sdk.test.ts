@@ -1,3 +1,4 @@
+// Features: all
 import * as main from "@pi-controller/client";
 import * as procedures from "@pi-controller/client/procedures";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -6,16 +7,16 @@ import { recordings } from "./releases.ts";
 import { callSdk, sdkFunctions } from "./sdk.ts";
 import { startWatchedPeer, type WatchedPeer } from "./watched-peer.ts";
 
-describe.each(recordings("sdk.json"))("a program written for the SDK of $commit", ({ recorded }) => {
-  const cleanup = new Cleanup();
-  let peer: WatchedPeer;
-  let functions: ReturnType<typeof sdkFunctions>;
-  beforeAll(async () => {
-    peer = await startWatchedPeer(cleanup);
-    functions = sdkFunctions({ main, procedures }, peer);
-  });
-  afterAll(() => cleanup.run());
+const cleanup = new Cleanup();
+let peer: WatchedPeer;
+let functions: ReturnType<typeof sdkFunctions>;
+beforeAll(async () => {
+  peer = await startWatchedPeer(cleanup);
+  functions = sdkFunctions({ main, procedures }, peer);
+});
+afterAll(() => cleanup.run());
 
+describe.each(recordings("sdk.json"))("a program written for the SDK of $commit", ({ recorded }) => {
   it("finds every function", () => {
     expect(recorded.functions.filter((path) => !functions.has(path))).toEqual([]);
   });

@@ -56,5 +56,7 @@ export async function callSdk(
 function functionsIn(value: unknown, path: readonly string[] = []): [string, AnyFunction][] {
   if (typeof value === "function") return [[path.join("."), value as AnyFunction]];
   if (typeof value !== "object" || value === null || Array.isArray(value)) return [];
+  // The schemas in a stream's definition belong to zod, which adds functions to them as they are used.
+  if ("_zod" in value) return [];
   return Object.entries(value).flatMap(([key, inner]) => functionsIn(inner, [...path, key]));
 }

@@ -1,14 +1,21 @@
+// Features: all
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { capabilities } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
+import { containsSession } from "./contains.ts";
 import { uncorrected } from "./corrected.ts";
 import { recordings } from "./releases.ts";
 import { Player } from "./session.ts";
 import { serveK3s, startPeers } from "./start-peers.ts";
 
-// mixed-mesh.test.ts plays the latest release's session.
-const earlier = recordings("session.json").slice(0, -1);
+const sessions = recordings("session.json");
+const latest = sessions.at(-1)?.recorded ?? [];
+/** mixed-mesh.test.ts plays the latest session if it can build that release, and with it every session that the latest one contains. */
+const toPlay = sessions.filter(({ recorded }) =>
+  recorded === latest ? capabilities.history.missing !== undefined : !containsSession(latest, recorded),
+);
 
-describe.each(earlier)("a program written for the API of $commit", ({ recorded }) => {
+describe.each(toPlay)("a program written for the API of $commit", ({ recorded }) => {
   const cleanup = new Cleanup();
   let player: Player;
   beforeAll(async () => {
@@ -17,8 +24,8 @@ describe.each(earlier)("a program written for the API of $commit", ({ recorded }
   });
   afterAll(() => cleanup.run());
 
-  // One session: each part goes on where the one before has ended.
-  it.each(recorded)("is answered as it was: $about", async ({ about, steps }) => {
+  // Each part continues the previous one.
+  it.each(recorded)("gets the recorded answers: $about", async ({ about, steps }) => {
     const found = await player.differences(steps);
     expect(uncorrected(found.map((line) => `${about}: ${line}`))).toEqual([]);
   });

@@ -1,10 +1,16 @@
+// Features: all
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { differences } from "./match.ts";
 import { recordings } from "./releases.ts";
 import { scriptsOf, understood } from "./settings.ts";
+
+let currentScripts: ReturnType<typeof scriptsOf>;
+beforeAll(() => {
+  currentScripts = scriptsOf(repositoryRoot);
+});
 
 describe.each(recordings("settings.json"))("settings and scripts written for $commit", ({ recorded }) => {
   const { settings, scripts } = recorded;
@@ -18,9 +24,8 @@ describe.each(recordings("settings.json"))("settings and scripts written for $co
   });
 
   it("finds each script of npm, with its flags", () => {
-    const now = scriptsOf(repositoryRoot);
     for (const [name, offers] of Object.entries(scripts)) {
-      expect(now[name], name).toEqual(expect.arrayContaining([...offers]));
+      expect(currentScripts[name], name).toEqual(expect.arrayContaining([...offers]));
     }
   });
 });

@@ -17,17 +17,21 @@ export interface StartedPeers {
 }
 
 /**
- * Starts peers that belong to no mesh: `pi-a`, and `pi-b` for a second item of `choices`.
+ * Starts peers that belong to no mesh, one for each item of `choices`.
  *
  * @returns the peers, and names for each: `pi-a-url`, `pi-a-address` (its mesh port) and `pi-a-code` (its set-up code)
  */
-export async function startPeers(cleanup: Cleanup, choices: readonly PeerChoices[]): Promise<StartedPeers> {
+export async function startPeers(
+  cleanup: Cleanup,
+  choices: readonly PeerChoices[],
+  peerNames: readonly string[] = ["pi-a", "pi-b"],
+): Promise<StartedPeers> {
   const directory = cleanup.temporaryDirectory();
   // It is the same in both runs of a recording, but differs on every other machine.
   const names: Names = new Map([["boot-id", machineTime().bootId]]);
   const peers: PeerProcess[] = [];
   for (const [index, chosen] of choices.entries()) {
-    const name = index === 0 ? "pi-a" : "pi-b";
+    const name = peerNames[index] ?? "";
     const dataDirectory = join(directory, name);
     prepareForStandIn(dataDirectory, chosen.env);
     const flags = ["--no-mdns", ...(chosen.flags ?? [])];

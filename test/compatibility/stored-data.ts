@@ -8,14 +8,16 @@ import { type RecordedData, recordedPath } from "./releases.ts";
 import { Player } from "./session.ts";
 import { type PeerChoices, serveK3s, startPeers } from "./start-peers.ts";
 
-/** The recorded tokens last ten years, and certificates a month. */
-const LATER_SECONDS = 700 * 86_400;
+/** How long after the recording each list of steps is played. The recorded tokens last ten years, and certificates a month. */
+const LATER_SECONDS = { found: 700 * 86_400, recent: 3_600, restored: 700 * 86_400 } as const;
 /** Otherwise the old records would be pruned at some moment during the test. */
 const KEEP_RECORDS = ["--events-keep-days", "3650", "--audit-keep-days", "3650"];
 
-export interface StoredData extends Pick<RecordedData, "at" | "names">, Pick<PeerChoices, "program"> {
+export interface StoredData extends RecordedData, Pick<PeerChoices, "program"> {
   readonly commit: string;
 }
+
+export type Occasion = keyof typeof LATER_SECONDS;
 
 /** A wrapper for a peer that sees the directory as a drive at `/media/usb`, in a mount namespace of its own. */
 export function withDrive(directory: string): readonly string[] {
@@ -23,28 +25,45 @@ export function withDrive(directory: string): readonly string[] {
   return ["unshare", "--mount", "sh", "-ec", script, directory];
 }
 
-/** Starts a peer on a copy of the data directory, with a copy of the drive. */
-export async function openDataDirectory(cleanup: Cleanup, stored: StoredData): Promise<Player> {
+/** Starts the peers that one list of steps talks to. */
+export function startFor(cleanup: Cleanup, stored: StoredData, occasion: Occasion): Promise<Player> {
+  return occasion === "restored"
+    ? startForRestore(cleanup, stored)
+    : openDataDirectory(cleanup, stored, occasion);
+}
+
+/**
+ * Starts a peer on a copy of the data directory, with a copy of the drive. If steps go to `pi-b`, it also starts a new node for them to
+ * enrol: unlike the node that stored a signed record, that one has to verify it.
+ */
+async function openDataDirectory(cleanup: Cleanup, stored: StoredData, occasion: Occasion): Promise<Player> {
   const dataDirectory = cleanup.temporaryDirectory();
   const archive = recordedPath(stored.commit, "data.tar.gz");
   execFileSync("tar", ["--extract", "--no-same-owner", "--file", archive, "--directory", dataDirectory]);
   const drive = cleanup.temporaryDirectory();
   const recordedDrive = recordedPath(stored.commit, "drive");
   if (existsSync(recordedDrive)) cpSync(recordedDrive, drive, { recursive: true });
+  const choices = later(cleanup, stored, occasion);
   const peer = await PeerProcess.start({
-    ...yearsLater(cleanup, stored),
+    ...choices,
     name: "pi-a",
     dataDirectory,
     flags: ["--no-mdns", ...KEEP_RECORDS],
     wrapper: withDrive(drive),
   });
-  return new Player(cleanup, { peers: [cleanup.peer(peer)], names: new Map(Object.entries(stored.names)) });
+  cleanup.peer(peer);
+  const hasNewcomer = stored[occasion]?.some(({ at }) => at === "pi-b");
+  const { peers, names } = await startPeers(cleanup, hasNewcomer ? [choices] : [], ["pi-b"]);
+  return new Player(cleanup, {
+    peers: [peer, ...peers],
+    names: new Map([...Object.entries(stored.names), ...names]),
+  });
 }
 
 /** Starts a new node. Its session has two more names: `backups` (the folder on the drive) and `backup` (the mesh's file). */
-export async function startForRestore(cleanup: Cleanup, stored: StoredData): Promise<Player> {
+async function startForRestore(cleanup: Cleanup, stored: StoredData): Promise<Player> {
   const flags = await serveK3s(cleanup);
-  const { peers, names } = await startPeers(cleanup, [{ ...yearsLater(cleanup, stored), flags }]);
+  const { peers, names } = await startPeers(cleanup, [{ ...later(cleanup, stored, "restored"), flags }]);
   const backups = recordedPath(stored.commit, "drive/backups");
   const backup = readFileSync(join(backups, `pi-controller-${stored.names["backup-id"]}.age`), "utf8");
   const all = new Map([...Object.entries(stored.names), ...names, ["backups", backups], ["backup", backup]]);
@@ -52,9 +71,14 @@ export async function startForRestore(cleanup: Cleanup, stored: StoredData): Pro
 }
 
 /** The peer's clock shows the same time after the recording, whatever today's date is. */
-function yearsLater(cleanup: Cleanup, { at, program }: StoredData): PeerChoices {
-  const sinceSeconds = (Date.now() - Date.parse(at)) / 1_000;
-  const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"), LATER_SECONDS - sinceSeconds);
+function later(cleanup: Cleanup, { at, program }: StoredData, occasion: Occasion): PeerChoices {
+  const env = clockAt(cleanup, Date.parse(at) + LATER_SECONDS[occasion] * 1_000);
+  return { env, ...(program && { program }) };
+}
+
+/** @returns the environment of a process whose clock now shows the given time */
+export function clockAt(cleanup: Cleanup, timeMs: number): Readonly<Record<string, string>> {
+  const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"), (timeMs - Date.now()) / 1_000);
   // The clock is never set again, and reading its file at every call would slow the peer down.
-  return { env: { ...clock.env, FAKETIME_NO_CACHE: "0" }, ...(program && { program }) };
+  return { ...clock.env, FAKETIME_NO_CACHE: "0" };
 }

@@ -21,6 +21,8 @@ export interface SentRequest {
 export interface WatchedPeer {
   /** The proxy's URL. */
   readonly url: string;
+  /** The peer's own URL. */
+  readonly peerUrl: string;
   readonly access: MeshAccess;
   /** `node`, `admin-id`, `lamp` and `lamp-token` (a reservation of GPIO17), `proxy-url` and `peer-url`. */
   readonly names: Names;
@@ -28,8 +30,8 @@ export interface WatchedPeer {
   takeRequests(): SentRequest[];
 }
 
-/** This read builds a whole package of the peer. */
-const SLOW_READ = "/api/v1/installation";
+/** Reads that get 404 too. The first builds a whole package of the peer, and the outcome of the others depends on timing or the machine. */
+const REFUSED_READS = /^\/api\/v1\/(installation|locks|lock-voters|topology\/probe|nodes\/\w+\/doctor)\b/;
 
 /** @param program runs the peer; this repository's by default */
 export async function startWatchedPeer(cleanup: Cleanup, program?: readonly string[]): Promise<WatchedPeer> {
@@ -48,7 +50,7 @@ export async function startWatchedPeer(cleanup: Cleanup, program?: readonly stri
   cleanup.add(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   names.set("proxy-url", url).set("peer-url", peer.url);
-  return { url, access, names, takeRequests: () => requests.splice(0) };
+  return { url, peerUrl: peer.url, access, names, takeRequests: () => requests.splice(0) };
 }
 
 async function reserveLamp(peer: PeerProcess): Promise<Names> {
@@ -74,7 +76,7 @@ async function noted(request: IncomingMessage): Promise<SentRequest> {
 
 async function answer(peer: PeerProcess, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, url = "/", headers } = request;
-  const path = method === "GET" && url !== SLOW_READ ? url : "/api/v1/no-such-route";
+  const path = method === "GET" && !REFUSED_READS.test(url) ? url : "/api/v1/no-such-route";
   const { accept = "*/*", authorization } = headers;
   const answered = await fetch(peer.url + path, {
     headers: { accept, ...(authorization && { authorization }) },

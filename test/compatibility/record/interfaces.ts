@@ -5,6 +5,7 @@ import type { run } from "../../../packages/cli/src/run.ts";
 import { type ApiShape, shapeOf } from "../api-shape.ts";
 import { certificateRequest, pisOf } from "../client-inputs.ts";
 import type { work } from "../client-program.ts";
+import { listMcpTools, type McpTools } from "../mcp.ts";
 import { loggedInPictl, type RecordedCommand } from "../pictl.ts";
 import type { RecordedSettings } from "../releases.ts";
 import { callSdk, type RecordedCall, type RecordedSdk, type Sdk, sdkFunctions } from "../sdk.ts";
@@ -19,6 +20,11 @@ export async function recordApi({ cleanup, program }: RecorderContext): Promise<
   const { url, access } = await startWatchedPeer(cleanup, program);
   const headers = { authorization: `Bearer ${access.apiToken}` };
   return shapeOf(await (await fetch(`${url}/api/v1/openapi.json`, { headers })).json());
+}
+
+export async function recordMcp({ cleanup, program }: RecorderContext): Promise<McpTools> {
+  const { access, peerUrl } = await startWatchedPeer(cleanup, program);
+  return listMcpTools(peerUrl, access);
 }
 
 export async function recordSession({ cleanup, commit, program }: RecorderContext): Promise<Part[]> {

@@ -10,6 +10,7 @@ import { recordData } from "./data.ts";
 import {
   recordApi,
   recordClient,
+  recordMcp,
   recordPictl,
   recordSdk,
   recordSession,
@@ -22,6 +23,7 @@ const recorders: Readonly<Record<string, Recorder<unknown>>> = {
   "api.json": recordApi,
   "client.json": recordClient,
   "data.json": recordData,
+  "mcp.json": recordMcp,
   "pictl.json": recordPictl,
   "sdk.json": recordSdk,
   "session.json": recordSession,

@@ -1,9 +1,10 @@
+// Features: all
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
-import { launchBrowser, openLoggedIn, openPage } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { launchBrowser, openAsAdmin, openPage } from "../support/browser.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
 const PAGES = [
@@ -60,9 +61,7 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
 
   beforeAll(async () => {
     browser = await launchBrowser(cleanup);
-    const [only] = await enrolMesh(cleanup, 1, { meshName: "home" });
-    if (only === undefined) throw new Error("One peer was started");
-    peer = only;
+    [peer] = await startMesh(cleanup, 1);
   });
   afterAll(() => cleanup.run());
 
@@ -73,26 +72,26 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
   });
 
   it("has nothing for axe to find on any page, nor in a dialog that a button there opens", async () => {
-    const { page } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
+    const { page } = await openAsAdmin(cleanup, browser, peer);
     const node = await page.getByRole("link", { name: "pi-a", exact: true }).getAttribute("href");
     const dialogs = new Set<string>();
     for (const path of [...PAGES, node ?? ""]) {
       for (const name of await checkPage(page, path)) dialogs.add(name);
     }
     expect(dialogs.size, [...dialogs].join(", ")).toBeGreaterThan(10);
-  }, 480_000);
+  });
 
   it("has nothing for axe to find on the pages of devices, nor in their dialogs", async () => {
     const { node } = await peer.mesh();
     for (const device of DEVICES) {
       expect(await peer.send("POST", "/api/v1/devices", { ...device, node })).toMatchObject({ status: 201 });
     }
-    const { page } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
+    const { page } = await openAsAdmin(cleanup, browser, peer);
     const dialogs: string[] = [];
     for (const path of ["", "devices?view=list", "devices/pump"])
       dialogs.push(...(await checkPage(page, path, "Pump")));
     expect(dialogs.length, dialogs.join(", ")).toBeGreaterThan(2);
-  }, 120_000);
+  });
 
   /**
    * Opens a page, and checks it and its dialogs.

@@ -1,28 +1,36 @@
+// Features: backups
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BackupList } from "@pi-controller/backups/contract";
-import { afterEach, describe, expect, it } from "vitest";
+import type { Browser } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { bearer, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, launchBrowser, openLoggedIn, openPage } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { expectFits, launchBrowser, openAsAdmin, openPage } from "../support/browser.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () => {
+  const ofAll = new Cleanup();
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await launchBrowser(ofAll);
+  });
+  afterAll(() => ofAll.run());
+
   it("get a target once it has passed its test", async () => {
-    const [peer] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    const [peer] = await startMesh(cleanup, 1);
     await fetch(`${peer.url}/api/v1/backup-kit`, {
       method: "POST",
       headers: { ...bearer(peer.access), "content-type": "application/json" },
       body: JSON.stringify({ password: peer.access.password }),
     });
-    const browser = await launchBrowser(cleanup);
-    const { page } = await openLoggedIn(cleanup, browser, `${peer.url}/backups`, peer.access);
+    const { page } = await openAsAdmin(cleanup, browser, peer, { path: "/backups" });
     await page.getByRole("button", { name: "Add a backup target" }).click();
     const dialog = page.getByRole("dialog", { name: "Add a backup target" });
     await dialog.getByLabel("Kind").selectOption("ssh");
@@ -35,7 +43,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     const folder = join(cleanup.temporaryDirectory(), "my backups ");
     await dialog.getByRole("textbox", { name: "Folder" }).fill(folder);
     await dialog.getByRole("button", { name: "Add", exact: true }).click();
-    await dialog.waitFor({ state: "hidden", timeout: 60_000 });
+    await dialog.waitFor({ state: "hidden" });
     expect(existsSync(folder)).toBe(true);
 
     // The same page, with a long error and a backup of a cluster.
@@ -59,9 +67,8 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
   });
 
   it("begin with a kit to print, are proved, and become a mesh on a new node", async () => {
-    const [first] = (await enrolMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
-    const browser = await launchBrowser(cleanup);
-    const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/backups`, first.access);
+    const [first] = await startMesh(cleanup, 1);
+    const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/backups" });
     await page.getByText("This mesh is not backed up").waitFor();
     await expectFits(page, "backups-none");
     await expectAccessible(page, "no backups");
@@ -85,7 +92,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await dialog.getByRole("button", { name: "I have it on paper" }).click();
 
     await page.getByRole("button", { name: "Back up now" }).click();
-    await page.getByRole("cell", { name: /^passed/ }).waitFor({ timeout: 90_000 });
+    await page.getByRole("cell", { name: /^passed/ }).waitFor();
     await expectFits(page, "backups");
     await expectAccessible(page, "backups");
     const [download] = await Promise.all([
@@ -155,10 +162,10 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await form.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
     await form.getByRole("button", { name: "Restore mesh" }).click();
     // Not even the only node of a backup is replaced unasked.
-    await setup.getByRole("button", { name: "Replace", exact: true }).click({ timeout: 60_000 });
+    await setup.getByRole("button", { name: "Replace", exact: true }).click();
     const replacement = setup.getByRole("dialog", { name: "Replace pi-a" });
     await replacement.getByLabel("Replacement machine").selectOption({ label: "fresh" });
     await replacement.getByRole("button", { name: "Replace", exact: true }).click();
-    await setup.getByRole("link", { name: "pi-a" }).first().waitFor({ timeout: 60_000 });
-  }, 240_000);
+    await setup.getByRole("link", { name: "pi-a" }).first().waitFor();
+  });
 });

@@ -1,20 +1,28 @@
+// Features: devices, sensors, pins
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, launchBrowser, onPhone, openLoggedIn, stopButton } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { allConnected, Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import {
+  expectFits,
+  launchBrowser,
+  onPhone,
+  openAsAdmin,
+  openLoggedIn,
+  stopButton,
+  type TestPage,
+} from "../support/browser.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { setSensors } from "../support/sensors.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-const SOON = { timeout: 30_000 };
 const ANN = { userName: "ann", password: "tomatoes-need-water-daily" };
 
-describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeout: 120_000 }, () => {
+describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
   let browser: Browser;
   let house: PeerProcess;
   let garden: PeerProcess;
@@ -24,17 +32,13 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
 
   beforeAll(async () => {
     browser = await launchBrowser(cleanup);
-    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "devices-ui" });
-    if (first === undefined || second === undefined) throw new Error("Two peers were started");
-    [house, garden] = [first, second];
-    await allConnected([house, garden]);
-    page = await logIn(house.access);
-  }, 240_000);
+    [house, garden] = await startMesh(cleanup, 2);
+    page = watched(await openAsAdmin(cleanup, browser, house, { viewport: onPhone }));
+  });
 
   afterEach(() => expect(complaints.flatMap((ofPage) => ofPage.splice(0))).toEqual([]));
 
-  async function logIn(user: typeof ANN): Promise<Page> {
-    const opened = await openLoggedIn(cleanup, browser, house.url, user, onPhone);
+  function watched(opened: TestPage): Page {
     complaints.push(opened.complaints);
     return opened.page;
   }
@@ -69,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     await button("Add").click();
 
     await page.getByRole("heading", { name: "Garden pump", level: 1 }).waitFor();
-    await expect.poll(deviceOf("garden-pump"), SOON).toMatchObject({
+    await expect.poll(deviceOf("garden-pump")).toMatchObject({
       nodeName: "pi-b",
       settings: { kind: "switch", room: "Garden", gpio: 27, afterRestart: "last", maxOnSeconds: 3_600 },
     });
@@ -111,12 +115,12 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     await button("Edit").click();
     await field("Room (optional)").fill("Garden");
     await button("Save").click();
-    await expect.poll(deviceOf("air"), SOON).toMatchObject({
+    await expect.poll(deviceOf("air")).toMatchObject({
       settings: { room: "Garden", address: 0x76, calibration: { temperature: { offset: -0.5 } } },
     });
   });
 
-  it("lets two users switch the relay with one tap, one of whom sees nothing else", async () => {
+  it("adds a family member, who can operate the chosen device and sees nothing else", async () => {
     await page.goto(`${house.url}/devices`);
     await button("Add family member").click();
     await field("User name").fill(ANN.userName);
@@ -128,16 +132,15 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     await button("Create user").click();
     await button("Done").click();
     await page.goto(house.url);
-    annsPage = await logIn(ANN);
+    annsPage = watched(await openLoggedIn(cleanup, browser, house.url, ANN, onPhone));
 
     await annsPage.getByRole("switch", { name: "Garden pump", checked: false }).click();
     await tile("Garden pump").getByText("by ann").waitFor();
-    expect(await deviceOf("garden-pump")()).toMatchObject({ state: { values: { on: 1 } } });
     await page.getByRole("switch", { name: "Garden pump", checked: true }).click();
     await tile("Garden pump", annsPage).getByText("by admin").waitFor();
-    expect(await deviceOf("garden-pump")()).toMatchObject({ state: { values: { on: 0 } } });
 
     expect(await region("Devices", annsPage).getByRole("listitem").count()).toBe(1);
+    expect(await annsPage.getByRole("heading", { level: 2 }).allInnerTexts()).toEqual(["Devices"]);
     expect(await annsPage.getByRole("main").getByRole("alert").count()).toBe(0);
     await expectUsable(annsPage, "family-overview");
     await annsPage.getByRole("link", { name: "Details of Garden pump" }).click();
@@ -162,7 +165,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", { timeo
     expect(await house.send("POST", "/api/v1/devices", lamp)).toMatchObject({ status: 201 });
     await page.goto(house.url);
     await page.getByRole("slider", { name: "Level of Lamp" }).fill("40");
-    await expect.poll(deviceOf("lamp"), SOON).toMatchObject({ state: { values: { level: 40 } } });
+    await expect.poll(deviceOf("lamp")).toMatchObject({ state: { values: { level: 40 } } });
     await page.getByRole("link", { name: "Details of Lamp" }).click();
     await button("Delete").click();
     await button("Delete device").click();

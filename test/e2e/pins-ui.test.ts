@@ -1,3 +1,4 @@
+// Features: pins
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -7,11 +8,12 @@ import {
   goToPage,
   launchBrowser,
   onPhone,
+  openAsAdmin,
   openLoggedIn,
   stopButton,
   type TestPage,
 } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { enrolMesh, startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
   clientOf,
@@ -31,8 +33,7 @@ afterEach(() => cleanup.run());
 afterAll(() => ofAll.run());
 
 /** The page renews it after a third of this, so a busy machine may stall for the other two thirds. */
-const LEASE_MS = 3_000;
-const PATIENTLY = { withinMs: 30_000 };
+const LEASE_MS = 15_000;
 
 /** The browser reports each request that a peer refuses; what the page makes of it is what is looked at here. */
 const REFUSED = /status of (400|409|412|429)/;
@@ -44,8 +45,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   const opened: TestPage[] = [];
   beforeAll(async () => {
     browser = await launchBrowser(ofAll);
-    const peers = await enrolMesh(ofAll, 2, { meshName: "pins-ui" });
-    [first, second] = peers as [PeerProcess, PeerProcess];
+    [first, second] = await startMesh(ofAll, 2);
   });
   afterEach(() => {
     const complaints = opened.splice(0).flatMap((page) => page.complaints);
@@ -53,7 +53,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   });
 
   const visit = async (peer: PeerProcess, path: string, viewport?: typeof onPhone): Promise<Page> => {
-    const visited = await openLoggedIn(cleanup, browser, `${peer.url}${path}`, first.access, viewport);
+    const visited = await openAsAdmin(cleanup, browser, peer, { path, ...(viewport && { viewport }) });
     opened.push(visited);
     return visited.page;
   };
@@ -96,7 +96,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await expectFits(page, "pins-reserve-wrong");
     await expectAccessible(page, "the form with problems");
     await dialog.getByLabel("Name (optional)", { exact: true }).fill("garden-pump");
-    await dialog.getByLabel("Lease, in ms", { exact: true }).fill("30000");
+    await dialog.getByLabel("Lease, in ms", { exact: true }).fill("300000");
     await dialog.getByRole("button", { name: "Reserve", exact: true }).click();
     await page.getByText("This page renews the lease while it is open.").waitFor();
 
@@ -128,7 +128,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await other.getByRole("row").filter({ hasText: "garden-pump" }).waitFor({ state: "detached" });
   });
 
-  it("holds a lease while the page is open and no longer, and then does at the pin what was agreed", async () => {
+  it("renews a lease only while the page is open, after which the pin takes its safe state", async () => {
     const client = clientOf(first);
     const node = await idOf(second);
     simulate(second, ["wire GPIO22 GPIO26"]);
@@ -140,19 +140,18 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     });
     await dialog.waitFor({ state: "detached" });
     const granted = async () => (await client.gpio.list({ node, resource: "GPIO22" })).items;
-    const held = await waitFor("pi-a lists the reservation", async () => (await granted())[0], PATIENTLY);
-    // On whatever page of the application that is.
+    const held = await waitFor("pi-a lists the reservation", async () => (await granted())[0]);
+    // Every page of the application renews it.
     await goToPage(page, "Events");
-    const since = performance.now();
-    await waitFor("three terms are over", async () => performance.now() - since > 3 * LEASE_MS, PATIENTLY);
+    for (let renewals = 0; renewals < 2; renewals++) {
+      await page.waitForResponse((response) => response.url().endsWith(`${held.id}/renew`) && response.ok());
+    }
     expect((await granted()).map(({ id }) => id)).toEqual([held.id]);
     expect(await levelOf(client, wired)).toBe("low");
 
     await page.close();
-    await waitFor("the lease is over", async () => (await granted()).length === 0, {
-      withinMs: LEASE_MS + 3_500,
-    });
-    expect(await levelOf(client, wired)).toBe("high");
+    await waitFor("the lease is over", async () => (await granted()).length === 0);
+    await expect.poll(() => levelOf(client, wired)).toBe("high");
     await client.gpio.release(wired.id, { token: tokenOf(wired) });
   });
 
@@ -160,7 +159,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     const client = clientOf(second);
     const node = await idOf(second);
     // The page is of the same user; it could as well have been loaded anew.
-    const program = await reserveOutput(client, node, "GPIO23", { ttlMs: 15_000, name: "of-a-program" });
+    const program = await reserveOutput(client, node, "GPIO23", { ttlMs: 60_000, name: "of-a-program" });
     const page = await visit(first, `${headerOf(node)}&resource=GPIO23`);
     await page.getByText("This page does not renew the lease.").waitFor();
     await page.getByRole("button", { name: "Renew while this page is open" }).click();
@@ -309,7 +308,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
         const box = await button.boundingBox();
         return box !== null && box.y >= 0 && box.y + box.height <= onPhone.height;
       };
-      await waitFor(`${String(button)} is on the screen`, isOnScreen, { withinMs: 10_000 });
+      await waitFor(`${String(button)} is on the screen`, isOnScreen);
     }
   });
 
@@ -380,7 +379,6 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   it("says why a board has no GPIO, and what would change that", async () => {
     const flags = ["--board", "auto", "--gpio-driver", "gpiod", "--gpio-chip", "no-such-chip"];
     const [peer] = await enrolMesh(cleanup, 1, { meshName: "pins-without", flags });
-    if (peer === undefined) throw new Error("A peer was started");
     const visited = await openLoggedIn(cleanup, browser, `${peer.url}/pins`, peer.access);
     opened.push(visited);
     await visited.page.getByText("pi-a cannot use GPIO.").waitFor();
@@ -405,7 +403,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
 
     second = await second.again();
     ofAll.peer(second);
-    await pin(page, "GPIO25").filter({ hasText: "low", hasNotText: "unknown" }).waitFor({ timeout: 30_000 });
+    await pin(page, "GPIO25").filter({ hasText: "low", hasNotText: "unknown" }).waitFor();
     await page.getByText("Not yet applied").waitFor({ state: "detached" });
     expect(await levelOf(client, lamp)).toBe("low");
   });

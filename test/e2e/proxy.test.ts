@@ -7,7 +7,7 @@ import { addUser } from "../support/acts.ts";
 import { goToPage, launchBrowser, logInOn, nodeRow, openLoggedIn, openPage } from "../support/browser.ts";
 import { freePort } from "../support/free-ports.ts";
 import { expectInstallable } from "../support/installable.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { startNginx } from "../support/nginx.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
@@ -46,9 +46,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
         ...["--trusted-proxy", "127.0.0.1"],
         ...["--oidc-issuer", provider.issuer, "--oidc-client-id", TEST_CLIENT, "--oidc-label", "Garden"],
       ];
-      const [only] = await enrolMesh(cleanup, 1, { meshName: "home", flags });
-      if (only === undefined) throw new Error("One peer was started");
-      peer = only;
+      [peer] = await startMesh(cleanup, 1, { flags });
       await startNginx(cleanup, peer.url, port);
     });
     afterAll(() => cleanup.run());

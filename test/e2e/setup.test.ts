@@ -1,3 +1,4 @@
+// Features: nodes, provisioning
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
@@ -11,6 +12,7 @@ import {
   logInOn,
   nodeRow,
   openAddNode,
+  openLoggedIn,
   openPage,
 } from "../support/browser.ts";
 import { connectTls } from "../support/from-host.ts";
@@ -128,6 +130,38 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
         expect(await connectTls(laptop, { ...at, servername: "other.local" })).not.toMatchObject(trusted);
       }
       expect([...complaints, ...elsewhere.complaints]).toEqual([]);
+    });
+  },
+);
+
+describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.namespaces))(
+  "a Raspberry Pi that does not announce itself",
+  () => {
+    it("is found by a search of its network, which offers to install on it", async () => {
+      const lan = new Ethernet();
+      cleanup.add(() => lan.remove());
+      const [desk, silent] = [lan.addHost("desk"), lan.addHost("silent")];
+      silent.changeCard("dc:a6:32:01:02:03");
+      const peer = await startOn(cleanup, desk, "desk");
+      const access = await peer.claim("find-ui");
+      const browser = await launchBrowser(cleanup, desk);
+      const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, access);
+
+      const dialog = await openAddNode(page, "Over SSH");
+      await dialog.getByText("found yet").waitFor();
+      const network = dialog.getByRole("textbox", { name: "Network" });
+      expect(await network.inputValue()).toBe("10.99.0.0/24");
+      await network.fill("192.168.1.0/24");
+      await dialog.getByRole("button", { name: "Search" }).click();
+      await dialog.getByText("must be within a private network that this node is in").first().waitFor();
+      await network.fill("10.99.0.0/24");
+      await dialog.getByRole("button", { name: "Search" }).click();
+      await dialog.getByRole("row", { name: `${silent.address} dc:a6:32:01:02:03` }).waitFor();
+      await expectFits(page, "find-machines");
+      await dialog.getByRole("button", { name: `Install on ${silent.address}` }).click();
+      await page.getByRole("dialog", { name: /^Install Pi-Controller on / }).waitFor();
+      // The range of others; and no SSH there.
+      expect(complaints.filter((text) => !/status of (?:400|503)/.test(text))).toEqual([]);
     });
   },
 );

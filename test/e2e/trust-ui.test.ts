@@ -9,11 +9,12 @@ import {
   launchBrowser,
   logInOn,
   nodeRow,
+  openAsAdmin,
   openLoggedIn,
   openPage,
   type TestPage,
 } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -33,8 +34,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
   const opened: TestPage[] = [];
   beforeAll(async () => {
     browser = await launchBrowser(ofAll);
-    const peers = await enrolMesh(ofAll, 3, { meshName: "trust-ui" });
-    [first, second, third] = peers as [PeerProcess, PeerProcess, PeerProcess];
+    [first, second, third] = await startMesh(ofAll, 3);
   });
   afterEach(() => {
     const complaints = opened.splice(0).flatMap((page) => page.complaints);
@@ -55,7 +55,11 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     opened.push(visited);
     return visited.page;
   };
-  const visitAsAdmin = (peer: PeerProcess, path = "") => visitAs(first.access, peer, path);
+  const visitAsAdmin = async (peer: PeerProcess, path = ""): Promise<Page> => {
+    const visited = await openAsAdmin(cleanup, browser, peer, { path });
+    opened.push(visited);
+    return visited.page;
+  };
 
   /** Fills in the acting admin's own password and sends the form of a dialog. */
   const confirm = async (dialog: Locator, action: string) => {
@@ -124,7 +128,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
 
   it("lists sessions, and ends one in another browser", async () => {
     const here = await visitAsAdmin(first, "/security/sessions");
-    const there = await visitAsAdmin(first, "/nodes");
+    const there = await visitAs(first.access, first, "/nodes");
     await nodeRow(there, "pi-b").getByText("alive").waitFor();
     await here.reload();
     const others = here.getByRole("button", { name: /^End the session of admin/ }).filter({ hasText: "End" });
@@ -253,16 +257,12 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const statusAt = async (peer: PeerProcess) =>
       (await fetch(`${peer.url}/api/v1/nodes`, { headers })).status;
     for (const peer of [first, second]) {
-      await waitFor(`${peer.name} knows the token`, async () => (await statusAt(peer)) === 200, {
-        withinMs: 5_000,
-      });
+      await waitFor(`${peer.name} knows the token`, async () => (await statusAt(peer)) === 200);
     }
     await rowWith(page, "backup").getByRole("button", { name: "Revoke backup" }).click();
     await confirm(dialog, "Revoke token");
     for (const peer of [first, second]) {
-      await waitFor(`${peer.name} refuses it`, async () => (await statusAt(peer)) === 401, {
-        withinMs: 5_000,
-      });
+      await waitFor(`${peer.name} refuses it`, async () => (await statusAt(peer)) === 401);
     }
   });
 
@@ -271,9 +271,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const leaf = rowWith(page, "Server certificate of pi-a");
     const before = await leaf.innerText();
     await page.getByRole("button", { name: "Renew certificate of pi-a" }).click();
-    await waitFor("another certificate is shown", async () => (await leaf.innerText()) !== before, {
-      withinMs: 10_000,
-    });
+    await waitFor("another certificate is shown", async () => (await leaf.innerText()) !== before);
     const downloading = page.waitForEvent("download");
     await page.getByRole("link", { name: "root.pem" }).click();
     const download = await downloading;
@@ -317,9 +315,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByRole("table", { name: "Nodes" }).waitFor();
     await nodeRow(page, "pi-c").waitFor({ state: "detached" });
     // It was told, has forgotten everything, and belongs to nobody.
-    await waitFor("pi-c waits to be set up", async () => (await third.session()).state === "unclaimed", {
-      withinMs: 15_000,
-    });
+    await waitFor("pi-c waits to be set up", async () => (await third.session()).state === "unclaimed");
 
     await page.getByRole("link", { name: "pi-b", exact: true }).click();
     await page.getByRole("button", { name: "Revoke" }).click();
@@ -346,9 +342,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await confirm(dialog, "Leave mesh");
     await page.getByRole("heading", { name: "pi-a has left the mesh" }).waitFor();
     await expectFits(page, "left");
-    await waitFor("pi-a waits to be set up", async () => (await first.session()).state === "unclaimed", {
-      withinMs: 15_000,
-    });
+    await waitFor("pi-a waits to be set up", async () => (await first.session()).state === "unclaimed");
     await page.getByRole("button", { name: "Open this node’s set-up page" }).click();
     await page.getByRole("heading", { name: "Set up pi-a" }).waitFor();
     // What opened the old mesh opens nothing here.

@@ -1,3 +1,4 @@
+// Features: history, devices, sensors, backups
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -20,15 +21,15 @@ import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, launchBrowser, onPhone, openLoggedIn } from "../support/browser.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { expectFits, launchBrowser, onPhone, openAsAdmin } from "../support/browser.ts";
+import { startMesh } from "../support/meshes.ts";
 import { allConnected, allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
+import { PATIENCE_MS } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-const PATIENT = { timeout: 30_000 };
 const TODAY_MS = Math.floor(Date.now() / DAY_MS) * DAY_MS;
 /** The seeded days. They are all in the past, and none drops out of a year's range during the test. */
 const PAST = {
@@ -52,7 +53,7 @@ const measured = (history: History, name: string) =>
 
 /** Pi-b has 300 days of history with a gap of ten, and has been restarted. All requests go to pi-a. */
 beforeAll(async () => {
-  [a, b] = (await enrolMesh(cleanup, 2, { meshName: "home" })) as [PeerProcess, PeerProcess];
+  [a, b] = await startMesh(cleanup, 2);
   node = await nodeOf(b);
   await clientOf(a).call(createDevice, { name: "pump", node, kind: "switch", gpio: 17 });
   await clientOf(a).call(createDevice, { name: "greenhouse", node, kind: "sensor", chip: "bme280" });
@@ -76,9 +77,9 @@ beforeAll(async () => {
     });
   }
   b = cleanup.peer(await b.again());
-  await allSee([a, b], [a.name, b.name], "alive", PATIENT.timeout);
+  await allSee([a, b], [a.name, b.name], "alive");
   await allConnected([a, b]);
-}, 120_000);
+});
 
 it("keeps what a switch did across a restart", async () => {
   const { channels } = await clientOf(a).call(getDeviceHistory, { name: "pump", range: "hour" });
@@ -88,9 +89,11 @@ it("keeps what a switch did across a restart", async () => {
 it("records readings and metrics as they come", async () => {
   const humidity = async () =>
     measured(await clientOf(a).call(getDeviceHistory, { name: "greenhouse", range: "hour" }), "humidity");
-  await expect.poll(humidity, PATIENT).not.toEqual([]);
+  await expect.poll(humidity).not.toEqual([]);
   const own = { node: await nodeOf(a), range: "hour" } as const;
-  expect(measured(await clientOf(a).call(getNodeHistory, own), "memory")).not.toEqual([]);
+  await expect
+    .poll(async () => measured(await clientOf(a).call(getNodeHistory, own), "memory"))
+    .not.toEqual([]);
 });
 
 it("answers for a year from another node, and exports it", async () => {
@@ -115,7 +118,7 @@ it("shows a token that is limited to one device no other history", async () => {
   const { token } = await clientOf(a).call(createApiToken, request);
   const family = createClient({ baseUrl: a.url, credentials: { bearer: token } });
   // Pi-b has to hear of the token first.
-  await expect.poll(() => family.call(getDeviceHistory, { name: "pump" }), PATIENT).toMatchObject({ node });
+  await expect.poll(() => family.call(getDeviceHistory, { name: "pump" })).toMatchObject({ node });
   expect(await family.call(listHistory, { node })).toMatchObject({ items: [{ name: "pump" }] });
   for (const refused of [
     () => family.call(getDeviceHistory, { name: "greenhouse", node }),
@@ -130,13 +133,10 @@ it("shows a token that is limited to one device no other history", async () => {
 describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
   it("charts a year of a device and a node, and keeps a deleted device's history until it is deleted too", async () => {
     const browser = await launchBrowser(cleanup);
-    const { page, complaints } = await openLoggedIn(
-      cleanup,
-      browser,
-      `${a.url}/devices/greenhouse`,
-      a.access,
-      onPhone,
-    );
+    const { page, complaints } = await openAsAdmin(cleanup, browser, a, {
+      path: "/devices/greenhouse",
+      viewport: onPhone,
+    });
     const panel = page.getByRole("region", { name: "History", exact: true });
     await panel.getByRole("combobox", { name: "Show" }).selectOption("1 year");
     await panel
@@ -169,15 +169,15 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     await remove.waitFor({ state: "detached" });
     expect(await clientOf(a).call(listHistory, { node })).toMatchObject({ items: [{ name: "greenhouse" }] });
     expect(complaints).toEqual([]);
-  }, 120_000);
+  });
 });
 
 it("brings daily values back from a backup, into this mesh and into a restored one", async () => {
   const { password } = a.access;
   const query = { name: "greenhouse", ...PAST };
   const before = valuesOf(await clientOf(a).call(getDeviceHistory, query), "temperature");
-  const kitKey = await clientOf(a).call(createKit, { password }, { timeoutMs: PATIENT.timeout });
-  const { id } = await clientOf(a).call(createBackup, {}, { timeoutMs: PATIENT.timeout });
+  const kitKey = await clientOf(a).call(createKit, { password }, { timeoutMs: PATIENCE_MS });
+  const { id } = await clientOf(a).call(createBackup, {}, { timeoutMs: PATIENCE_MS });
   await clientOf(a).call(deleteHistory, { node, name: "greenhouse" });
   expect(measured(await clientOf(a).call(getDeviceHistory, query), "temperature")).toEqual([]);
 
@@ -195,5 +195,5 @@ it("brings daily values back from a backup, into this mesh and into a restored o
   await becomesMember((path, init) => fresh.request(path, init));
   fresh.useAccess(a.access);
   const restored = async () => valuesOf(await clientOf(fresh).call(getDeviceHistory, query), "temperature");
-  await expect.poll(restored, PATIENT).toEqual(before);
-}, 120_000);
+  await expect.poll(restored).toEqual(before);
+});

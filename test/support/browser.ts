@@ -5,8 +5,10 @@ import { expect } from "vitest";
 import { buildUi } from "../../scripts/build-ui.ts";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { chromiumPath } from "../capabilities.ts";
+import { logIn } from "./acts.ts";
 import type { Host } from "./namespaces.ts";
-import type { Cleanup } from "./peer-process.ts";
+import type { Cleanup, PeerProcess } from "./peer-process.ts";
+import { PATIENCE_MS } from "./wait.ts";
 
 const CHROMIUM_FLAGS = [
   "--no-sandbox",
@@ -27,6 +29,8 @@ const UNUSED_FEATURES = [
   "WebUIOmniboxPopup",
   "WebUIReloadButton",
 ];
+/** Chromium would start a spare renderer process after each navigation, which a test with a new context never uses. */
+const SPARE_RENDERER = "SpareRendererForSitePerProcess";
 const DESKTOP = { width: 1280, height: 900 };
 const PHONE = { width: 360, height: 740 };
 
@@ -61,6 +65,7 @@ export async function openPage(
   // Without transitions, axe never measures the contrast of a colour that is still changing.
   const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true, reducedMotion: "reduce" });
   cleanup.add(() => context.close());
+  context.setDefaultTimeout(PATIENCE_MS);
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(error.message));
@@ -95,6 +100,29 @@ export async function openLoggedIn(
 ): Promise<TestPage> {
   const opened = await openPage(cleanup, browser, url, viewport);
   await logInOn(opened.page, access);
+  return opened;
+}
+
+/** The cookie of the admin's session on each peer. */
+const adminCookies = new WeakMap<PeerProcess, string>();
+
+/**
+ * Opens a page of a peer as its admin, without the login page. All such pages of a peer share one session, which saves a password
+ * hash each time, so use {@link openLoggedIn} in a test that ends its session.
+ */
+export async function openAsAdmin(
+  cleanup: Cleanup,
+  browser: Browser,
+  peer: PeerProcess,
+  { path = "/", viewport = DESKTOP } = {},
+): Promise<TestPage> {
+  const cookie = adminCookies.get(peer) ?? (await logIn(peer, peer.access)).cookie;
+  adminCookies.set(peer, cookie);
+  const [name = "", value = ""] = cookie.split("=");
+  const opened = await openPage(cleanup, browser, "about:blank", viewport);
+  await opened.page.context().addCookies([{ name, value, url: peer.url, httpOnly: true }]);
+  await opened.page.goto(peer.url + path);
+  await opened.page.getByRole("navigation", { name: "Pages" }).waitFor();
   return opened;
 }
 
@@ -157,7 +185,7 @@ function wrapperScript(cleanup: Cleanup, host: Host | undefined): string {
   const script = `#!/bin/sh
 for flag; do
   shift
-  case $flag in --disable-features=*) flag=$flag,${UNUSED_FEATURES.join(",")} ;; esac
+  case $flag in --disable-features=*) flag=$flag,${[...UNUSED_FEATURES, SPARE_RENDERER].join(",")} ;; esac
   set -- "$@" "$flag"
 done
 exec ${host?.wrapper.join(" ") ?? ""} "${chromiumPath ?? ""}" "$@"

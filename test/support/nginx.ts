@@ -41,5 +41,5 @@ http {
   const nginx = spawn("nginx", ["-p", directory, "-e", "stderr", "-c", configuration], { stdio: "ignore" });
   cleanup.add(() => nginx.kill());
   const url = `https://127.0.0.1:${port}`;
-  await waitFor("nginx", async () => (await statusByHttps(url)) === 200, { withinMs: 10_000 });
+  await waitFor("nginx", async () => (await statusByHttps(url)) === 200);
 }

@@ -2,30 +2,25 @@ import { readdirSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ifThere } from "@pi-controller/runtime";
-import { afterAll, describe, expect, it } from "vitest";
-import { capabilities, skipWithout } from "../capabilities.ts";
-import { expectFits, launchBrowser, openAddNode, openLoggedIn } from "../support/browser.ts";
-import { startOn } from "../support/hosts.ts";
-import { enrolMesh } from "../support/meshes.ts";
-import { Ethernet } from "../support/namespaces.ts";
-import { Cleanup } from "../support/peer-process.ts";
-import { encodingsOf } from "../support/secrets.ts";
-import { SSH_PASSWORD as PASSWORD, startSshServer } from "../support/ssh-server.ts";
+import { afterEach, describe, expect, it } from "vitest";
+import { capabilities, skipWithout } from "../../capabilities.ts";
+import { expectFits, openAddNode, openAsAdmin } from "../../support/browser.ts";
+import { Cleanup } from "../../support/peer-process.ts";
+import { encodingsOf } from "../../support/secrets.ts";
+import { SSH_PASSWORD as PASSWORD, startSshServer } from "../../support/ssh-server.ts";
+import type { OneNodeUi } from "./shared.ts";
 
-const cleanup = new Cleanup();
-afterAll(() => cleanup.run());
+export function describeInstallDialog(ui: () => OneNodeUi): void {
+  describe.skipIf(skipWithout(capabilities.sshServer))("the dialog that installs over SSH", () => {
+    const cleanup = new Cleanup();
+    afterEach(() => cleanup.run());
 
-describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.sshServer))(
-  "the page of a machine that was registered by hand",
-  () => {
-    it("has the host key compared, takes a login, and says what keeps the peer from being installed", async () => {
-      const [peer] = await enrolMesh(cleanup, 1, { meshName: "install-ui" });
-      if (peer === undefined) throw new Error("A peer was started");
+    it("asks to compare the host key, and reports why the installation failed", async () => {
+      const { browser, peer } = ui();
       // The user may not use sudo, so nothing is installed.
       const startMachine = () => startSshServer(cleanup, { accounts: { mona: {} } });
       const [machine, other] = [await startMachine(), await startMachine()];
-      const browser = await launchBrowser(cleanup);
-      const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
+      const { page, complaints } = await openAsAdmin(cleanup, browser, peer);
 
       await openAddNode(page, "By address");
       await page.getByRole("textbox", { name: "Address", exact: true }).fill("127.0.0.1:9");
@@ -62,7 +57,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       expect(await isCompared.isChecked()).toBe(false);
       expect(await install.isDisabled()).toBe(true);
       await port.fill(String(machine.port));
-      await expect.poll(() => key.innerText(), { timeout: 30_000 }).toBe(firstKey);
+      await expect.poll(() => key.innerText()).toBe(firstKey);
       await isCompared.check();
       await expectFits(page, "install-dialog");
 
@@ -97,37 +92,5 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       const unexpected = complaints.filter((text) => !text.includes("status of 503"));
       expect(unexpected).toEqual([expect.stringContaining("status of 400")]);
     });
-  },
-);
-
-describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.namespaces))(
-  "a Raspberry Pi that says nothing of itself",
-  () => {
-    it("is found in a network that somebody names, and can be installed from there", async () => {
-      const lan = new Ethernet();
-      cleanup.add(() => lan.remove());
-      const [desk, silent] = [lan.addHost("desk"), lan.addHost("silent")];
-      silent.changeCard("dc:a6:32:01:02:03");
-      const peer = await startOn(cleanup, desk, "desk");
-      const access = await peer.claim("find-ui");
-      const browser = await launchBrowser(cleanup, desk);
-      const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, access);
-
-      const dialog = await openAddNode(page, "Over SSH");
-      await dialog.getByText("found yet").waitFor();
-      const network = dialog.getByRole("textbox", { name: "Network" });
-      expect(await network.inputValue()).toBe("10.99.0.0/24");
-      await network.fill("192.168.1.0/24");
-      await dialog.getByRole("button", { name: "Search" }).click();
-      await dialog.getByText("must be within a private network that this node is in").first().waitFor();
-      await network.fill("10.99.0.0/24");
-      await dialog.getByRole("button", { name: "Search" }).click();
-      await dialog.getByRole("row", { name: `${silent.address} dc:a6:32:01:02:03` }).waitFor();
-      await expectFits(page, "find-machines");
-      await dialog.getByRole("button", { name: `Install on ${silent.address}` }).click();
-      await page.getByRole("dialog", { name: /^Install Pi-Controller on / }).waitFor();
-      // The range of others; and no SSH there.
-      expect(complaints.filter((text) => !/status of (?:400|503)/.test(text))).toEqual([]);
-    });
-  },
-);
+  });
+}

@@ -1,0 +1,30 @@
+// Features: nodes, machine, provisioning, jobs, locks, flags, logs
+import { afterAll, beforeAll, describe } from "vitest";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { launchBrowser } from "../support/browser.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
+import { describeInstallDialog } from "./web-ui/describe-install.ts";
+import { describeJobsPage } from "./web-ui/describe-jobs.ts";
+import { describeLoginPage } from "./web-ui/describe-login.ts";
+import { describeNodePages } from "./web-ui/describe-nodes.ts";
+import { describePhoneLayout } from "./web-ui/describe-phone.ts";
+import { describeLocksFlagsAndTerminal } from "./web-ui/describe-tools.ts";
+import type { OneNodeUi } from "./web-ui/shared.ts";
+
+describe.skipIf(skipWithout(capabilities.browser))("the web UI of one node", () => {
+  const cleanup = new Cleanup();
+  let ui: OneNodeUi;
+  beforeAll(async () => {
+    const [peer] = await startMesh(cleanup, 1);
+    ui = { browser: await launchBrowser(cleanup), peer };
+  });
+  afterAll(() => cleanup.run());
+
+  describeLoginPage(() => ui);
+  describePhoneLayout(() => ui);
+  describeNodePages(() => ui);
+  describeInstallDialog(() => ui);
+  describeJobsPage(() => ui);
+  describeLocksFlagsAndTerminal(() => ui);
+});

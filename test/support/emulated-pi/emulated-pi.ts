@@ -6,6 +6,16 @@ import { cardOffsets } from "../card-image.ts";
 import type { Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
 
+const KERNEL_ARGUMENTS = [
+  // Page table isolation is cheap on a real processor, but makes QEMU flush its TLB at every system call.
+  "kpti=0",
+  // On a busy computer, systemd's usual 90 s can pass before the disk appears.
+  "systemd.default_device_timeout_sec=900",
+  "systemd.default_timeout_start_sec=900",
+  // A real card comes with this database, which would take long to build here.
+  "systemd.mask=systemd-hwdb-update.service",
+];
+
 /**
  * Starts a machine for arm64 from a card's image, all of it emulated: a second of its time takes this computer several. It can
  * restart itself.
@@ -36,8 +46,7 @@ export async function startEmulatedPi(cleanup: Cleanup, image: string, host: Hos
       ...["-nodefaults", "-display", "none", "-no-reboot"],
       ...["-chardev", `file,id=console,path=${log},append=on`, "-serial", "chardev:console"],
       ...["-kernel", join(directory, "kernel8.img"), "-initrd", join(directory, "initramfs8")],
-      // Page table isolation is cheap on a real processor, but makes QEMU flush its TLB at every system call.
-      ...["-append", `${commandLine} kpti=0`],
+      ...["-append", [commandLine, ...KERNEL_ARGUMENTS].join(" ")],
       ...["-drive", `file=${image},if=none,id=card,format=raw,cache=unsafe`],
       ...["-device", "virtio-blk-device,drive=card"],
       ...["-netdev", `tap,id=cable,ifname=${tap},script=no,downscript=no`],

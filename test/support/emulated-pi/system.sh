@@ -1,15 +1,22 @@
 #!/bin/sh
 # system.sh RELEASE NATIVE TARGET: makes what is on a card, in TARGET/boot and TARGET/root: a Debian for arm64, of the one for
-# this computer's processor in NATIVE, with a kernel for QEMU's machine `virt`. No program of arm64 is run: what installing
-# has left in /etc and /var is the same for all processors, and the programs are in their packages.
+# this computer's processor in NATIVE, with a kernel for 16 KiB pages, as a Pi 5 has. No program of arm64 is run: what
+# installing has left in /etc and /var is the same for all processors, and the programs are in their packages.
 set -eu
 release=$1 native=$2 target=$3
 PATH=$PATH:/usr/sbin:/sbin
 own=$(dpkg --print-architecture)
 
 packages=$(dpkg-query --admindir="$native/var/lib/dpkg" --show --showformat='${Package},')
-mmdebstrap --quiet --architectures=arm64 --variant=extract --hook-dir=/usr/share/mmdebstrap/hooks/merged-usr \
-  --include="${packages}busybox-static,linux-image-cloud-arm64" "$release" "$target/unpacked"
+mmdebstrap --quiet --architectures=arm64 --variant=extract \
+  --include="${packages}busybox-static,linux-image-arm64-16k,udev" "$release" "$target/unpacked"
+
+# Of the kernel's thousands of modules, QEMU's machine `virt` needs only these. They are unpacked here, where that is fast.
+version=$(ls "$target/unpacked/usr/lib/modules")
+cd "$target/unpacked/usr/lib/modules/$version"
+needed='/(virtio[^/]*|(net_)?failover|ext4|jbd2|mbcache|crc[^/]*|libcrc32c|v?fat|nls_(ascii|cp437|utf8)|overlay|autofs4)\.ko'
+find kernel -type f | grep -Ev "$needed" | xargs rm
+find kernel -name '*.xz' -exec unxz {} +
 
 cp --archive "$native" "$target/root"
 cd "$target/root"
@@ -43,7 +50,7 @@ After=multi-user.target
 [Service]
 Type=oneshot
 StandardOutput=journal+console
-ExecStart=/bin/echo The boot has finished
+ExecStart=/bin/sh -c 'echo Page size: $$(getconf PAGESIZE); echo The boot has finished'
 END
 for unit in userconfig cloud-final; do
   ln -s "/lib/systemd/system/$unit.service" etc/systemd/system/multi-user.target.wants/
@@ -54,15 +61,15 @@ mkdir -p usr/lib/systemd/journald.conf.d
 printf '[Journal]\nStorage=volatile\n' > usr/lib/systemd/journald.conf.d/40-rpi-volatile-storage.conf
 
 # Debian's kernel finds its disk with modules alone.
-version=$(ls usr/lib/modules)
 depmod --basedir "$PWD" "$version"
 early=$target/early
 mkdir -p "$early/bin" "$early/modules" "$early/dev" "$early/proc" "$early/root"
 cp ../unpacked/usr/bin/busybox "$early/bin/"
 number=10
-for driver in virtio_mmio virtio_blk; do
+for driver in virtio_mmio virtio_blk ext4; do
   modprobe --dirname "$PWD" --set-version "$version" --show-depends "$driver"
-done | while read -r _ module; do
+done | while read -r action module _; do
+  [ "$action" = insmod ] || continue
   cp "$module" "$early/modules/$number-${module##*/}"
   number=$((number + 1))
 done
@@ -86,6 +93,6 @@ chmod +x "$early/init"
 # Named as the firmware of a Pi 4 expects it.
 mkdir "$target/boot"
 (cd "$early" && find . | cpio --create --format=newc --quiet | gzip -1) > "$target/boot/initramfs8"
-cp ../unpacked/boot/vmlinuz-* "$target/boot/kernel8.img"
+gzip -1 < "../unpacked/boot/vmlinuz-$version" > "$target/boot/kernel8.img"
 echo "console=ttyAMA0 net.ifnames=0 quiet" > "$target/boot/cmdline.txt"
 rm -rf "$target/unpacked" "$early"

@@ -1,12 +1,12 @@
 import type { LinkConditions } from "@pi-controller/mesh/simulated";
 import { pick } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { SimulatedMesh, stateOf } from "../../packages/core/mesh/src/testing/simulated-mesh.ts";
-import type { Host } from "../support/namespaces.ts";
-import { allConnected, allSee, type PeerProcess } from "../support/peer-process.ts";
-import { type LoggedChange, readChange } from "../support/sightings.ts";
-import { median } from "../support/statistics.ts";
-import { waitFor } from "../support/wait.ts";
+import { SimulatedMesh, stateOf } from "../../../packages/core/mesh/src/testing/simulated-mesh.ts";
+import type { Host } from "../../support/namespaces.ts";
+import { allConnected, allSee, type PeerProcess } from "../../support/peer-process.ts";
+import { type LoggedChange, readChange } from "../../support/sightings.ts";
+import { median } from "../../support/statistics.ts";
+import { waitFor } from "../../support/wait.ts";
 import type { Waits } from "./lateness.ts";
 
 /** `stop`: its process stands still. `cut`: nothing comes from its machine any more, as without power. */

@@ -51,7 +51,7 @@ describe("the kernel's GPIO", () => {
     driver.observe((more) => edges.push(...more));
     return { driver, edges };
   }
-  const soon = <T>(look: () => T) => expect.poll(look, { timeout: 5_000, interval: 5 });
+  const soon = <T>(look: () => T) => expect.poll(look, { interval: 5 });
 
   it("is found by the name of a chip too, and not when there is none of that name", async () => {
     const name = SimulatedChip.withLabel(HEADER_LABELS.pi4).path.replace("/dev/", "");
@@ -71,7 +71,8 @@ describe("the kernel's GPIO", () => {
     const before = process.hrtime.bigint();
     chip.setPull(5, "pull-up");
     // The simulated chip interrupts a moment after the write. Block the event loop, so the edge is fetched only later.
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+    // Several waits, because a busy host can use up a single one without running the guest.
+    for (let wait = 0; wait < 10; wait++) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
     const after = process.hrtime.bigint();
     await soon(() => edges.length).toBe(1);
     expect(edges[0]?.timestampNs).toBeGreaterThan(before);
@@ -158,7 +159,7 @@ describe("the kernel's GPIO", () => {
     const board = await linuxMachine(components).detect();
     const options = { chip: "", pigpiodAddress: "127.0.0.1:1", simulationFile: "" };
     const hardware = openPinHardware(components, board, { driver: "auto", ...options });
-    await hardware.start(AbortSignal.timeout(5_000));
+    await hardware.start(new AbortController().signal);
     try {
       expect(hardware).toMatchObject({ kind: "gpiod", problem: null });
       const line = parsePin("header:29", hardware.header);

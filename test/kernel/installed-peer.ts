@@ -40,7 +40,7 @@ try {
   const chip = SimulatedChip.withLabel(HEADER_LABELS.pi4);
   for (const level of [1, 0, 1, 0]) {
     const isThere = () => chip.readValue(LINE) === level;
-    await waitFor(`GPIO${LINE} is ${level}`, isThere, { everyMs: 1, withinMs: 5_000 });
+    await waitFor(`GPIO${LINE} is ${level}`, isThere, { everyMs: 1 });
   }
 } finally {
   await cleanup.run();

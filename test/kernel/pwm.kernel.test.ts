@@ -33,7 +33,7 @@ describe("PWM through the kernel's sysfs", () => {
   const chip = `${MOCK_PWM_DEVICE}/pwm/pwmchip0`;
   const driver = make();
   afterEach(() => driver.stop());
-  const start = () => driver.start(AbortSignal.timeout(5_000));
+  const start = () => driver.start(new AbortController().signal);
 
   it("finds the chip of the header by its place on the bus", async () => {
     await start();

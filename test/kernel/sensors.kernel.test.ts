@@ -75,8 +75,8 @@ const AHT20 = withCrc([0x1c, 0x80, 0x00, 0x06, 0x00, 0x00]);
 
 beforeAll(async () => {
   startSensorBuses();
-  await vi.waitUntil(() => existsSync(`/sys/bus/w1/devices/${serialOf(6)}/w1_slave`), { timeout: 15_000 });
-}, 20_000);
+  await vi.waitUntil(() => existsSync(`/sys/bus/w1/devices/${serialOf(6)}/w1_slave`), { timeout: 100_000 });
+});
 
 describeSensorsContract("the kernel's", () => ({
   sensors: createSensors(),
@@ -125,7 +125,7 @@ describe("I2C chips", () => {
     const read = await open({ chip: "aht20", bus });
     await expect(read()).rejects.toMatchObject({ code: "UNAVAILABLE" });
     plugI2c(0x38, "plain", { 0: AHT20 });
-    await expect.poll(read, { timeout: 15_000 }).toEqual({ temperature: 25, humidity: 50 });
+    await expect.poll(read).toEqual({ temperature: 25, humidity: 50 });
   });
 
   it("fails on a BMP280 that was sold as a BME280", async () => {
@@ -217,8 +217,8 @@ describe("a DHT22", () => {
     setDht22(answer.with(4, 0x74));
     await expect(read()).rejects.toMatchObject({ code: "UNAVAILABLE" });
     setDht22(answer);
-    await expect.poll(read, { timeout: 30_000 }).toEqual({ temperature: -10.1, humidity: 65.2 });
-  }, 60_000);
+    await expect.poll(read).toEqual({ temperature: -10.1, humidity: 65.2 });
+  });
 
   it("names the line for config.txt if its overlay cannot be loaded", async () => {
     await expect((await open({ ...source, gpio: 5 }))()).rejects.toThrow('"dtoverlay=dht11,gpiopin=5"');

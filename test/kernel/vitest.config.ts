@@ -3,7 +3,7 @@ import { defineConfig } from "vitest/config";
 
 /**
  * Tests that run in the guest alone: a configuration of its own, so that no run on a machine finds them.
- * test/e2e/kernel.test.ts starts it.
+ * `run-tests.ts` starts it.
  */
 export default defineConfig({
   root: fileURLToPath(new URL("../..", import.meta.url)),
@@ -12,7 +12,10 @@ export default defineConfig({
   test: {
     name: "kernel",
     include: ["test/kernel/**/*.kernel.test.ts"],
-    testTimeout: 20_000,
+    // These only catch tests that hang, also on a busy machine.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    expect: { poll: { timeout: 100_000 } },
     // The guest has one processor, and one set of pins.
     fileParallelism: false,
     pool: "threads",

@@ -5,9 +5,6 @@ import { join } from "node:path";
 import { pigpiodProgram } from "./pigpiod-build.ts";
 import { waitFor } from "./wait.ts";
 
-const START_WITHIN_MS = 10_000;
-const STOP_WITHIN_MS = 5_000;
-
 /** A pigpiod that believes to run on a Pi 4. */
 export interface RunningPigpiod {
   /** On 127.0.0.1. */
@@ -52,16 +49,14 @@ export async function startPigpiod(): Promise<RunningPigpiod> {
   const stop = async () => {
     daemon.kill("SIGTERM");
     try {
-      await waitFor("pigpiod has ended", () => ended, { withinMs: STOP_WITHIN_MS });
+      await waitFor("pigpiod has ended", () => ended);
     } finally {
       daemon.kill("SIGKILL");
       rmSync(directory, { recursive: true, force: true });
     }
   };
   try {
-    const port = await waitFor("pigpiod listens", () => ended || /^port (\d+)$/m.exec(output)?.[1], {
-      withinMs: START_WITHIN_MS,
-    });
+    const port = await waitFor("pigpiod listens", () => ended || /^port (\d+)$/m.exec(output)?.[1]);
     if (port === true) throw new Error("It ended");
     return { port: Number(port), stop, setWire: (gpio, level) => wires.set(gpio, level) };
   } catch (error) {

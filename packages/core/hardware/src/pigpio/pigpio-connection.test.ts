@@ -22,7 +22,7 @@ function answerTo(asked: number, value: number): number {
 
 /**
  * The far end of the connection, which answers each command and notes it. What a daemon does is tested with
- * one (test/e2e/pigpio.test.ts); this is for connections that break, which one does not do at will.
+ * one (test/timed/pigpio.test.ts); this is for connections that break, which one does not do at will.
  */
 class FarEnd {
   readonly commands: string[] = [];

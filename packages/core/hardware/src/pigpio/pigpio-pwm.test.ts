@@ -3,7 +3,7 @@ import type { PigpioConnection, Request } from "./pigpio-connection.ts";
 import { nearestSteps, pigpioPwm, sampleIntervalOf } from "./pigpio-pwm.ts";
 import { type Command, command } from "./wire.ts";
 
-/** What a daemon does to pins when it is told so; `test/e2e/pigpio.test.ts` asks a real one. */
+/** What a daemon does to pins when it is told so; `test/timed/pigpio.test.ts` asks a real one. */
 const DRIVING: readonly Command[] = [command.PWM, command.HP, command.WRITE, command.MODES, command.PFS];
 
 async function make() {

@@ -1,3 +1,5 @@
+// The daemon samples its pins in real time, and these tests check debouncing and the spacing of pulses.
+// Features: pins
 import type { PwmDriver, PwmSetting } from "@pi-controller/hardware";
 import {
   describeGpioDriverContract,
@@ -110,7 +112,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("through pigpiod", () => {
   describe("pigpio's PWM", () => {
     it("drives a servo: 50 times a second", async () => {
       const { driver } = pwm([], [17]);
-      await driver.start(AbortSignal.timeout(5_000));
+      await driver.start(new AbortController().signal);
       const setting = { frequencyHz: 50, dutyCycle: 0.075, inverted: false };
       expect(await driver.set(17, "software", setting)).toEqual(setting);
       const ticks = await watcher.rises(17, 20);
@@ -125,7 +127,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("through pigpiod", () => {
       [true, "high"],
     ] as const)("leaves the pin off at the end (inverted: %s)", async (inverted, off) => {
       const { driver } = pwm(PINS, [17]);
-      await driver.start(AbortSignal.timeout(5_000));
+      await driver.start(new AbortController().signal);
       for (const [line, method] of [
         [18, "hardware"],
         [17, "software"],

@@ -1,3 +1,4 @@
+// Features: all
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findCommand } from "@pi-controller/cli/commands";
@@ -7,7 +8,7 @@ import { repositoryRoot } from "../../scripts/processes.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { nodeOf } from "../support/acts.ts";
 import { examplesOfManual, pagesOfManual } from "../support/examples.ts";
-import { enrolMesh } from "../support/meshes.ts";
+import { startMesh } from "../support/meshes.ts";
 import { problemsOf } from "../support/parse-example.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { runExamples, type TriedMesh } from "../support/run-examples.ts";
@@ -27,16 +28,16 @@ describe("the examples of the manual", () => {
     // Readers have the internet.
     const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
     cleanup.add(() => mirror.stop());
-    const [first, second] = await enrolMesh(cleanup, 2, { meshName: "home", flags: mirror.flags });
-    if (first === undefined || second === undefined) throw new Error("Two peers were started");
+    const [first, second] = await startMesh(cleanup, 2, { flags: mirror.flags });
     mesh = {
       ...first.access,
       urls: [first.url, second.url],
       nodes: [await nodeOf(first), await nodeOf(second)],
       rootCertificate: await (await fetch(`${first.url}/root.pem`)).text(),
       dataDirectory: first.dataDirectory,
+      sharedDirectory: cleanup.temporaryDirectory(),
     };
-  }, 120_000);
+  });
 
   it.each([...tried])("work: %s", async (_file, ofPage) => {
     expect(await runExamples(ofPage, mesh, cleanup.temporaryDirectory())).toBeUndefined();

@@ -19,6 +19,8 @@ export interface TriedMesh {
   readonly rootCertificate: string;
   /** pi-a's data directory. */
   readonly dataDirectory: string;
+  /** Holds what the pages share to save time: a login, and pictl's compile cache. */
+  readonly sharedDirectory: string;
 }
 
 /** What goes on until Ctrl-C gets that. */
@@ -29,11 +31,12 @@ const EM_AARCH64 = 183;
 
 /** Readers are logged in. */
 const LOGIN = 'pictl login "$PAGE" --user "$USER_NAME" --fingerprint "$FINGERPRINT"\n';
+const SHARED_LOGIN = `[ -e "$LOGIN_FILE" ] || PICTL_CONFIG=$LOGIN_FILE ${LOGIN}cp -p "$LOGIN_FILE" "$PICTL_CONFIG"\n`;
 
 const PRELUDE = `set -eo pipefail
 pictl() {
   case " $* " in
-    *" --watch "* | *" -f "*) NODE=$RUNTIME timeout --signal=INT ${PATIENCE_S} "$PICTL" "$@" || [ $? = 124 ] ;;
+    *" --watch "* | *" logs"*" -f "*) NODE=$RUNTIME timeout --signal=INT ${PATIENCE_S} "$PICTL" "$@" || [ $? = 124 ] ;;
     *) NODE=$RUNTIME "$PICTL" "$@" ;;
   esac
 }
@@ -71,8 +74,7 @@ export async function runExamples(
     writeFileSync(program, `const token = ${JSON.stringify(mesh.apiToken)};\n${filled}\n`);
     return `echo "@ ${place}" >&2\n"$RUNTIME" --disable-warning=ExperimentalWarning ${program}\n`;
   });
-  const login = steps.some((step) => step.includes("pictl ")) ? LOGIN : "";
-  const child = spawn("bash", ["-c", PRELUDE + login + steps.join("")], {
+  const child = spawn("bash", ["-c", PRELUDE + loginFor(steps.join("")) + steps.join("")], {
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],
     env: {
@@ -81,6 +83,9 @@ export async function runExamples(
       CURL_HOME: home,
       RUNTIME: process.execPath,
       PICTL: join(bundleDirectory, "pictl"),
+      PICTL_CONFIG: join(home, "pictl.json"),
+      LOGIN_FILE: join(mesh.sharedDirectory, "pictl.json"),
+      XDG_CACHE_HOME: mesh.sharedDirectory,
       PICTL_PASSWORD: mesh.password,
       PAGE: mesh.urls[0].replace("http:", "https:"),
       USER_NAME: mesh.userName,
@@ -92,6 +97,12 @@ export async function runExamples(
   const [said, complaints, code] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
   if (code === 0) return undefined;
   return `${complaints.slice(complaints.lastIndexOf("@ "))}\n${said.slice(-1_000)}`;
+}
+
+/** A page that logs in or out may end the login that it starts with, so it gets its own. */
+function loginFor(script: string): string {
+  if (/pictl log(in|out)/.test(script)) return LOGIN;
+  return script.includes("pictl ") ? SHARED_LOGIN : "";
 }
 
 /** Files that people have downloaded; too short to run. */

@@ -267,8 +267,11 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
   });
 
   it("start promptly after a forced deletion, even while the old container runs", async () => {
-    const ignoresTerm = { command: ["sh", "-c", "trap '' TERM; sleep 3600"] };
-    await start("stubborn", [LED], { spec: { terminationGracePeriodSeconds: 40 }, container: ignoresTerm });
+    const ignoresTerm = { command: ["sh", "-c", "trap '' TERM; exec sleep 3601"] };
+    await start("stubborn", [LED], {
+      spec: { terminationGracePeriodSeconds: 3_600 },
+      container: ignoresTerm,
+    });
     await cluster.apply(claimingPod("successor", [LED]));
     await cluster.kubectl("delete", "pod", "stubborn", "--wait=false");
     await hasEvent("stubborn", /Stopping container/);
@@ -276,6 +279,9 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await runs("successor");
     await setHigh("successor");
     await wireIs("high");
+    // Fails unless the old container is still running.
+    const agent = cluster.machine("pi-b");
+    await agent.run(["kill", "-KILL", await agent.run(["pgrep", "--exact", "--full", "sleep 3601"])]);
   });
 
   it("start promptly after a forced deletion when their claim has the name of the old one", async () => {

@@ -168,6 +168,8 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
       expect(await runner.wait(id)).toMatchObject({ reason: "deadline" });
       expect(await outputOf(runner, id)).toMatchObject({ stdout: "ready\n" });
       expect(await machine.run(["journalctl", `--unit=${unitOf(id)}`])).not.toContain("timed out");
+      const containers = () => machine.run(["podman", "ps", "--all", "--quiet", `--filter=name=${id}$`]);
+      await waitFor("its container is removed", async () => (await containers()) === "");
     });
 
     it("kills a run that takes too much memory", async () => {
@@ -322,9 +324,6 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     expect(stored).toMatchObject({ code: 1, stdout: "" });
   });
 
-  // Once conmon has been killed, podman 5.4 removes a container only at the second attempt, and the unit makes one.
-  it.todo("removes the container of a run that was killed at its deadline");
-
   it("leaves no container on the card after a power cut", async () => {
     const containers = () => machine.run(["podman", "ps", "--all", "--format={{.Names}}"]);
     const id = await serve({ program: inContainer("echo ready; exec sleep 600") });
@@ -334,9 +333,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     runner = newRunner();
     expect(await containers()).toContain(id);
     expect(await runner.wait(id)).toMatchObject({ reason: "lost" });
-    const remaining = await containers();
-    expect(remaining).not.toContain(id);
-    expect(remaining).toContain("bystander");
+    expect(await containers()).toBe("bystander");
   });
 
   it("keeps results and output across a reboot, and reports what was running as lost", async () => {

@@ -153,13 +153,16 @@ function inContainer(spec: RunSpec, places: RunPlaces, { hasContainerInit, userI
   const envFile = `${places.live}/container.env`;
   const owner = spec.asRoot ? 0 : userId;
   const argv = podmanCommand(spec, { ...places, envFile, hasContainerInit, owner, workDirectory });
+  const removeContainer = `ExecStopPost=-${PODMAN} rm --force --ignore --time=0 ${places.container}`;
   return {
     // podman runs as root, so it must not get the run's environment.
     execution: { argv, env: { PATH, HOME: "/root" }, workDirectory, user: 0, owner },
     properties: [
       temporaryFileSystem(workDirectory, spec),
       `ExecStopPost=-${supervisorCommand("recover", places).join(" ")}`,
-      `ExecStopPost=-${PODMAN} rm --force --ignore --time=0 ${places.container}`,
+      removeContainer,
+      // If the supervisor has killed conmon, podman 5.4 fails the first time. The container holds the run's secrets.
+      removeContainer,
     ],
     files: [{ path: envFile, text: podmanEnvironment(spec), mode: 0o600 }],
   };

@@ -163,13 +163,12 @@ describe("openPinHardware", () => {
       });
     });
 
-    it("takes the kernel's interface when something else listens there, without waiting long", async () => {
+    it("takes the kernel's interface when something else listens there and stays silent", async () => {
       const silence = () => undefined;
       await withServer(silence, async (pigpiodAddress) => {
         const hardware = open(pi4, { pigpiodAddress });
-        const startedMs = performance.now();
-        await hardware.start(AbortSignal.timeout(5_000));
-        expect(performance.now() - startedMs).toBeLessThan(2_000);
+        // Without a deadline, the start ends only if the probe gives up by itself.
+        await hardware.start(new AbortController().signal);
         expect(hardware).toMatchObject({ kind: "none", problem: expect.stringContaining("/dev/gpiochip99") });
         await hardware.stop();
       });

@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { rootCertificates } from "node:tls";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { ElectedService } from "./elected-service.ts";
 
 /** One that stands for election at an API which is there, and no more than that. */
@@ -59,13 +59,15 @@ it("looks for the way to its cluster anew when that fails, as certificates end",
   expect(looks).toBe(3);
 });
 
-it("stops at once while the API keeps it waiting", async () => {
+it("stops without waiting for an API that does not respond", async () => {
+  // Requests never time out, so only the stop can end one.
+  const timeout = vi.spyOn(AbortSignal, "timeout").mockImplementation(() => new AbortController().signal);
+  onTestFinished(() => timeout.mockRestore());
   const asked = Promise.withResolvers<Socket>();
   const { controller } = await controllerAt((socket) => asked.resolve(socket));
   await controller.start();
   const socket = await asked.promise;
-  const stoppedMs = performance.now();
+  socket.resume();
   await controller.stop();
-  expect(performance.now() - stoppedMs).toBeLessThan(2_000);
-  socket.destroy();
+  await expect.poll(() => socket.destroyed).toBe(true);
 });

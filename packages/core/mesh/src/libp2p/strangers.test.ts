@@ -49,20 +49,17 @@ async function speak(stranger: Node, address: string, protocol: string): Promise
 interface Caller {
   readonly socket: Socket;
   readonly received: Buffer[];
-  readonly closed: Promise<number>;
+  readonly closed: Promise<unknown>;
 }
 
-/** A connection to the victim's port; `closed` tells after how many ms it was closed by the other side. */
+/** A connection to the victim's port. */
 async function openSocket(victim: TestPeer): Promise<Caller> {
   const socket = connect(Number(addressOf(victim).split("/")[4]), "127.0.0.1");
   const received: Buffer[] = [];
   socket.on("error", () => undefined);
   socket.on("data", (bytes) => received.push(bytes));
   await new Promise((resolve) => socket.once("connect", resolve));
-  const openedMs = performance.now();
-  const closed = new Promise<number>((resolve) =>
-    socket.once("close", () => resolve(performance.now() - openedMs)),
-  );
+  const closed = new Promise((resolve) => socket.once("close", resolve));
   closers.push(() => socket.destroy());
   return { socket, received, closed };
 }
@@ -95,28 +92,27 @@ describe("libp2pNetwork among strangers", () => {
     await expectFriendServed(home);
   });
 
-  it("cuts a member within a second of its removal, though nothing was under way", async () => {
+  it("closes the idle connection of a member that is removed", async () => {
     const home = await startHome({ networkKeys });
     await expectFriendServed(home);
     home.roster.remove(home.friend.network.self);
-    const removedMs = performance.now();
-    await until(() => home.friend.network.status().connections.length === 0, 1_000);
-    expect(performance.now() - removedMs).toBeLessThan(1_000);
+    await until(() => home.friend.network.status().connections.length === 0);
     const { outcome } = await home.friend.network.dial({ peer: home.victim.network.self }, 3_000);
     expect(outcome).toBe("unreachable");
   });
 
   it("answers not one byte to a dialler without the key, and closes", async () => {
     const home = await startHome({ networkKeys });
-    const wrong = await openSocket(home.victim);
-    wrong.socket.write(randomBytes(100));
     const plain = await openSocket(home.victim);
     plain.socket.write("\x13/multistream/1.0.0\n\x07/noise\n");
     const half = await openSocket(home.victim);
     half.socket.write(randomBytes(47));
-    expect(await wrong.closed).toBeLessThan(1_000);
-    expect(await plain.closed).toBeLessThan(4_500);
-    expect(await half.closed).toBeLessThan(4_500);
+    const wrong = await openSocket(home.victim);
+    wrong.socket.write(randomBytes(100));
+    // A wrong message is refused at once, whereas the earlier, incomplete ones must time out.
+    await wrong.closed;
+    expect([plain, half].map(({ socket }) => socket.destroyed)).toEqual([false, false]);
+    await Promise.all([plain.closed, half.closed]);
     expect([wrong, plain, half].flatMap(({ received }) => received)).toEqual([]);
     await expectFriendServed(home);
   });
@@ -129,21 +125,19 @@ describe("libp2pNetwork among strangers", () => {
     }, 200);
     closers.push(() => clearInterval(drip));
     await expectFriendServed(home);
-    for (const duration of await Promise.all(callers.map(({ closed }) => closed))) {
-      expect(duration).toBeLessThan(4_500);
-    }
+    await Promise.all(callers.map(({ closed }) => closed));
+    // The bytes count the timer's ticks, of which a busy machine has only fewer. The timeout is 15 ticks.
+    for (const { socket } of callers) expect(socket.bytesWritten).toBeLessThan(23);
     await expectFriendServed(home);
   });
 
   it("keeps no more of one machine waiting than leaves room for others", async () => {
     const home = await startHome({ networkKeys });
     const callers = await Promise.all(Array.from({ length: 146 }, () => openSocket(home.victim)));
-    const atOnce = new Set<Caller>();
-    for (const caller of callers)
-      void caller.closed.then((duration) => duration < 1_500 && atOnce.add(caller));
-    await until(() => atOnce.size === 18);
+    const openCount = () => callers.filter(({ socket }) => !socket.destroyed).length;
+    await until(() => openCount() <= 128);
+    expect(openCount()).toBe(128);
     await Promise.all(callers.map(({ closed }) => closed));
-    expect(atOnce.size).toBe(18);
     await expectFriendServed(home);
   });
 

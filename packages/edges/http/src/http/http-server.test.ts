@@ -302,16 +302,23 @@ describe("who may connect, and how many", () => {
     expect(await Promise.all(finished)).toEqual([false, false]);
   });
 
-  it("stops at once with half handshakes and idle connections", async () => {
-    const { port, server } = await start({ tls: await newCertificates() });
+  it("stops without waiting for half handshakes and idle connections", async () => {
+    const hourMs = 3_600_000;
+    const limits = {
+      ...defaultLimits,
+      stopTimeoutMs: hourMs,
+      handshakeTimeoutMs: hourMs,
+      keepAliveTimeoutMs: hourMs,
+    };
+    const { port, server } = await start({ tls: await newCertificates(), limits });
     const half = rawSocket(`http://127.0.0.1:${port}`);
     half.on("error", () => undefined);
     half.write(Uint8Array.of(0x16, 0x03, 0x01));
     const agent = new Agent({ keepAlive: true });
     await ask(`https://127.0.0.1:${port}/`, { agent });
-    const startedMs = performance.now();
+    half.resume();
     await server.stop();
-    expect(performance.now() - startedMs).toBeLessThan(defaultLimits.stopTimeoutMs / 2);
+    await expect.poll(() => half.destroyed).toBe(true);
     agent.destroy();
   });
 });

@@ -20,7 +20,7 @@ function project(name: Project, options: TestUserConfig): TestProjectInlineConfi
 /** For files that start several processes each. `npm test` decides which run side by side. */
 const PROCESSES = {
   fileParallelism: false,
-  expect: { poll: { timeout: PATIENCE_MS } },
+  expect: { poll: { timeout: PATIENCE_MS, interval: 100 } },
   testTimeout: 300_000,
   // On first use, a hook may build the package or the machines' file system.
   hookTimeout: 900_000,

@@ -1,4 +1,6 @@
 // `npm test`: runs the chosen tests, and says which ones this machine cannot run.
+import "./testing/program-path.ts";
+import { availableParallelism } from "node:os";
 import { capabilities, skipWithout } from "../test/capabilities.ts";
 import { buildPeer } from "./build.ts";
 import { buildUi } from "./build-ui.ts";
@@ -6,9 +8,11 @@ import { check } from "./check.ts";
 import { ownArchitecture } from "./package/architecture.ts";
 import { makePackages } from "./package.ts";
 import { affectedTests, changesSince } from "./testing/affected.ts";
+import { formatHistory, readHistory, recordRuns } from "./testing/history.ts";
 import { cpuStaysIdle } from "./testing/idle-cpu.ts";
 import type { Job } from "./testing/jobs.ts";
-import { parseRequest, planJobs, SUITES } from "./testing/plan.ts";
+import { parseRequest, planJobs, SUITES, testsOf } from "./testing/plan.ts";
+import { fileRunsOf, retryFailures } from "./testing/retry.ts";
 import { type JobResult, runJob } from "./testing/run-job.ts";
 import { runJobs } from "./testing/schedule.ts";
 import { summarize } from "./testing/summary.ts";
@@ -20,18 +24,21 @@ Usage: npm test                               the checks, then the suite "quick"
        npm test -- SUITE ... [ARGUMENT ...]   these suites; file filters and flags go to vitest
        npm test -- [SUITE ...] --affected     the tests that uncommitted changes can affect
        npm test -- [SUITE ...] --affected=REV the same for all changes since a git revision
+       npm test -- [SUITE ...] --times        runs nothing; prints each file's duration and recent results
 
 Suites: ${SUITES.join(", ")}.
   quick        unit, simulation, and the integration tests that need neither root nor extra programs
   system       all other tests, including slow scenarios
-  timed        how soon a new Pi serves its page; runs with nothing beside it
+  gate         the few system tests that cross the whole product; .ci/run runs them after "quick"
+  timed        the tests of latencies, which run before the others start
   year-ahead   the tests about time, with the clock a year ahead
 `;
-/** How many test files run at once on a busy CPU. Each starts several processes, so more would make deadlines unreliable. */
-const SLOTS = 2;
+/** How many test files run at once on a busy CPU, and on one that they leave idle. Each starts several processes. */
+const CAPACITY = { slots: 2, maxSlots: Math.max(4, availableParallelism()), staysIdle: cpuStaysIdle };
 
 const commandLine = process.argv.slice(2);
 if (commandLine.includes("--help")) console.log(HELP);
+else if (commandLine.includes("--times")) printTimes(commandLine);
 else process.exitCode = await main(commandLine);
 
 /** @returns the exit code */
@@ -52,18 +59,29 @@ async function main(args: readonly string[]): Promise<number> {
   // The checks use the CPU time that the unit tests leave idle.
   const checking = isDefault ? check(["nice"]) : Promise.resolve([]);
   const results: JobResult[] = [];
-  await runJobs(jobs, { slots: SLOTS, staysIdle: cpuStaysIdle }, async (job) => {
+  await runJobs(jobs, CAPACITY, async (job) => {
     // Some of these tests run tsc too, on the same output folders.
     if (job.projects.some(usesBuild)) await checking;
     results.push(await runJob(job));
   });
   const failedChecks = await checking;
+  const outcomes = await retryFailures(results, (job) => {
+    console.log(`${job.name} failed. Running it once more, alone.`);
+    return runJob(job);
+  });
+  // A flag such as `-t` runs only a part of each file.
+  if (!parseRequest(args).vitestArgs.some((each) => each.startsWith("-"))) recordRuns(fileRunsOf(outcomes));
 
   if (results.some(({ files }) => files.some(({ skipped }) => skipped > 0))) printMissingCapabilities();
   if (isDefault) console.log("`npm test -- system` runs the remaining tests.\n");
-  const { text, ok } = summarize(results, failedChecks);
+  const { text, ok } = summarize(outcomes, failedChecks);
   console.log(text);
   return ok ? 0 : 1;
+}
+
+function printTimes(args: readonly string[]): void {
+  const paths = testsOf(parseRequest(args).suites, findTestFiles()).map(({ path }) => path);
+  console.log(formatHistory(readHistory(), paths));
 }
 
 function chooseJobs(args: readonly string[]): Job[] {
@@ -74,7 +92,10 @@ function chooseJobs(args: readonly string[]): Job[] {
     tests = affectedTests(tests, changed, repository);
     console.log(`${changed.length} changed files can affect ${tests.length} test files.`);
   }
-  return planJobs(request, tests).filter(({ yearAhead }) => !yearAhead || canRunYearAhead());
+  const jobs = planJobs(request, tests, readHistory());
+  return jobs.some(({ yearAhead }) => yearAhead) && !canRunYearAhead()
+    ? jobs.filter(({ yearAhead }) => !yearAhead)
+    : jobs;
 }
 
 /** Builds what the jobs share, so that two of them never build it at the same time. */

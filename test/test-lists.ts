@@ -9,48 +9,35 @@ export const datedTests: readonly string[] = [
   "test/integration/clock.test.ts",
 ];
 
-/** Scenarios that are slow by nature. They belong to `npm test -- system`, and start before shorter files. */
+/** Scenarios that are slow by nature. They need nothing special, but belong to `npm test -- system`. */
 export const slowTests: readonly string[] = [
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
-  "test/e2e/home-assistant.test.ts",
-  "test/e2e/jobs.test.ts",
-  "test/e2e/nemesis.test.ts",
-  "test/e2e/partition.test.ts",
   "test/integration/backups.test.ts",
+  "test/integration/client-package.test.ts",
   "test/integration/cluster-coordinator.test.ts",
   "test/integration/cluster-recovery.test.ts",
   "test/integration/damaged-files.test.ts",
   "test/integration/duplicate.test.ts",
   "test/integration/enrolment.test.ts",
+  "test/integration/git-install.test.ts",
   "test/integration/gpio-power.test.ts",
   "test/integration/gpio.test.ts",
   "test/integration/hostile-load.test.ts",
+  "test/integration/hostile-pins.test.ts",
   "test/integration/jobs.test.ts",
-  "test/integration/revocation-latency.test.ts",
+  "test/integration/k3s-stand-in.test.ts",
+  "test/integration/manual.test.ts",
+  "test/integration/power.test.ts",
   "test/integration/revocation.test.ts",
   "test/integration/secrets.test.ts",
-  "test/integration/state.test.ts",
   "test/integration/stolen-card.test.ts",
 ];
 
-/** Tests that measure how soon something happens. They never run beside a Kubernetes cluster, which loads every core. */
-export const latencyTests: readonly string[] = [
-  "test/e2e/gpio-partition.test.ts",
-  "test/e2e/jobs.test.ts",
-  "test/e2e/nemesis.test.ts",
-  "test/e2e/kernel.test.ts",
-  "test/e2e/pigpio.test.ts",
-  "test/e2e/stop-page.test.ts",
-  "test/integration/hostile-load.test.ts",
-  "test/integration/pigpiod.test.ts",
-  "test/integration/revocation.test.ts",
-];
-
-/** Tests whose limits assume two idle cores. Nothing runs beside them. */
-export const soloTests: readonly string[] = [
-  "test/e2e/nemesis-detection.test.ts",
-  "test/e2e/package.test.ts",
-  "test/e2e/small-machine.test.ts",
-  "test/integration/revocation-latency.test.ts",
+/** The system tests that `.ci/run` runs. Together they cross the whole product; keep them few, and within ten minutes. */
+export const gateTests: readonly string[] = [
+  "test/compatibility/",
+  "test/e2e/first-mesh.test.ts",
+  "test/e2e/switch-a-device.test.ts",
+  "test/kubernetes/first-cluster.test.ts",
 ];

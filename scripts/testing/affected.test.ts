@@ -1,11 +1,12 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findProgram } from "../../test/support/find-program.ts";
+import { repositoryRoot } from "../processes.ts";
 import { affectedTests, changesSince } from "./affected.ts";
-import { describeTestFile } from "./test-files.ts";
+import { describeTestFile, findTestFiles } from "./test-files.ts";
 
 const LAMP = "packages/lamp/src/lamp.test.ts";
 const ROOM = "packages/room/src/room.test.ts";
@@ -62,6 +63,48 @@ describe("affectedTests", () => {
   ])("follows a change to %s", (_what, changed, expected) => {
     const repository = { paths: Object.keys(files), read: (path: string) => files[path] ?? "" };
     expect(affectedTests(tests, [changed], repository).map(({ path }) => path)).toEqual(expected);
+  });
+});
+
+describe("the tests of the built product", () => {
+  const product = {
+    "packages/features/pins/src/owner.ts": "",
+    "packages/features/jobs/src/contract.ts": "",
+    "packages/edges/mcp/src/tools.ts": "",
+    "packages/edges/http/src/router.ts": "",
+    "packages/core/mesh/src/network.ts": "",
+    "packages/client/src/index.ts": 'import "../../features/jobs/src/contract.ts";',
+    "ui/src/page.tsx": "",
+    pins: '// Features: pins, mcp\nimport "./packages/client/src/index.ts";',
+    jobs: '// Features: jobs\nimport "../capabilities.ts";\nskipWithout(capabilities.browser);',
+    inventory: "// Features: all",
+    mesh: "",
+  };
+  const sources = new Map(
+    Object.entries(product).map(([name, text]) => [name.includes("/") ? name : `${name}.ts`, text]),
+  );
+  const built = [...sources].flatMap(([path, text]) =>
+    path.includes("/") ? [] : describeTestFile("e2e", path, text),
+  );
+
+  it.each([
+    ["packages/features/pins/src/owner.ts", "pins.ts inventory.ts"],
+    ["packages/features/jobs/src/contract.ts", "jobs.ts inventory.ts"],
+    ["packages/edges/mcp/src/tools.ts", "pins.ts inventory.ts"],
+    ["ui/src/page.tsx", "jobs.ts"],
+    ["packages/edges/http/src/router.ts", "pins.ts jobs.ts inventory.ts mesh.ts"],
+    ["packages/core/mesh/src/network.ts", "pins.ts jobs.ts inventory.ts mesh.ts"],
+  ])("that a change to %s affects are %s", (changed, expected) => {
+    const repository = { paths: [...sources.keys()], read: (path: string) => sources.get(path) ?? "" };
+    expect(affectedTests(built, [changed], repository).map(({ path }) => path)).toEqual(expected.split(" "));
+  });
+
+  it("name every feature of this repository, and no other", () => {
+    const folders = globSync("packages/{features,edges}/*", { cwd: repositoryRoot }).map((path) =>
+      basename(path),
+    );
+    const named = new Set(findTestFiles().flatMap(({ features }) => features));
+    expect([...named].toSorted()).toEqual(["all", ...folders.filter((name) => name !== "http")].toSorted());
   });
 });
 

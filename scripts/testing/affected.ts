@@ -12,9 +12,13 @@ const BUNDLED = /^(packages|peer|ui|scripts)\//;
 /** What the Debian package and the images add to the bundle. */
 const PACKAGED = /^(packaging|firmware-notes)\//;
 const NOT_SHIPPED = /\.(test|fixture)\.tsx?$|\/testing\/|\.md$/;
+/** Parts that the rest of the product runs without. Every request passes the HTTP edge, so it is not one of them. */
+const FEATURE = /^packages\/(?:features|edges)\/(?!http\/)([^/]+)\//;
+const UI = /^ui\//;
 
 /**
- * A test is affected if it depends on a changed file, or if it starts a build of the product that contains one.
+ * A test is affected if it depends on a changed file. A test that starts the built product is also affected by a change to a
+ * feature that it names, to the web UI if it opens a browser, and to anything that all features run on.
  *
  * @param changed paths relative to the repository
  */
@@ -28,13 +32,22 @@ export function affectedTests(
   if (dependents.has("vitest.config.ts") || changed.some((path) => CONFIGURATION.test(path)))
     return [...tests];
   const shipped = changed.filter((path) => !NOT_SHIPPED.test(path));
-  const changesBundle = shipped.some((path) => BUNDLED.test(path));
-  const changesPackage = shipped.some((path) => PACKAGED.test(path));
-  return tests.filter(
-    ({ path, project }) =>
-      dependents.has(path) ||
-      (usesBuild(project) && (changesBundle || (changesPackage && project !== "integration"))),
+  // The SDK imports every feature's contract, and build scripts read all sources, so those links would select every test.
+  const otherChanges = changed.filter((path) => !shipped.includes(path) || !BUNDLED.test(path));
+  const otherDependents = dependentsOf(otherChanges, repository, testPaths);
+  return tests.filter((test) =>
+    usesBuild(test.project)
+      ? otherDependents.has(test.path) || shipped.some((path) => exercises(test, path))
+      : dependents.has(test.path),
   );
+}
+
+/** Whether a test of the built product runs a file that ships with it. */
+function exercises({ project, features, needs }: TestFile, path: string): boolean {
+  const [, feature] = FEATURE.exec(path) ?? [];
+  if (feature !== undefined) return features.includes(feature) || features.includes("all");
+  if (UI.test(path)) return needs.includes("browser");
+  return BUNDLED.test(path) || (PACKAGED.test(path) && project !== "integration");
 }
 
 /**

@@ -2,9 +2,9 @@ import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Longer than the pauses in a busy test, so that only a test that waits for a timer counts as idle. */
-const WINDOW_MS = 6_000;
-/** On two cores, most of one. */
-const MIN_IDLE_SHARE = 0.35;
+const WINDOW_MS = 3_000;
+/** On two cores, half of one. */
+const MIN_IDLE_SHARE = 0.25;
 
 /** Watches all cores for a few seconds. @returns whether there was room for another test file */
 export async function cpuStaysIdle(): Promise<boolean> {

@@ -1,6 +1,18 @@
 // Splits test files into vitest processes, in the order in which they should start.
-import { datedTests, latencyTests, slowTests, soloTests } from "../../test/test-lists.ts";
-import { isListed, isQuick, type Project, type TestFile } from "./test-files.ts";
+import { type History, usualDurationMs } from "./history.ts";
+import { isQuick, type Project, type TestFile } from "./test-files.ts";
+
+/** Estimates for files that have never passed on this machine. */
+const ASSUMED_DURATION_MS: Readonly<Record<Project, number>> = {
+  unit: 20_000,
+  simulation: 40_000,
+  integration: 15_000,
+  e2e: 60_000,
+  kubernetes: 180_000,
+  timed: 30_000,
+};
+/** Jobs of different kinds never run together, so each kind is one phase of the run. */
+const PHASES = ["alone", "timed", "any"] as const;
 
 /** One vitest process. */
 export interface Job {
@@ -8,58 +20,47 @@ export interface Job {
   readonly projects: readonly Project[];
   /** File filters and flags for vitest. */
   readonly args: readonly string[];
-  /** Nothing runs beside an `alone` job. A `cluster` loads every core, so only `any` jobs run beside it. */
-  readonly sharing: "alone" | "cluster" | "latency" | "any";
+  /** Nothing runs beside an `alone` job, and only another `timed` job beside a `timed` one. */
+  readonly sharing: (typeof PHASES)[number];
+  /** Whether it runs once more if it fails. */
+  readonly isRetried: boolean;
   /** Whether its clock is a year ahead. */
   readonly yearAhead?: boolean;
 }
 
 /**
  * Quick unit tests share one process, because they share loaded modules. Every other file is a job of its own, so that a core
- * never idles while files are waiting.
- *
- * @param longJobs other jobs that take minutes; they start before the short files, so that the run does not end with one of them
+ * never idles while files are waiting. The longest files start first, so that the run does not end with one of them.
  */
-export function jobsFor(files: readonly TestFile[], longJobs: readonly Job[]): Job[] {
+export function jobsFor(files: readonly TestFile[], history: History): Job[] {
   const unit = files.filter(isQuickUnitTest).map(({ path }) => path);
-  const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing: "alone" };
+  const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing: "alone", isRetried: false };
+  const durationMs = ({ path, project }: TestFile): number =>
+    usualDurationMs(history, path) ?? ASSUMED_DURATION_MS[project];
   const others = files
     .filter((file) => !isQuickUnitTest(file))
-    .toSorted((one, other) => urgency(other) - urgency(one) || other.size - one.size);
-  return [
-    ...(unit.length > 0 ? [unitJob] : []),
-    ...others.filter((file) => urgency(file) > 0).map(jobOf),
-    ...longJobs,
-    ...others.filter((file) => urgency(file) === 0).map(jobOf),
-  ];
+    .toSorted((one, other) => durationMs(other) - durationMs(one))
+    .map(jobOf)
+    .toSorted((one, other) => PHASES.indexOf(one.sharing) - PHASES.indexOf(other.sharing));
+  return [...(unit.length > 0 ? [unitJob] : []), ...others];
 }
 
-/** @param vitestArgs more file filters and flags */
-export function yearAheadJob(vitestArgs: readonly string[]): Job {
-  const args = [...datedTests, ...vitestArgs];
-  return { name: "year-ahead", projects: ["unit", "integration"], args, sharing: "any", yearAhead: true };
+/** The same job with the clock a year ahead. It has few files, and needs no core to itself. */
+export function yearAhead(job: Job): Job {
+  return { ...job, name: `${job.name}, a year ahead`, sharing: "any", yearAhead: true };
 }
 
-function jobOf(file: TestFile): Job {
-  return { name: file.path, projects: [file.project], args: [file.path], sharing: sharingOf(file) };
+function jobOf({ path, project }: TestFile): Job {
+  return {
+    name: path,
+    projects: [project],
+    args: [path],
+    sharing: project === "timed" ? "timed" : "any",
+    // Unit tests and the simulation are deterministic, so a failure that does not repeat is a bug all the same.
+    isRetried: project !== "unit" && project !== "simulation",
+  };
 }
 
 function isQuickUnitTest(file: TestFile): boolean {
   return file.project === "unit" && isQuick(file);
-}
-
-function sharingOf({ path, project, needs }: TestFile): Job["sharing"] {
-  if (project === "timed" || isListed(soloTests, path)) return "alone";
-  if (project === "kubernetes" || needs.some((need) => need.startsWith("kubernetes"))) return "cluster";
-  return isListed(latencyTests, path) ? "latency" : "any";
-}
-
-/** Higher starts earlier. Clusters take turns and so form the longest chain; then come the files that take minutes. */
-function urgency(file: TestFile): number {
-  const sharing = sharingOf(file);
-  if (sharing === "alone") return 3;
-  if (sharing === "cluster") return 2;
-  const isLong =
-    file.project === "simulation" || file.needs.includes("machines") || isListed(slowTests, file.path);
-  return isLong ? 1 : 0;
 }

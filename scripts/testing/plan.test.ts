@@ -1,43 +1,66 @@
 import { describe, expect, it } from "vitest";
+import { datedTests, gateTests, slowTests } from "../../test/test-lists.ts";
 import { parseRequest, planJobs } from "./plan.ts";
-import { describeTestFile, findTestFiles } from "./test-files.ts";
+import { describeTestFile, findTestFiles, isListed } from "./test-files.ts";
 
 const UNIT = "packages/lamp/src/lamp.test.ts";
+const IN_GATE = "test/compatibility/data.test.ts";
 const tests = [
   describeTestFile("unit", UNIT, ""),
-  describeTestFile("integration", "small", ""),
-  describeTestFile("integration", "large", "a longer source"),
-  describeTestFile("integration", "as-root", 'import "../capabilities.ts"; skipWithout(capabilities.mounts)'),
+  describeTestFile("integration", "short", ""),
+  describeTestFile("integration", "long", ""),
+  describeTestFile("integration", IN_GATE, 'import "../capabilities.ts"; skipWithout(capabilities.mounts)'),
   describeTestFile("integration", "test/integration/damaged-files.test.ts", ""),
   describeTestFile("simulation", "seeds", ""),
-  describeTestFile("e2e", "on-machines", "capabilities.machines"),
-  describeTestFile("e2e", "on-a-cluster", "capabilities.kubernetesMachines"),
+  describeTestFile("e2e", "on-machines", ""),
   describeTestFile("kubernetes", "pods", ""),
-  describeTestFile("timed", "first-start", ""),
+  describeTestFile("timed", "latency", ""),
 ];
-const plan = (...args: string[]) => planJobs(parseRequest(args), tests);
+const passedIn = (seconds: number) => [{ durationMs: seconds * 1000, result: "passed" as const }];
+const history = {
+  short: passedIn(1),
+  seeds: passedIn(2),
+  long: passedIn(3),
+  [IN_GATE]: passedIn(4),
+  pods: passedIn(5),
+};
+const plan = (...args: string[]) => planJobs(parseRequest(args), tests, history);
 const namesOf = (...args: string[]): string[] => plan(...args).map(({ name }) => name);
 
 describe("npm test", () => {
   it("runs the quick tests by default, the longest first", () => {
-    expect(namesOf()).toEqual(["unit", "seeds", "large", "small"]);
+    expect(namesOf()).toEqual(["unit", "long", "seeds", "short"]);
   });
 
-  it("runs all other tests as the suite system, and clusters one at a time", () => {
+  it("starts the suite system with the timed tests, and guesses the duration of new files", () => {
     expect(plan("system").map(({ name, sharing }) => [name, sharing])).toEqual([
-      ["first-start", "alone"],
-      ["on-a-cluster", "cluster"],
-      ["pods", "cluster"],
+      ["latency", "timed"],
       ["on-machines", "any"],
       ["test/integration/damaged-files.test.ts", "any"],
-      ["year-ahead", "any"],
-      ["as-root", "any"],
+      ["pods", "any"],
+      [IN_GATE, "any"],
+      [`${IN_GATE}, a year ahead`, "any"],
     ]);
   });
 
-  it("runs each of this repository's test files in exactly one of the two", () => {
+  it("runs only the listed system tests as the suite gate", () => {
+    expect(namesOf("gate")).toEqual([IN_GATE]);
+  });
+
+  it("has no list with an entry that matches no test", () => {
+    const paths = findTestFiles().map(({ path }) => path);
+    const entries = [...datedTests, ...gateTests, ...slowTests];
+    expect(entries.filter((entry) => !paths.some((path) => isListed([entry], path)))).toEqual([]);
+  });
+
+  it("never retries unit tests or the simulation", () => {
+    const retried = plan().filter(({ isRetried }) => isRetried);
+    expect(retried.map(({ name }) => name)).toEqual(["long", "short"]);
+  });
+
+  it("runs each of this repository's test files in either the suite quick or the suite system", () => {
     const all = findTestFiles();
-    const jobs = [[], ["system"]].flatMap((args) => planJobs(parseRequest(args), all));
+    const jobs = [[], ["system"]].flatMap((args) => planJobs(parseRequest(args), all, {}));
     const run = jobs.filter(({ yearAhead }) => !yearAhead).flatMap(({ args }) => args);
     expect(run).toContain("scripts/testing/plan.test.ts");
     expect(run.toSorted()).toEqual(all.map(({ path }) => path).toSorted());
@@ -45,7 +68,9 @@ describe("npm test", () => {
 
   it("runs a whole project by its name", () => {
     expect(namesOf("integration")).toHaveLength(4);
-    expect(plan("unit")).toEqual([{ name: "unit", projects: ["unit"], args: [UNIT], sharing: "alone" }]);
+    expect(plan("unit")).toMatchObject([
+      { name: "unit", projects: ["unit"], args: [UNIT], sharing: "alone" },
+    ]);
   });
 
   it("passes file filters and flags to a single vitest process", () => {

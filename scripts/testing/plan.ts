@@ -1,8 +1,10 @@
 // Turns the arguments of `npm test` into jobs.
-import { type Job, jobsFor, yearAheadJob } from "./jobs.ts";
-import { isQuick, PROJECTS, type TestFile } from "./test-files.ts";
+import { datedTests, gateTests } from "../../test/test-lists.ts";
+import type { History } from "./history.ts";
+import { type Job, jobsFor, yearAhead } from "./jobs.ts";
+import { isListed, isQuick, PROJECTS, type TestFile } from "./test-files.ts";
 
-export const SUITES = [...PROJECTS, "year-ahead", "quick", "system"] as const;
+export const SUITES = [...PROJECTS, "year-ahead", "quick", "gate", "system"] as const;
 type Suite = (typeof SUITES)[number];
 
 export interface Request {
@@ -25,25 +27,36 @@ export function parseRequest(args: readonly string[]): Request {
   return { suites, changedSince: affected.slice("--affected=".length) || "HEAD", vitestArgs };
 }
 
-/** @param tests the files to choose from */
-export function planJobs({ suites, changedSince, vitestArgs }: Request, tests: readonly TestFile[]): Job[] {
+/**
+ * @param tests the files to choose from
+ * @param history decides the order
+ */
+export function planJobs(request: Request, tests: readonly TestFile[], history: History): Job[] {
+  const { suites, changedSince, vitestArgs } = request;
   const isFiltered = changedSince !== undefined || vitestArgs.length > 0;
-  const chosen = tests.filter((test) =>
-    suites.length > 0 ? suites.some((suite) => belongsTo(suite, test)) : isFiltered || isQuick(test),
-  );
+  const chosen = suites.length > 0 || isFiltered ? testsOf(suites, tests) : tests.filter(isQuick);
   const isYearAhead = suites.includes("year-ahead") || (suites.includes("system") && !isFiltered);
-  const yearAhead = isYearAhead ? [yearAheadJob(vitestArgs)] : [];
-  return vitestArgs.length > 0
-    ? [...filteredJobs(chosen, vitestArgs), ...yearAhead]
-    : jobsFor(chosen, yearAhead);
+  const dated = isYearAhead ? tests.filter(({ path }) => isListed(datedTests, path)) : [];
+  if (vitestArgs.length === 0)
+    return [...jobsFor(chosen, history), ...jobsFor(dated, history).map(yearAhead)];
+  const datedJobs = filteredJobs(dated, [...datedTests, ...vitestArgs]).map(yearAhead);
+  return [...filteredJobs(chosen, vitestArgs), ...datedJobs];
+}
+
+/** @returns the files of these suites; all files if there is no suite */
+export function testsOf(suites: readonly Suite[], tests: readonly TestFile[]): TestFile[] {
+  return tests.filter((test) => suites.length === 0 || suites.some((suite) => belongsTo(suite, test)));
 }
 
 function belongsTo(suite: Suite, test: TestFile): boolean {
-  return suite === test.project || suite === (isQuick(test) ? "quick" : "system");
+  if (suite === test.project) return true;
+  if (isQuick(test)) return suite === "quick";
+  return suite === "system" || (suite === "gate" && isListed(gateTests, test.path));
 }
 
 /** Flags such as `--bail` and `--shard` only make sense within one process. */
 function filteredJobs(tests: readonly TestFile[], args: readonly string[]): Job[] {
   const projects = [...new Set(tests.map(({ project }) => project))];
-  return projects.length > 0 ? [{ name: projects.join(", "), projects, args, sharing: "alone" }] : [];
+  if (projects.length === 0) return [];
+  return [{ name: projects.join(", "), projects, args, sharing: "alone", isRetried: false }];
 }

@@ -2,8 +2,9 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { testsAhead } from "../../test/support/fake-time.ts";
-import { nodeCommand, repositoryRoot, run, secondsSince } from "../processes.ts";
+import { nodeCommand, repositoryRoot, secondsSince } from "../processes.ts";
 import type { Job } from "./jobs.ts";
+import { runInOwnSession } from "./own-session.ts";
 import { type FileResult, REPORT_VARIABLE } from "./reporter.ts";
 
 const YEAR_SECONDS = 365 * 86_400;
@@ -11,7 +12,7 @@ const YEAR_SECONDS = 365 * 86_400;
 const COMPILE_CACHE = join(repositoryRoot, "node_modules/.cache/test-compile-cache");
 
 export interface JobResult {
-  readonly name: string;
+  readonly job: Job;
   /** Whether vitest exited with 0. */
   readonly ok: boolean;
   /** Empty if vitest died before it could report. */
@@ -28,11 +29,11 @@ export async function runJob(job: Job): Promise<JobResult> {
     const env = { ...process.env, ...clock, NODE_COMPILE_CACHE: COMPILE_CACHE, [REPORT_VARIABLE]: report };
     const code =
       job.sharing === "alone"
-        ? await run(commandOf(job), { env })
+        ? await runInOwnSession(commandOf(job), { env, stdio: ["ignore", "inherit", "inherit"] })
         : await runBuffered(commandOf(job), env, join(directory, "output.log"));
     console.log(`${job.name}: ${code === 0 ? "ok" : "FAILED"} (${secondsSince(startedMs)})\n`);
     const files = existsSync(report) ? (JSON.parse(readFileSync(report, "utf8")) as FileResult[]) : [];
-    return { name: job.name, ok: code === 0, files };
+    return { job, ok: code === 0, files };
   } finally {
     rmSync(directory, { recursive: true });
   }
@@ -53,7 +54,7 @@ function commandOf({ projects, args }: Job): string[] {
 async function runBuffered(command: readonly string[], env: NodeJS.ProcessEnv, log: string): Promise<number> {
   const descriptor = openSync(log, "w");
   try {
-    return await run(command, { env, stdio: ["ignore", descriptor, descriptor] });
+    return await runInOwnSession(command, { env, stdio: ["ignore", descriptor, descriptor] });
   } finally {
     closeSync(descriptor);
     process.stdout.write(readFileSync(log));

@@ -19,13 +19,14 @@ async function runningBefore(
     projects: [],
     args: [],
     sharing: each,
+    isRetried: false,
   }));
   const running = new Map<string, () => void>();
   const unseen = [...observations];
   const staysIdle = async () => unseen.shift() ?? new Promise<boolean>(() => {});
   const finished = runJobs(
     jobs,
-    { slots: 2, staysIdle },
+    { slots: 2, maxSlots: 3, staysIdle },
     ({ name }) => new Promise((resolve) => running.set(name, resolve)),
   );
   const seen: string[] = [];
@@ -44,34 +45,22 @@ describe("runJobs", () => {
     expect(await runningBefore("bca", { a: "any", b: "any", c: "any" })).toEqual(["ab", "ac", "a"]);
   });
 
-  it("starts one more job, but never two, once the machine is idle", async () => {
+  it("starts more jobs up to the maximum while the machine is idle", async () => {
     const sharing = { a: "any", b: "any", c: "any", d: "any" } as const;
     expect(await runningBefore("abcd", sharing, [false, false])).toEqual(["ab", "bc", "cd", "d"]);
     expect(await runningBefore("abcd", sharing, [false, true, true])).toEqual(["abc", "bcd", "cd", "d"]);
   });
 
-  it.each([
-    { a: "cluster", b: "any", c: "any" },
-    { a: "any", b: "latency", c: "any" },
-    { a: "any", b: "any", c: "latency" },
-  ] as const)("never runs $a, $b and $c together, however idle the machine is", async (sharing) => {
+  it("runs at most two timed jobs, however idle the machine is", async () => {
+    const sharing = { a: "timed", b: "timed", c: "timed" } as const;
     expect(await runningBefore("abc", sharing, [true, true])).toEqual(["ab", "bc", "c"]);
   });
 
+  it("starts no other job until the timed ones have ended", async () => {
+    expect(await runningBefore("abc", { a: "timed", b: "any", c: "any" }, [true])).toEqual(["a", "bc", "c"]);
+  });
+
   it("runs nothing beside a job that must be alone", async () => {
-    expect(await runningBefore("abc", { a: "alone", b: "any", c: "alone" })).toEqual(["a", "b", "c"]);
-  });
-
-  it("keeps clusters apart, and fills the other slot meanwhile", async () => {
-    const sharing = { a: "cluster", b: "cluster", c: "any", d: "any" } as const;
-    expect(await runningBefore("cadb", sharing)).toEqual(["ac", "ad", "db", "b"]);
-  });
-
-  it("measures latencies only when no cluster runs", async () => {
-    expect(await runningBefore("abc", { a: "cluster", b: "latency", c: "latency" })).toEqual([
-      "a",
-      "bc",
-      "c",
-    ]);
+    expect(await runningBefore("abc", { a: "alone", b: "alone", c: "any" })).toEqual(["a", "b", "c"]);
   });
 });

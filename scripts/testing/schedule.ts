@@ -3,50 +3,42 @@ import type { Job } from "./jobs.ts";
 export interface Capacity {
   /** How many jobs may always run at once. */
   readonly slots: number;
+  /** How many may run at once while they leave CPU time unused. */
+  readonly maxSlots: number;
   /** Watches the machine for some seconds. Resolves to whether much of its CPU time went unused; never rejects. */
   readonly staysIdle: () => Promise<boolean>;
 }
 
 /**
- * Runs every job once. Whenever a slot is free, it goes to the first waiting job that may run beside the running ones. While
- * the running jobs are only waiting for something, one more may start.
+ * Runs every job once, in the given order. While the running jobs are only waiting for something, more of them start.
  *
  * @throws the first error of `run`
  */
 export async function runJobs(
   jobs: readonly Job[],
-  { slots, staysIdle }: Capacity,
+  { slots, maxSlots, staysIdle }: Capacity,
   run: (job: Job) => Promise<void>,
 ): Promise<void> {
-  const waiting = new Set(jobs);
   const running = new Map<Job, Promise<void>>();
 
-  /** Waits for the end of a job, or of an observation of the machine. */
-  async function findsSpareSlot(job: Job | undefined): Promise<boolean> {
+  /** Resolves to false at the end of another job or of an observation of the machine, after which the answer may differ. */
+  async function hasRoomFor(job: Job): Promise<boolean> {
+    const canShare = [...running.keys()].every(
+      ({ sharing }) => sharing === job.sharing && sharing !== "alone",
+    );
+    if (canShare && running.size < slots) return true;
     const ended = Promise.race(running.values()).then(() => false);
-    // Clusters and latency tests never get a second neighbour.
-    const isEligible = running.size === slots && [job, ...running.keys()].every(isTolerant);
-    return isEligible ? Promise.race([ended, staysIdle()]) : ended;
+    const mayOverbook = canShare && job.sharing === "any" && running.size < maxSlots;
+    return mayOverbook ? Promise.race([ended, staysIdle()]) : ended;
   }
 
-  while (waiting.size > 0) {
-    const ready = [...waiting].find((job) => [...running.keys()].every((other) => canShare(job, other)));
-    const mayStart = (ready !== undefined && running.size < slots) || (await findsSpareSlot(ready));
-    if (ready === undefined || !mayStart) continue;
-    waiting.delete(ready);
+  for (const job of jobs) {
+    let hasRoom = false;
+    while (!hasRoom) hasRoom = await hasRoomFor(job);
     running.set(
-      ready,
-      run(ready).then(() => void running.delete(ready)),
+      job,
+      run(job).then(() => void running.delete(job)),
     );
   }
   await Promise.all(running.values());
-}
-
-function isTolerant(job: Job | undefined): boolean {
-  return job?.sharing === "any";
-}
-
-function canShare(one: Job, other: Job): boolean {
-  const both = [one.sharing, other.sharing];
-  return !both.includes("alone") && (!both.includes("cluster") || both.includes("any"));
 }

@@ -30,8 +30,8 @@ export interface TestFile {
   readonly project: Project;
   /** The keys of `capabilities` that the file mentions. */
   readonly needs: readonly string[];
-  /** Length of its source in characters. */
-  readonly size: number;
+  /** The features and edges that its `// Features:` line names, by their folders. */
+  readonly features: readonly string[];
 }
 
 /** Reads every test file of every project. */
@@ -45,14 +45,16 @@ export function findTestFiles(): TestFile[] {
 
 /** Derives what the scheduler has to know from a test's source, so that no list can go stale. */
 export function describeTestFile(project: Project, path: string, source: string): TestFile {
-  const needs = new Set(source.match(/(?<=\bcapabilities\.)(?!ts\b)\w+/g));
-  return { path, project, needs: [...needs], size: source.length };
+  const importsCapabilities = /^import .*\/capabilities\.ts"/m.test(source);
+  const needs = new Set(importsCapabilities ? source.match(/(?<=\bcapabilities\.)(?!ts\b)\w+/g) : []);
+  const features = /^\/\/ Features: (.+)$/m.exec(source)?.[1]?.split(", ") ?? [];
+  return { path, project, needs: [...needs], features };
 }
 
 /** Whether plain `npm test` runs the file. `npm test -- system` runs all others. */
 export function isQuick({ path, project, needs }: TestFile): boolean {
-  if (isListed(slowTests, path)) return false;
-  return project === "unit" || project === "simulation" || (project === "integration" && needs.length === 0);
+  const isQuickProject = project === "unit" || project === "simulation" || project === "integration";
+  return isQuickProject && needs.length === 0 && !isListed(slowTests, path);
 }
 
 /** Whether the project's tests start the built product, rather than only importing its sources. */

@@ -1,0 +1,8 @@
+// Puts the programs that `.ci/run` has installed on the PATH. Import it before anything that looks for a program.
+import { join } from "node:path";
+import { cacheDirectory } from "../../test/support/build-cache.ts";
+
+const bin = (prefix: string): string => join(cacheDirectory, "programs", prefix, "bin");
+
+// The clients come last, so that their Python does not replace the machine's.
+process.env.PATH = [bin("kubernetes"), bin("servers"), process.env.PATH, bin("clients")].join(":");

@@ -17,8 +17,9 @@ export interface Capability {
   readonly missing: string | undefined;
 }
 
-/** A Chromium that playwright-core can drive, when there is one. */
+/** A Chromium that playwright-core can drive, when there is one. The headless shell takes the least CPU time. */
 export const chromiumPath = findProgram(
+  "chromium-headless-shell",
   "chromium",
   "chromium-browser",
   "google-chrome",
@@ -169,7 +170,8 @@ export const capabilities = {
   nginx: { name: "nginx", missing: programMissing("nginx", "nginx-light") },
   browser: {
     name: "browser",
-    missing: chromiumPath === undefined ? "needs Chromium (Debian package chromium)" : undefined,
+    missing:
+      chromiumPath === undefined ? "needs Chromium (Debian package chromium-headless-shell)" : undefined,
   },
   namespaces: { name: "namespaces", missing: namespacesMissing() },
   machines: { name: "machines", missing: machinesMissing() },

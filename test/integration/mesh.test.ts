@@ -186,7 +186,7 @@ describe("shared state", () => {
   it("loses no acknowledged write when all peers are killed at once during writes", async () => {
     const [writer, second, third] = peers;
     const acknowledged: string[] = [];
-    const killed = waitFor("some are written", () => acknowledged.length >= 10).finally(() =>
+    const killed = waitFor("some are written", () => acknowledged.length >= 10).then(() =>
       Promise.all(peers.map((peer) => peer.kill("SIGKILL"))),
     );
     for (let index = 0; writer.running && index < 250; index++) {

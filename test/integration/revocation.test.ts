@@ -16,7 +16,7 @@ import {
   statusWith,
 } from "../support/acts.ts";
 import { atTime } from "../support/fake-time.ts";
-import { enrolMesh, startMesh } from "../support/meshes.ts";
+import { enrolMesh, knowsApis, startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { connectionsOf, cutEverywhere, epochsOf, expectWiped, trustOf } from "../support/revocations.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
@@ -24,15 +24,6 @@ import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
-
-/** A node that misses its revocation asks the members' APIs, so it must know their current ports. */
-async function knowsApiOf(peer: PeerProcess, member: PeerProcess): Promise<void> {
-  const { port } = new URL(member.url);
-  await waitFor(`${peer.name} knows where ${member.name} serves`, async () => {
-    const known = (await peer.nodes()).find(({ name }) => name === member.name);
-    return known?.apiUrls.some((url) => new URL(url).port === port);
-  });
-}
 
 describe("a revoked peer", () => {
   it("is cut off everywhere with its sessions and tokens, while the others change their secret and stay together", async () => {
@@ -140,7 +131,6 @@ describe("a revoked peer", () => {
   it("hears of it also when it was not there at the moment when it was cut", async () => {
     const [first, victim] = await startMesh(cleanup, 2);
     const node = await nodeOf(victim);
-    await knowsApiOf(victim, first);
     victim.signal("SIGSTOP");
     await revoke(first, node);
     await cutEverywhere([first], node);
@@ -152,7 +142,6 @@ describe("a revoked peer", () => {
   it("that was off, and comes back after a month with its old documents, gets nothing, tells nobody, and forgets its keys when it hears of it", async () => {
     const [first, victim] = await startMesh(cleanup, 2);
     const node = await nodeOf(victim);
-    await knowsApiOf(victim, first);
     await victim.kill("SIGTERM");
     const before = cleanup.temporaryDirectory();
     cpSync(victim.dataDirectory, before, { recursive: true });
@@ -277,7 +266,7 @@ describe("a peer that was admitted by a revoked one", () => {
       await PeerProcess.start({ name: "pi-o", dataDirectory, access: first.access, flags: ["--no-mdns"] }),
     );
     await joinByToken(unaware, orphan);
-    await knowsApiOf(orphan, first);
+    await waitFor("it knows where the first node serves", () => knowsApis(orphan, [first]));
     await unaware.kill("SIGKILL");
     first.signal("SIGCONT");
     const known = await nodeOf(first);

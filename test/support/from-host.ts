@@ -96,7 +96,7 @@ class HostClient {
   #nextId = 1;
 
   constructor(host: Host) {
-    const [program = "", ...args] = [...host.wrapper, process.execPath, "-e", ASK];
+    const [program, ...args] = [...host.wrapper, process.execPath, "-e", ASK];
     const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
     child.unref();
     // A failed write is followed by "close", which fails the request.
@@ -142,16 +142,6 @@ export function askFrom(from: Host, url: string, request: JsonRequest = {}): Pro
   const client = clients.get(from) ?? new HostClient(from);
   clients.set(from, client);
   return client.ask(url, request);
-}
-
-/** Whether a TCP port accepts connections. Unlike `askFrom`, it costs the other side no TLS handshake. */
-export async function isListening(from: Host, address: string, port: number): Promise<boolean> {
-  const connect = ["timeout", "1", "bash", "-c", `: <> /dev/tcp/${address}/${port}`];
-  const [program = "", ...args] = [...from.wrapper, ...connect];
-  return run(program, args).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** Runs on a host: sends some bytes to a port, and prints how many came back, and after how many ms it was closed. */

@@ -12,6 +12,7 @@ import {
   type PeerProcessOptions,
   withCleanup,
 } from "./peer-process.ts";
+import { waitFor } from "./wait.ts";
 
 /** The name of every mesh that {@link startMesh} starts. */
 export const MESH_NAME = "home";
@@ -147,5 +148,14 @@ async function formed<Count extends number>(peers: PeerProcess[]): Promise<Peers
     "alive",
   );
   await allConnected(peers);
+  // A copy starts with the ports that its template had.
+  for (const peer of peers)
+    await waitFor(`${peer.name} knows where all nodes serve`, () => knowsApis(peer, peers));
   return peers as Peers<Count>;
+}
+
+/** Whether `observer` knows the current ports of these peers' APIs. */
+export async function knowsApis(observer: PeerProcess, peers: readonly PeerProcess[]): Promise<boolean> {
+  const ports = (await observer.nodes()).flatMap(({ apiUrls }) => apiUrls.map((url) => new URL(url).port));
+  return peers.every(({ url }) => ports.includes(new URL(url).port));
 }

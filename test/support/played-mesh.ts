@@ -41,9 +41,9 @@ export interface PlayedMachine {
   /** Has something be wrong with it; see `hostFaults`. */
   fault(text: string): void;
   /** Variables of the stand-in, from its next start on. */
-  setVariables(variables: Readonly<Record<string, string>>): void;
+  readonly setVariables: (variables: Readonly<Record<string, string>>) => void;
   /** Keeps its peer's background timers from firing, until the returned function is called. Steps are not affected. */
-  holdTimers(): () => void;
+  readonly holdTimers: () => () => void;
 }
 
 export interface PlayedMeshOptions {

@@ -58,18 +58,3 @@ export async function retryTransient<T>(call: () => Promise<T>): Promise<T> {
   if (result.status === "rejected") throw result.reason;
   return result.value;
 }
-
-/** Asks again and again. @returns the texts of all answers, once there is one of this status */
-export async function answersUntil(
-  status: number,
-  ask: () => Promise<{ readonly status: number; readonly body: unknown }>,
-): Promise<string> {
-  const texts: string[] = [];
-  const isThere = async () => {
-    const answer = await ask();
-    texts.push(JSON.stringify(answer.body));
-    return answer.status === status;
-  };
-  await waitFor(`an answer of status ${status}`, isThere);
-  return texts.join("\n");
-}

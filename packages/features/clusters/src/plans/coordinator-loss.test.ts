@@ -61,7 +61,7 @@ async function createUntil(isInPhase: (steps: Steps) => boolean) {
       world.until("another node has taken over", () =>
         others.every((other) => viewAt(world.machines.indexOf(other)).coordinator !== coordinator.id),
       ),
-    async expectDone() {
+    expectDone: async () => {
       const hasEnded = ({ endedAt, state }: OperationView) => state === "done" && endedAt !== null;
       await world.until("all see it done", () => nodes.every((_, index) => hasEnded(viewAt(index))));
       const made = world.machines.flatMap(({ things }) => [...things]);

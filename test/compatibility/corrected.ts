@@ -26,6 +26,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     at: /^POST \/api\/v1\/clusters: body\.network\.(pod|service)Cidr: default:/,
     why: "The defaults are the same, unless a node already uses that range. Such a cluster had a broken network.",
   },
+  {
+    at: /^GET \/api\/v1\/backups: body\.items: was \[\]/,
+    why: "A restored mesh lists the backup that it came from. Without it, rules, jobs and other signed parts could not be restored.",
+  },
 ];
 
 /** What was found, without what is corrected. */

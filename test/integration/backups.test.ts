@@ -7,7 +7,7 @@ import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import type { OperationView } from "@pi-controller/operations";
 import type { GpioPage, GpioView } from "@pi-controller/pins/contract";
 import type { UserView } from "@pi-controller/schema";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import {
   type ApiRequest,
   bearer,
@@ -82,6 +82,7 @@ beforeAll(async () => {
   });
   bob = await addUser(first, "bob", ["operator"]);
   await first.send("PUT", "/api/v1/gpio-quotas/default", { pins: 5 });
+  await second.send("PUT", "/api/v1/flags/holiday", { value: true });
   await second.send("PUT", `/api/v1/nodes/${await nodeOf(second)}`, {
     displayName: "Küche oben",
     labels: { room: "Küche" },
@@ -138,9 +139,13 @@ beforeAll(async () => {
   const clusterFile = join(usb, `pi-controller-${id}-lab.age`);
   await waitFor("so is what is in the cluster", async () => existsSync(clusterFile));
   clusterCopy = readFileSync(clusterFile);
-  await expect
-    .poll(async () => (await listOf(second)).clusters)
-    .toMatchObject([{ backup: id, cluster: "lab", trial: { state: "passed" }, isOfPresentKit: true }]);
+  await vi.waitFor(
+    async () =>
+      expect((await listOf(second)).clusters).toMatchObject([
+        { backup: id, cluster: "lab", trial: { state: "passed" }, isOfPresentKit: true },
+      ]),
+    PATIENCE_MS,
+  );
   const [saved] = (await listOf(first)).clusters;
   for (const { url } of peers) {
     const download = await fetch(`${url}/api/v1/cluster-backups/${saved?.id}/file`, {
@@ -211,6 +216,7 @@ describe("a mesh of which a backup and the kit are left", () => {
     const clusters = (await fresh.request("/api/v1/clusters")).body as { items: ClusterView[] };
     expect(clusters.items).toMatchObject([{ id: "lab", nodes: [] }]);
     await restoreLab(fresh);
+    await restoreFlags(fresh);
     expect((await listOf(fresh)).lostNodes).toMatchObject([
       { name: "pi-b", displayName: "Küche oben", reservations: 1 },
     ]);
@@ -374,4 +380,15 @@ async function startWithToken(name: string, token: string): Promise<PeerProcess>
   const file = join(cleanup.temporaryDirectory(), "join-token");
   writeFileSync(file, token, { mode: 0o600 });
   return startUnclaimed(name, ["--join-token-file", file]);
+}
+
+/** Flags need a user's signature, so they come back in a step of their own, from the backup that the mesh was restored from. */
+async function restoreFlags(fresh: PeerProcess): Promise<void> {
+  const source = (await listOf(fresh)).items.at(-1);
+  const restored = await fresh.send("POST", `/api/v1/backups/${source?.id}/restore-part`, {
+    part: "flags",
+    kitKey: kit,
+  });
+  expect(restored).toMatchObject({ status: 200, body: { changes: [{ name: "holiday", state: "done" }] } });
+  expect((await fresh.request("/api/v1/flags/holiday")).body).toMatchObject({ value: true });
 }

@@ -1,6 +1,6 @@
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { FileStore } from "@pi-controller/files";
+import type { FileStore, StoredFile } from "@pi-controller/files";
 import { type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { BackupSummary, KitView, Trial } from "./contract/index.ts";
@@ -109,14 +109,7 @@ export class BackupMaker {
     const summary = source.summarize(content);
     const about = { version: this.#version, madeAt, node: nodes.self, mesh: source.describe(), summary };
     const file = await sealBackup(about, content, { recipients: [kit.recipient, trialRecipient], sign });
-    const bytes = Buffer.from(file);
-    const stored = await files.add(
-      (async function* () {
-        yield bytes;
-      })(),
-      { bytes: bytes.byteLength, maxBytes: MAX_BACKUP_CHARACTERS },
-      { signal: this.#stopped.signal },
-    );
+    const stored = await storeBackupFile(files, file, this.#stopped.signal);
     const trial: Trial = { state: "running", at: madeAt, problem: null };
     const record: BackupRecord = {
       id: newId(),
@@ -159,6 +152,22 @@ export class BackupMaker {
     if (backups.get(record.id) !== undefined)
       await backups.put(record.id, { ...record, trial: { ...outcome, at } });
   }
+}
+
+/** @throws MeshError as `FileStore.add` */
+export function storeBackupFile(
+  files: Pick<FileStore, "add">,
+  file: string,
+  signal: AbortSignal,
+): Promise<StoredFile> {
+  const bytes = Buffer.from(file);
+  return files.add(
+    (async function* () {
+      yield bytes;
+    })(),
+    { bytes: bytes.byteLength, maxBytes: MAX_BACKUP_CHARACTERS },
+    { signal },
+  );
 }
 
 /** The state of a trial whose node has stopped. */

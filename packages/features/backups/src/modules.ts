@@ -20,6 +20,7 @@ import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial } from "./ports.ts";
 import { MESH, restorationCollection } from "./records.ts";
+import { adoptRestoreSource } from "./restore-source.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { TargetSecrets, Targets } from "./targets/targets.ts";
 import { Upkeep } from "./upkeep.ts";
@@ -103,7 +104,10 @@ export function createModules(
     { path: options.schedulePath },
   );
   const lostNodes = new LostNodes(shared);
-  const finisher = new RestoreFinisher({ ...shared, lostNodes, schedule }, { path: options.restoredPath });
+  const finisher = new RestoreFinisher(
+    { ...shared, lostNodes, schedule, adopt: (source, signal) => adoptRestoreSource(shared, source, signal) },
+    { path: options.restoredPath },
+  );
   const maker = new BackupMaker(
     { ...shared, kit, schedule, onTrialEnded: () => upkeep.checkSoon() },
     options,

@@ -39,6 +39,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
       pins: { restoreSettings },
       lostNodes: { replaceWithSelf: () => Promise.reject(new Error("No node is replaced")) },
       schedule: { restore: async () => {} },
+      adopt: async () => {},
       clock: systemClock(),
       logger: silentLogger,
     },

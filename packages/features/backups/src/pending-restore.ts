@@ -18,6 +18,7 @@ import {
   restorationCollection,
   restorationSchema,
 } from "./records.ts";
+import { type RestoreSource, restoreSourceSchema } from "./restore-source.ts";
 import type { Schedule } from "./schedule.ts";
 
 const RETRY_MS = 1_000;
@@ -35,6 +36,8 @@ const pendingRestoreSchema = z.object({
   kit: kitRecordSchema,
   /** Pin quotas and policy, signed by the admin who restored the mesh. */
   settings: z.array(z.unknown()),
+  /** Earlier releases did not keep it. */
+  source: restoreSourceSchema.optional(),
 });
 export type PendingRestore = z.infer<typeof pendingRestoreSchema>;
 
@@ -50,6 +53,8 @@ export interface RestoreFinisherComponents {
   readonly pins: Pick<PinRestores, "restoreSettings">;
   readonly lostNodes: Pick<LostNodes, "replaceWithSelf">;
   readonly schedule: Pick<Schedule, "restore">;
+  /** See `adoptRestoreSource`. */
+  readonly adopt: (source: RestoreSource, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -105,7 +110,7 @@ export class RestoreFinisher implements Service {
 
   /** @returns the names of the parts that were skipped */
   async #finish(pending: PendingRestore): Promise<readonly string[]> {
-    const { lostNodes, mesh, pins, schedule } = this.#components;
+    const { adopt, lostNodes, mesh, pins, schedule } = this.#components;
     await pins.restoreSettings(pending.settings);
     const skippedParts = await this.#restoreParts({ ...pending.parts, clusters: pending.clusters });
     await mesh.transact((transaction) => {
@@ -117,6 +122,7 @@ export class RestoreFinisher implements Service {
     });
     await schedule.restore(pending.schedule);
     if (pending.replaces !== null) await lostNodes.replaceWithSelf(pending.replaces, "restore");
+    if (pending.source !== undefined) await adopt(pending.source, this.#stopped.signal);
     const restoration = { ...pending.from, ...(skippedParts.length === 0 ? {} : { skippedParts }) };
     await mesh.collection(restorationCollection).put(MESH, restoration);
     await rm(this.#path, { force: true });

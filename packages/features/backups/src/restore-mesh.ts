@@ -86,6 +86,13 @@ export async function restoreMesh(
         parts: content.parts ?? {},
         schedule,
         kit: { ...kit, signature: signKit(mesh.authority, kitDigest(kit)) },
+        source: {
+          file: request.backup,
+          by: userName,
+          madeAt: about.madeAt,
+          recipient: kit.recipient,
+          summary: about.summary,
+        },
       });
       await store(mesh.meshId, [...mesh.envelopes, ...(await signFirst(mesh))]);
       return mesh.meshId;

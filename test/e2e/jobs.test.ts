@@ -44,6 +44,17 @@ interface Submitted {
   readonly kind: Kind;
 }
 
+interface Outage {
+  readonly of: string;
+  readonly begin: (machine: Machine) => Promise<void> | void;
+  readonly end: (machine: Machine) => Promise<void> | void;
+}
+
+const OUTAGES: readonly Outage[] = [
+  { of: "network", begin: ({ host }) => host.cut(), end: ({ host }) => host.plug() },
+  { of: "power", begin: (machine) => machine.pullPlug(), end: (machine) => machine.powerOn() },
+];
+
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
@@ -120,8 +131,8 @@ describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", ()
     ]);
   });
 
-  it("each end once, or are reported as failed with their output, while a node is cut off", async () => {
-    const jobs = await runDuringCut(mesh.machine("pi-c"));
+  it.each(OUTAGES)("each end once, or are reported as failed, when a node loses its $of", async (outage) => {
+    const jobs = await runDuring(outage, mesh.machine("pi-c"));
     const reports = await waitUntilEnded(jobs);
     const runs = runsOf(jobs);
     expect(exclusionViolations(runs)).toEqual([]);
@@ -134,27 +145,27 @@ describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", ()
 });
 
 /**
- * Runs jobs of every kind while a machine loses its network. Jobs cannot end there meanwhile: nobody could know that such a run
+ * Runs jobs of every kind during the outage of a machine. Jobs cannot end there meanwhile: nobody could know that such a run
  * had finished, so it would rightly be repeated.
  */
-async function runDuringCut(victim: Machine): Promise<Submitted[]> {
+async function runDuring(outage: Outage, victim: Machine): Promise<Submitted[]> {
   await waitUntilWhole();
   const healthy = mesh.machines.filter((machine) => machine !== victim);
   const jobs: Submitted[] = [];
   const add = async (kind: Kind, spec: JobSpecInput = {}) =>
-    void jobs.push(await submit(`job-${jobs.length}`, kind, spec));
+    void jobs.push(await submit(`${outage.of}-${jobs.length}`, kind, spec));
   const pinned: JobSpecInput = { placement: { kind: "nodes", nodes: [nodeOf(victim)] } };
 
   holdJobs(mesh.machines);
   // The label puts the first run there. Once all nodes have it, the job can move.
-  await label(victim, "cut");
-  await add("movable", { needs: { labels: "cut" } });
-  await add("unmovable", { needs: { labels: "cut" } });
+  await label(victim, outage.of);
+  await add("movable", { needs: { labels: outage.of } });
+  await add("unmovable", { needs: { labels: outage.of } });
   await add("pinned", pinned);
   await waitUntilHeld(jobs);
-  for (const machine of healthy) await label(machine, "cut");
+  for (const machine of healthy) await label(machine, outage.of);
 
-  victim.host.cut();
+  await outage.begin(victim);
   releaseJobs(healthy);
   await add("pinned", pinned);
   await add("movable");
@@ -167,7 +178,7 @@ async function runDuringCut(victim: Machine): Promise<Submitted[]> {
     PATIENTLY,
   );
 
-  victim.host.plug();
+  await outage.end(victim);
   releaseJobs([victim]);
   return jobs;
 }
@@ -202,6 +213,8 @@ async function expectAgreement(job: Submitted, report: Job, runs: readonly Witne
     items.find(({ id }) => id === last.id),
     context,
   ).toMatchObject(outcome);
+  // Output stays in RAM while a run lasts, so a power cut loses it.
+  if (last.state !== "end" && name.startsWith("power-")) return;
   expect(await outputOf(job, last), context).toContain(`${name} started\n`);
 }
 

@@ -155,10 +155,9 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
     console.log(`${grantsUnderFaults} grants of locks during the faults; Porcupine accepts the history.`);
     console.log(`${watch.summary}.`);
     // Otherwise nothing was put to the test.
-    const seconds = CHECKS_LATENCY ? SECONDS : 0;
-    expect(pins.grants.length).toBeGreaterThan(seconds / 4);
-    expect(pins.writes.length).toBeGreaterThan(seconds / 4);
-    expect(grantsUnderFaults).toBeGreaterThan(seconds / 10);
+    expect(pins.grants.length).toBeGreaterThan(SECONDS / 4);
+    expect(pins.writes.length).toBeGreaterThan(SECONDS / 4);
+    expect(grantsUnderFaults).toBeGreaterThan(SECONDS / 10);
   });
 });
 

@@ -175,6 +175,9 @@ describe("a cluster of three peer processes", () => {
         prepareForStandIn(dataDirectory, { K3S_STAND_IN_READY_MS: "3600000" });
     }
     const id = await startCreation();
+    // An accepted creation survives the node that accepted it, even before it has a coordinator.
+    await peers[1].kill("SIGKILL");
+    peers[1] = cleanup.peer(await peers[1].again(flags));
     await untilRunning(id, "join.");
     const cancelled = await peers[2].request(`/api/v1/operations/${id}/cancel`, { method: "POST" });
     expect(cancelled).toMatchObject({ status: 202 });

@@ -55,7 +55,10 @@ describe("a node that was removed while offline", () => {
 describe("a server that is being removed", () => {
   it("cannot restart and join etcd again, unless the removal fails", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
+    // A further server must be able to repeat its join, too.
+    mesh.operations.interrupted.push("join.pi-b");
     await createHome(mesh, { servers: ["pi-a", "pi-b"] });
+    expect(mesh.operations.interrupted).toEqual([]);
     const units = join(mesh.machine("pi-b").root, "etc/systemd/system");
     const autoStart = () => ({
       atBoot: readdirSync(join(units, "multi-user.target.wants")).includes("k3s.service"),

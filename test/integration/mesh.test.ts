@@ -245,6 +245,8 @@ describe("a peer that goes away", () => {
     expect(await remove()).toMatchObject(refusal);
     await victim.kill("SIGKILL");
     await allSee([observer, other], [victim.name], "dead");
+    // Not by its silence, which takes seconds longer.
+    await expect.poll(() => observer.log + other.log).toContain("its machine refuses connections");
     expect(await remove()).toMatchObject(refusal);
 
     peers[2] = await restart(victim, observer);

@@ -48,6 +48,12 @@ describe("a revoked peer", () => {
     for (const bearer of [own, bearerOf(jwt.token)]) expect(await statusWith(second, bearer)).toBe(200);
     expect(await statusWith(victim, { cookie })).toBe(200);
     const before = epochsOf(trustOf(cleanup, first));
+    const survivor = await nodeOf(second);
+    const connectedSince = async () =>
+      (await first.mesh()).connections
+        .filter((each) => each.node === survivor)
+        .map(({ openedAt }) => openedAt);
+    const connectionsBefore = await connectedSince();
 
     await revoke(second, node);
     await cutEverywhere(peers, node);
@@ -79,7 +85,11 @@ describe("a revoked peer", () => {
     );
     await allSee(peers, ["pi-a", "pi-b"], "alive");
     const { items } = (await first.request("/api/v1/events?type=cluster.node.failed")).body as EventPage;
-    expect(items.map(({ node: about }) => about)).not.toContain(await nodeOf(second));
+    expect(items.map(({ node: about }) => about)).not.toContain(survivor);
+    // The patient failure detector would overlook a short separation.
+    expect((await connectedSince()).filter((openedAt) => connectionsBefore.includes(openedAt))).not.toEqual(
+      [],
+    );
   });
 
   it("may be the one that the admin is logged in through: the admin is answered, and then it is gone", async () => {

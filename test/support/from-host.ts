@@ -144,16 +144,15 @@ export function askFrom(from: Host, url: string, request: JsonRequest = {}): Pro
   return client.ask(url, request);
 }
 
-/** Runs on a host: sends some bytes to a port, and prints how many came back, and after how many ms it was closed. */
+/** Runs on a host: sends some bytes to a port, and prints how many came back. */
 const KNOCK = `
   const { host, port, bytes } = JSON.parse(process.argv[1]);
-  const started = performance.now();
   let received = 0;
   const socket = require("node:net").connect({ host, port }, () => socket.write(Buffer.from(bytes, "base64")));
   socket.on("data", (chunk) => (received += chunk.length));
   socket.on("error", () => {});
   socket.on("close", () => {
-    console.log(JSON.stringify({ received, closedAfterMs: performance.now() - started }));
+    console.log(JSON.stringify({ received }));
     process.exit(0);
   });
 `;
@@ -163,11 +162,10 @@ export async function sendTo(
   from: Host,
   target: { readonly host: string; readonly port: number },
   bytes: Uint8Array,
-): Promise<{ readonly received: number; readonly closedAfterMs: number }> {
+): Promise<{ readonly received: number }> {
   const options = JSON.stringify({ ...target, bytes: Buffer.from(bytes).toString("base64") });
   return JSON.parse(await runNode(from, ["-e", KNOCK, options])) as {
     received: number;
-    closedAfterMs: number;
   };
 }
 

@@ -263,7 +263,10 @@ describe("a call", () => {
       { node: THERE, colour: "red" },
       contextOf("ada", { timeoutMs: 50_000 }),
     );
-    const outcome = expect(finish(cut)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    const outcome = expect(finish(cut)).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+      message: expect.stringContaining("the change may have been made"),
+    });
     believe("dead");
     await outcome;
   });

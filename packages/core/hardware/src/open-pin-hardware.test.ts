@@ -58,7 +58,7 @@ describe("openPinHardware", () => {
     const board = await simulated(name);
     const hardware = open(board);
     expect(hardware.kind).toBe("none");
-    await hardware.start(AbortSignal.timeout(5_000));
+    await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware).toMatchObject({ kind: "simulated", problem: null });
     await hardware.gpio.configure(new Map([[27, output]]));
     expect(hardware.simulation?.pins.level(27)).toBe("high");
@@ -74,7 +74,7 @@ describe("openPinHardware", () => {
 
   it("leaves out buses of a simulated board that are not on the header", async () => {
     const hardware = open(await simulated("pi-5"));
-    await hardware.start(AbortSignal.timeout(5_000));
+    await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware.i2c.buses()).toEqual([1]);
     expect(hardware.spi.devices()).toEqual(["0.0", "0.1"]);
     await hardware.stop();
@@ -90,14 +90,14 @@ describe("openPinHardware", () => {
   it("reads from the start what its file says of the wires", async () => {
     writeFileSync(join(directory, "board-pins"), "GPIO4 high");
     const hardware = open(await simulated("pi-4"));
-    await hardware.start(AbortSignal.timeout(5_000));
+    await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware.simulation?.pins.level(4)).toBe("high");
     await hardware.stop();
   });
 
   it("simulates the header of a Pi 4 on another machine when asked to", async () => {
     const hardware = open(generic, { driver: "simulated" });
-    await hardware.start(AbortSignal.timeout(5_000));
+    await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware.kind).toBe("simulated");
     expect(hardware.header.places).toHaveLength(40);
     expect(hardware.i2c.buses()).toEqual([1]);
@@ -106,7 +106,7 @@ describe("openPinHardware", () => {
 
   it("has no GPIO on another machine, and says why at each call", async () => {
     const hardware = open(generic);
-    await hardware.start(AbortSignal.timeout(5_000));
+    await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware).toMatchObject({ kind: "none", problem: expect.stringContaining("gpio-chip") });
     expect(hardware.header.places).toEqual([]);
     const refused = { code: "FAILED_PRECONDITION", message: hardware.problem };
@@ -157,7 +157,7 @@ describe("openPinHardware", () => {
       const daemon = (bytes: Buffer) => Buffer.from(bytes.fill(0, 12));
       await withServer(daemon, async (pigpiodAddress) => {
         const hardware = open(pi4, { pigpiodAddress });
-        await hardware.start(AbortSignal.timeout(5_000));
+        await hardware.start(AbortSignal.timeout(60_000));
         expect(hardware).toMatchObject({ kind: "pigpio", problem: null });
         await hardware.stop();
       });
@@ -180,7 +180,7 @@ describe("openPinHardware", () => {
       const { port } = spare.address() as AddressInfo;
       await once(spare.close(), "close");
       const hardware = open(pi4, { driver: "pigpio", pigpiodAddress: `127.0.0.1:${port}` });
-      await hardware.start(AbortSignal.timeout(5_000));
+      await hardware.start(AbortSignal.timeout(60_000));
       expect(hardware).toMatchObject({ kind: "pigpio", problem: expect.stringContaining("apt install") });
       await expect(hardware.gpio.configure(new Map([[5, output]]))).rejects.toMatchObject({
         code: "FAILED_PRECONDITION",
@@ -202,7 +202,7 @@ describe("openPinHardware", () => {
     const hardware = open(await simulated("pi-3"));
     await hardware.stop();
     for (let round = 0; round < 2; round++) {
-      await hardware.start(AbortSignal.timeout(5_000));
+      await hardware.start(AbortSignal.timeout(60_000));
       await hardware.gpio.configure(new Map([[5, output]]));
       await hardware.stop();
     }

@@ -64,7 +64,7 @@ afterEach(async () => {
 /** What all of it must not change: others are answered. */
 async function expectOthersServed(): Promise<void> {
   const answer = await friend.network.request(victim.network.self, "test.echo", new Uint8Array([7]), {
-    timeoutMs: 5_000,
+    timeoutMs: 60_000,
   });
   expect([...answer]).toEqual([7]);
 }

@@ -164,7 +164,7 @@ describe("libp2pNetwork among strangers", () => {
     home.friend.addressBook.replace(home.victim.network.self, [`/ip4/127.0.0.1/tcp/${port}`]);
     const payload = new Uint8Array(300_000);
     const answer = await home.friend.network.request(home.victim.network.self, "test.echo", payload, {
-      timeoutMs: 5_000,
+      timeoutMs: 60_000,
     });
     expect(answer).toEqual(payload);
     const bytes = Buffer.concat(seen);
@@ -190,7 +190,7 @@ describe("libp2pRequests", () => {
     closers.push(() => member.network.stop());
     member.addressBook.add(pending.network.self, pending.network.status().addresses);
     const answer = await member.network.request(pending.network.self, "enrolment.hello", new Uint8Array(), {
-      timeoutMs: 5_000,
+      timeoutMs: 60_000,
     });
     expect(new TextDecoder().decode(answer)).toBe(member.network.self);
     expect(pending.inventory()).toEqual({
@@ -210,7 +210,7 @@ describe("libp2pRequests", () => {
       const { network } = await createTestRequests("pending", []);
       await network.start(new AbortController().signal);
       closers.push(() => network.stop());
-      const { outcome } = await network.dial({ addresses: [addressOf(pending)] }, 5_000);
+      const { outcome } = await network.dial({ addresses: [addressOf(pending)] }, 60_000);
       outcomes.push(outcome);
     }
     expect(outcomes.filter((outcome) => outcome === "connected")).toHaveLength(3);

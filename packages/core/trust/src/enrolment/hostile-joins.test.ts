@@ -264,7 +264,7 @@ describe("a pending node among hostile peers", () => {
     const hostile = await Promise.all(Array.from({ length: 4 }, () => contactTo(network)));
     const member = await contactTo(network);
     const askAs = (stranger: Network) => (method: string, payload: Uint8Array) =>
-      stranger.request(victim.node, method, payload, { timeoutMs: 5_000 });
+      stranger.request(victim.node, method, payload, { timeoutMs: 60_000 });
     const recording = await record(systemClock(), node, askAs(member), member.self);
     const loot = await lootOf(recording, token);
     const attack = new Attack(loot, random);

@@ -4,21 +4,22 @@ import { installedProgram, nodeCommand, repositoryRoot, run, secondsSince } from
 
 const checks = [
   { name: "workspace", command: [...nodeCommand, join(repositoryRoot, "scripts/workspace.ts"), "--check"] },
-  { name: "types", command: [installedProgram("tsc"), "--build"] },
+  // Each further checker would instantiate the same schemas again. Several projects are still built at once.
+  { name: "types", command: [installedProgram("tsc"), "--build", "--checkers", "1"] },
   { name: "lint", command: [installedProgram("oxlint"), "--type-aware", "--quiet"] },
   { name: "reference", command: [...nodeCommand, join(repositoryRoot, "scripts/reference.ts"), "--check"] },
   { name: "format", command: [installedProgram("biome"), "check", "."] },
 ];
 
-/**
- * @param wrapper put before each command, such as `["nice"]`
- * @returns the names of the checks that failed
- */
-export async function check(wrapper: readonly string[] = []): Promise<string[]> {
+/** tsc and the type-aware lint rules are Go programs. With the default of 100, they spend much of their time collecting garbage. */
+const ENVIRONMENT = { GOGC: "250", ...process.env };
+
+/** @returns the names of the checks that failed */
+export async function check(): Promise<string[]> {
   const failed: string[] = [];
   for (const { name, command } of checks) {
     const startedMs = performance.now();
-    const code = await run([...wrapper, ...command]);
+    const code = await run(command, { env: ENVIRONMENT });
     console.log(`${code === 0 ? "ok" : "FAILED"}: ${name} (${secondsSince(startedMs)})`);
     if (code !== 0) failed.push(name);
   }

@@ -30,6 +30,13 @@ export default defineConfig({
   test: {
     // Two workers even on two cores: unit tests wait for sockets and disks about as much as they compute.
     maxWorkers: Math.max(2, availableParallelism() - 1),
+    coverage: {
+      include: ["{packages,peer}/**/src/**/*.ts"],
+      exclude: ["**/*.fixture.ts", "**/{testing,generated}/**"],
+      reporter: ["text-summary"],
+      reportOnFailure: true,
+      reportsDirectory: "node_modules/.cache/coverage",
+    },
     // Timeouts only catch tests that hang. A test that checks a latency asserts it, in the project "timed".
     projects: [
       // No unit test changes a module's state, so each worker loads a module only once.

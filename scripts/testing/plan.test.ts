@@ -80,6 +80,14 @@ describe("npm test", () => {
     expect(plan("kernel.test.ts")[0]?.projects).toHaveLength(6);
   });
 
+  it("keeps a run with flags within its suite", () => {
+    expect(plan("quick", "--coverage")[0]?.args).toEqual([
+      "--coverage",
+      `--exclude=${IN_GATE}`,
+      "--exclude=test/integration/damaged-files.test.ts",
+    ]);
+  });
+
   it("looks for affected tests in all suites, unless some are named", () => {
     expect(namesOf("--affected")).toHaveLength(tests.length);
     expect(namesOf("quick", "--affected")).toEqual(namesOf());

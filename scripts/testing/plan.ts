@@ -39,8 +39,8 @@ export function planJobs(request: Request, tests: readonly TestFile[], history: 
   const dated = isYearAhead ? tests.filter(({ path }) => isListed(datedTests, path)) : [];
   if (vitestArgs.length === 0)
     return [...jobsFor(chosen, history), ...jobsFor(dated, history).map(yearAhead)];
-  const datedJobs = filteredJobs(dated, [...datedTests, ...vitestArgs]).map(yearAhead);
-  return [...filteredJobs(chosen, vitestArgs), ...datedJobs];
+  const datedJobs = filteredJobs(dated, tests, vitestArgs).map(yearAhead);
+  return [...filteredJobs(chosen, tests, vitestArgs), ...datedJobs];
 }
 
 /** @returns the files of these suites; all files if there is no suite */
@@ -55,8 +55,15 @@ function belongsTo(suite: Suite, test: TestFile): boolean {
 }
 
 /** Flags such as `--bail` and `--shard` only make sense within one process. */
-function filteredJobs(tests: readonly TestFile[], args: readonly string[]): Job[] {
-  const projects = [...new Set(tests.map(({ project }) => project))];
+function filteredJobs(
+  chosen: readonly TestFile[],
+  all: readonly TestFile[],
+  vitestArgs: readonly string[],
+): Job[] {
+  const projects = [...new Set(chosen.map(({ project }) => project))];
   if (projects.length === 0) return [];
+  // Naming the chosen files instead would add them to those that the user's filters match.
+  const others = all.filter((test) => projects.includes(test.project) && !chosen.includes(test));
+  const args = [...vitestArgs, ...others.map(({ path }) => `--exclude=${path}`)];
   return [{ name: projects.join(", "), projects, args, sharing: "alone", isRetried: false }];
 }

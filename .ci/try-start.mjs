@@ -2,6 +2,8 @@
 import { spawn } from "node:child_process";
 
 const WITHIN_MS = 5 * 60_000;
+/** Enough for a minute or more, so that a busy machine does not fail. */
+const POLLS = 600;
 const PEERS = 3;
 const DEVICES = 7;
 
@@ -36,7 +38,7 @@ async function tryPages() {
   if (stranger.status !== 401) throw new Error(`a stranger was answered ${stranger.status}, not 401`);
   const [, password] = /with the password (\S+)/.exec(output) ?? [];
   const cookies = await Promise.all(urls.map((url) => logIn(url, password)));
-  for (let left = 100; ; left--) {
+  for (let left = POLLS; ; left--) {
     const answers = await Promise.all(
       urls.map(async (url, index) =>
         (await fetch(`${url}/api/v1/nodes?state=alive`, { headers: { cookie: cookies[index] } })).json(),
@@ -58,7 +60,7 @@ async function tryPages() {
 async function tryDemo(url, cookie) {
   const list = async (what) =>
     (await (await fetch(`${url}/api/v1/${what}`, { headers: { cookie } })).json()).items;
-  for (let left = 300; ; left--) {
+  for (let left = POLLS; ; left--) {
     const [devices, rules, jobs] = await Promise.all(["devices", "rules", "jobs"].map(list));
     const working = devices.filter(({ state }) => state.status === "ok");
     if (working.length === DEVICES && rules.length === 1 && jobs.length === 1) break;
@@ -81,7 +83,7 @@ async function logIn(url, password) {
 
 async function tryGone() {
   for (const url of urls) {
-    for (let left = 100; await answers(url); left--) {
+    for (let left = POLLS; await answers(url); left--) {
       if (left === 0) throw new Error(`${url} still answers after Ctrl-C`);
       await new Promise((wake) => setTimeout(wake, 100));
     }

@@ -1,7 +1,7 @@
 // Runs the latest release, built from the repository's history, in one mesh with today's peer.
 // Features: all
 import { afterAll, beforeAll, describe, it } from "vitest";
-import { capabilities } from "../capabilities.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { buildRelease } from "./build-release.ts";
 import { uncorrected } from "./corrected.ts";
@@ -20,59 +20,55 @@ function patient(step: Step): Step {
   return "ask" in step && step.ask.startsWith("GET ") ? { ...step, until: step.answer } : step;
 }
 
-// A shallow clone is common in CI, so unlike a missing program it is no failure there.
-describe.skipIf(capabilities.history.missing !== undefined)(
-  `a mesh with a peer of ${latestRelease.commit}`,
-  () => {
-    const cleanup = new Cleanup();
-    let versions: Readonly<Record<"released" | "current", PeerChoices>>;
-    beforeAll(async () => {
-      const [{ program }, flags] = await Promise.all([buildRelease(latestRelease), serveK3s(cleanup)]);
-      versions = { released: { program, flags }, current: { flags } };
-    });
-    afterAll(() => cleanup.run());
+describe.skipIf(skipWithout(capabilities.history))(`a mesh with a peer of ${latestRelease.commit}`, () => {
+  const cleanup = new Cleanup();
+  let versions: Readonly<Record<"released" | "current", PeerChoices>>;
+  beforeAll(async () => {
+    const [{ program }, flags] = await Promise.all([buildRelease(latestRelease), serveK3s(cleanup)]);
+    versions = { released: { program, flags }, current: { flags } };
+  });
+  afterAll(() => cleanup.run());
 
-    /** Stops the peers, and starts each one on its own data with the given program. */
-    async function restart(
-      peers: readonly PeerProcess[],
-      choices: readonly PeerChoices[],
-    ): Promise<PeerProcess[]> {
-      await Promise.all(peers.map((peer) => peer.kill("SIGTERM")));
-      const started: PeerProcess[] = [];
-      for (const [index, { name, dataDirectory }] of peers.entries()) {
-        const flags = ["--no-mdns", ...started.flatMap(({ meshAddress }) => ["--join", meshAddress])];
-        started.push(
-          cleanup.peer(
-            await PeerProcess.start({
-              ...choices[index],
-              name,
-              dataDirectory,
-              flags,
-            }),
-          ),
-        );
-      }
-      return started;
+  /** Stops the peers, and starts each one on its own data with the given program. */
+  async function restart(
+    peers: readonly PeerProcess[],
+    choices: readonly PeerChoices[],
+  ): Promise<PeerProcess[]> {
+    await Promise.all(peers.map((peer) => peer.kill("SIGTERM")));
+    const started: PeerProcess[] = [];
+    for (const [index, { name, dataDirectory }] of peers.entries()) {
+      const flags = ["--no-mdns", ...started.flatMap(({ meshAddress }) => ["--join", meshAddress])];
+      started.push(
+        cleanup.peer(
+          await PeerProcess.start({
+            ...choices[index],
+            name,
+            dataDirectory,
+            flags,
+          }),
+        ),
+      );
     }
+    return started;
+  }
 
-    it.concurrent.for([
-      { founder: "released", joiner: "current" },
-      { founder: "current", joiner: "released" },
-    ] as const)(
-      "works when the $founder peer founds it, and after one node upgrades and the other goes back",
-      { timeout: TIMEOUT_MS },
-      async ({ founder, joiner }, { expect }) => {
-        const { peers, names } = await startPeers(cleanup, [versions[founder], versions[joiner]]);
-        const player = new Player(cleanup, { peers, names });
-        for (const { about, steps } of session) {
-          expect(uncorrected(await player.differences(steps)), about).toEqual([]);
-        }
-        const swapped = await restart(peers, [versions[joiner], versions[founder]]);
-        const found = await new Player(cleanup, { peers: swapped, names }).differences(
-          session.at(-1)?.steps ?? [],
-        );
-        expect(uncorrected(found), "after the restart").toEqual([]);
-      },
-    );
-  },
-);
+  it.concurrent.for([
+    { founder: "released", joiner: "current" },
+    { founder: "current", joiner: "released" },
+  ] as const)(
+    "works when the $founder peer founds it, and after one node upgrades and the other goes back",
+    { timeout: TIMEOUT_MS },
+    async ({ founder, joiner }, { expect }) => {
+      const { peers, names } = await startPeers(cleanup, [versions[founder], versions[joiner]]);
+      const player = new Player(cleanup, { peers, names });
+      for (const { about, steps } of session) {
+        expect(uncorrected(await player.differences(steps)), about).toEqual([]);
+      }
+      const swapped = await restart(peers, [versions[joiner], versions[founder]]);
+      const found = await new Player(cleanup, { peers: swapped, names }).differences(
+        session.at(-1)?.steps ?? [],
+      );
+      expect(uncorrected(found), "after the restart").toEqual([]);
+    },
+  );
+});

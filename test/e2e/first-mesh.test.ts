@@ -123,95 +123,98 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on fresh machin
   });
 });
 
-describe.skipIf(skipWithout(capabilities.machines))("a mesh of the last release", () => {
-  const cleanup = new Cleanup();
-  const bob = { userName: "bob", password: "staple-staple-staple" };
-  const pump = { name: "pump", kind: "switch", gpio: 20, room: "Garden" };
-  let mesh: MachineMesh;
-  let laptop: Pick<Machine, "host">;
-  let command: Command;
-  let earlierJob: Job;
+describe.skipIf([capabilities.machines, capabilities.history].some(skipWithout))(
+  "a mesh of the last release",
+  () => {
+    const cleanup = new Cleanup();
+    const bob = { userName: "bob", password: "staple-staple-staple" };
+    const pump = { name: "pump", kind: "switch", gpio: 20, room: "Garden" };
+    let mesh: MachineMesh;
+    let laptop: Pick<Machine, "host">;
+    let command: Command;
+    let earlierJob: Job;
 
-  const waitUntilAllHave = (isWanted: (version: string) => boolean) =>
-    waitFor("all nodes are alive and report the expected version", async () => {
-      const { items } = await command<UpgradeList>("GET", "upgrades");
-      const ready = items.filter((node) => node.isAlive && node.version !== null && isWanted(node.version));
-      return ready.length === NAMES.length;
-    });
-
-  beforeAll(async () => {
-    const packageFile = await releasePackage(latestRelease);
-    // The release refuses the setting that makes the detector patient.
-    mesh = await startMachineMesh(cleanup, NAMES, {
-      packageFile,
-      kubernetes: false,
-      failureDetector: "default",
-    });
-    laptop = { host: mesh.lan.addHost("laptop") };
-    command = commandOver(askOver(laptop, mesh.machine("pi-a")), mesh.access);
-
-    const user = { name: bob.userName, roles: ["monitor"], newPassword: bob.password };
-    await command("POST", "users", { ...user, password: mesh.access.password });
-    const { items } = await command<NodePage>("GET", "nodes?name=pi-b");
-    // On a busy machine, the default detector can declare the node dead for a moment.
-    const key = { "idempotency-key": "first-mesh-pump" };
-    await waitFor("the device is created", () =>
-      command("POST", "devices", { ...pump, node: items[0]?.id }, key),
-    );
-    earlierJob = await greetFromAll(command);
-    await expectGreetings(command, earlierJob);
-  });
-  afterAll(() => cleanup.run());
-
-  it("is upgraded to this version through its own API", { timeout: UPGRADED_WITHIN_MS }, async () => {
-    const [file = ""] = await makePackages([ownArchitecture()]);
-    // Between releases, both packages have the same version.
-    const later = join(cleanup.temporaryDirectory(), "later.deb");
-    packLater(file, later, { isPacked: true });
-    await upload(mesh.machine("pi-a"), mesh.access, later);
-    await waitUntilAllHave(() => true);
-
-    const operation = await command<OperationView>("POST", "upgrades", { password: mesh.access.password });
-    await succeeds(command, operation, UPGRADED_WITHIN_MS);
-    await waitUntilAllHave((installed) => installed === `${version}+later`);
-  });
-
-  it("keeps each machine's settings", () => {
-    for (const machine of mesh.machines) {
-      expect(readFileSync(machine.path("/etc/pi-controller/config.yaml"), "utf8")).toBe(
-        "gpio-driver: simulated\n",
-      );
-    }
-  });
-
-  it("lets a user from before the upgrade log in", async () => {
-    const { status } = await askOver(laptop, mesh.machine("pi-b"))("/api/v1/session", {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(bob),
-    });
-    expect(status).toBe(200);
-  });
-
-  it("switches a device from before the upgrade", async () => {
-    await waitFor("the pump is switched on", () => command("POST", "devices/pump/state", { value: "on" }));
-    await expect
-      .poll(() => command<Device>("GET", "devices/pump"))
-      .toMatchObject({
-        nodeName: "pi-b",
-        room: "Garden",
-        settings: { gpio: 20 },
-        state: { values: { on: 1 } },
+    const waitUntilAllHave = (isWanted: (version: string) => boolean) =>
+      waitFor("all nodes are alive and report the expected version", async () => {
+        const { items } = await command<UpgradeList>("GET", "upgrades");
+        const ready = items.filter((node) => node.isAlive && node.version !== null && isWanted(node.version));
+        return ready.length === NAMES.length;
       });
-  });
 
-  it("keeps the runs and the output of a job from before the upgrade", async () => {
-    await expectGreetings(command, earlierJob);
-  });
+    beforeAll(async () => {
+      const packageFile = await releasePackage(latestRelease);
+      // The release refuses the setting that makes the detector patient.
+      mesh = await startMachineMesh(cleanup, NAMES, {
+        packageFile,
+        kubernetes: false,
+        failureDetector: "default",
+      });
+      laptop = { host: mesh.lan.addHost("laptop") };
+      command = commandOver(askOver(laptop, mesh.machine("pi-a")), mesh.access);
 
-  it("runs new jobs from a pictl that logged in before the upgrade", async () => {
-    const output = await mesh.pictl("run", "--all", "--start-within", "2m", "--", "uname", "-n");
-    expect(output).toContain("pi-a | pi-a");
-    expect(output).toContain("pi-b | pi-b");
-  });
-});
+      const user = { name: bob.userName, roles: ["monitor"], newPassword: bob.password };
+      await command("POST", "users", { ...user, password: mesh.access.password });
+      const { items } = await command<NodePage>("GET", "nodes?name=pi-b");
+      // On a busy machine, the default detector can declare the node dead for a moment.
+      const key = { "idempotency-key": "first-mesh-pump" };
+      await waitFor("the device is created", () =>
+        command("POST", "devices", { ...pump, node: items[0]?.id }, key),
+      );
+      earlierJob = await greetFromAll(command);
+      await expectGreetings(command, earlierJob);
+    });
+    afterAll(() => cleanup.run());
+
+    it("is upgraded to this version through its own API", { timeout: UPGRADED_WITHIN_MS }, async () => {
+      const [file = ""] = await makePackages([ownArchitecture()]);
+      // Between releases, both packages have the same version.
+      const later = join(cleanup.temporaryDirectory(), "later.deb");
+      packLater(file, later, { isPacked: true });
+      await upload(mesh.machine("pi-a"), mesh.access, later);
+      await waitUntilAllHave(() => true);
+
+      const operation = await command<OperationView>("POST", "upgrades", { password: mesh.access.password });
+      await succeeds(command, operation, UPGRADED_WITHIN_MS);
+      await waitUntilAllHave((installed) => installed === `${version}+later`);
+    });
+
+    it("keeps each machine's settings", () => {
+      for (const machine of mesh.machines) {
+        expect(readFileSync(machine.path("/etc/pi-controller/config.yaml"), "utf8")).toBe(
+          "gpio-driver: simulated\n",
+        );
+      }
+    });
+
+    it("lets a user from before the upgrade log in", async () => {
+      const { status } = await askOver(laptop, mesh.machine("pi-b"))("/api/v1/session", {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(bob),
+      });
+      expect(status).toBe(200);
+    });
+
+    it("switches a device from before the upgrade", async () => {
+      await waitFor("the pump is switched on", () => command("POST", "devices/pump/state", { value: "on" }));
+      await expect
+        .poll(() => command<Device>("GET", "devices/pump"))
+        .toMatchObject({
+          nodeName: "pi-b",
+          room: "Garden",
+          settings: { gpio: 20 },
+          state: { values: { on: 1 } },
+        });
+    });
+
+    it("keeps the runs and the output of a job from before the upgrade", async () => {
+      await expectGreetings(command, earlierJob);
+    });
+
+    it("runs new jobs from a pictl that logged in before the upgrade", async () => {
+      const output = await mesh.pictl("run", "--all", "--start-within", "2m", "--", "uname", "-n");
+      expect(output).toContain("pi-a | pi-a");
+      expect(output).toContain("pi-b | pi-b");
+    });
+  },
+);

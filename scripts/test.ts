@@ -56,10 +56,13 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const isDefault = args.length === 0;
   await buildFor(jobs);
-  // The checks use the CPU time that the unit tests leave idle.
   const checking = isDefault ? check() : Promise.resolve([]);
   const results: JobResult[] = [];
-  await runJobs(jobs, CAPACITY, async (job) => void results.push(await runJob(job)));
+  await runJobs(jobs, CAPACITY, async (job) => {
+    // The checks take the second slot.
+    if (job !== jobs[0]) await checking;
+    results.push(await runJob(job));
+  });
   const failedChecks = await checking;
   const outcomes = await retryFailures(results, (job) => {
     console.log(`${job.name} failed. Running it once more, alone.`);

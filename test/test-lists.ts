@@ -12,11 +12,14 @@ export const datedTests: readonly string[] = [
 /** Scenarios that are slow by nature. They need nothing special, but belong to `npm test -- system`. */
 export const slowTests: readonly string[] = [
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
+  "packages/core/telemetry/src/metrics/large-mesh.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
   "test/integration/backups.test.ts",
+  "test/integration/cli.test.ts",
   "test/integration/client-package.test.ts",
   "test/integration/cluster-coordinator.test.ts",
   "test/integration/cluster-recovery.test.ts",
+  "test/integration/clusters.test.ts",
   "test/integration/damaged-files.test.ts",
   "test/integration/duplicate.test.ts",
   "test/integration/enrolment.test.ts",
@@ -39,5 +42,7 @@ export const gateTests: readonly string[] = [
   "test/compatibility/",
   "test/e2e/first-mesh.test.ts",
   "test/e2e/switch-a-device.test.ts",
+  "test/integration/cli.test.ts",
+  "test/integration/clusters.test.ts",
   "test/kubernetes/first-cluster.test.ts",
 ];

@@ -33,16 +33,18 @@ export interface Job {
  * never idles while files are waiting. The longest files start first, so that the run does not end with one of them.
  */
 export function jobsFor(files: readonly TestFile[], history: History): Job[] {
-  const unit = files.filter(isQuickUnitTest).map(({ path }) => path);
-  const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing: "alone", isRetried: false };
   const durationMs = ({ path, project }: TestFile): number =>
     usualDurationMs(history, path) ?? ASSUMED_DURATION_MS[project];
   const others = files
     .filter((file) => !isQuickUnitTest(file))
     .toSorted((one, other) => durationMs(other) - durationMs(one))
-    .map(jobOf)
-    .toSorted((one, other) => PHASES.indexOf(one.sharing) - PHASES.indexOf(other.sharing));
-  return [...(unit.length > 0 ? [unitJob] : []), ...others];
+    .map(jobOf);
+  const unit = files.filter(isQuickUnitTest).map(({ path }) => path);
+  const sharing = others.length === 0 ? "alone" : "any";
+  const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing, isRetried: false };
+  return [...(unit.length > 0 ? [unitJob] : []), ...others].toSorted(
+    (one, other) => PHASES.indexOf(one.sharing) - PHASES.indexOf(other.sharing),
+  );
 }
 
 /** The same job with the clock a year ahead. It has few files, and needs no core to itself. */

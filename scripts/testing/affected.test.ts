@@ -104,7 +104,9 @@ describe("the tests of the built product", () => {
       basename(path),
     );
     const named = new Set(findTestFiles().flatMap(({ features }) => features));
-    expect([...named].toSorted()).toEqual(["all", ...folders.filter((name) => name !== "http")].toSorted());
+    expect([...named].toSorted()).toEqual(
+      ["all", "ui", ...folders.filter((name) => name !== "http")].toSorted(),
+    );
   });
 });
 

@@ -46,7 +46,7 @@ export function affectedTests(
 function exercises({ project, features, needs }: TestFile, path: string): boolean {
   const [, feature] = FEATURE.exec(path) ?? [];
   if (feature !== undefined) return features.includes(feature) || features.includes("all");
-  if (UI.test(path)) return needs.includes("browser");
+  if (UI.test(path)) return needs.includes("browser") || features.includes("ui");
   return BUNDLED.test(path) || (PACKAGED.test(path) && project !== "integration");
 }
 

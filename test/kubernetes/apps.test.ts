@@ -1,4 +1,4 @@
-// Features: deployments, images
+// Features: deployments, images, ui
 import type { DeploymentView } from "@pi-controller/deployments/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";

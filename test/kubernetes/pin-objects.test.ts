@@ -1,4 +1,4 @@
-// Features: kubernetes, pins, clusters, locks, jobs
+// Features: kubernetes, pins, clusters, locks, jobs, ui
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterView } from "@pi-controller/clusters";

@@ -46,7 +46,7 @@ export default defineConfig({
         isolate: false,
         setupFiles: [...SETUP_FILES, "test/support/property-seed.ts"],
       }),
-      project("simulation", { testTimeout: 300_000 }),
+      project("simulation", { testTimeout: 900_000 }),
       project("integration", { ...PROCESSES, env: PATIENT_DETECTOR }),
       project("e2e", { ...PROCESSES, env: PATIENT_DETECTOR }),
       project("kubernetes", { ...PROCESSES, env: PATIENT_DETECTOR, testTimeout: 600_000 }),

@@ -9,8 +9,6 @@ import { scenarioPlan, scenarios } from "./scenarios.ts";
 const SEEDS = [1, 2, 3];
 const PEERS = 10;
 const DURATION_MS = 90_000;
-/** Minutes on a busy machine; some 10 s on a quiet one. */
-const TIMEOUT_MS = 120_000;
 
 function planFor(seed: number): Plan {
   return planOf(seed, { ...usualPlan, peers: PEERS, durationMs: DURATION_MS });
@@ -21,13 +19,9 @@ function found({ plan, violations }: RunResult) {
 }
 
 describe("A mesh whose machines, disks, clocks and links fail", () => {
-  it.each(SEEDS)(
-    "keeps what it promises (seed %i)",
-    async (seed) => {
-      expect(found(await run(planFor(seed)))).toEqual({ seed, violations: [] });
-    },
-    TIMEOUT_MS,
-  );
+  it.each(SEEDS)("keeps what it promises (seed %i)", async (seed) => {
+    expect(found(await run(planFor(seed)))).toEqual({ seed, violations: [] });
+  });
 
   it.each(regressions.map((regression) => [regression.what, regression] as const))(
     "does so where it once did not: %s",
@@ -35,40 +29,31 @@ describe("A mesh whose machines, disks, clocks and links fail", () => {
       const plan = planOf(seed, { ...usualPlan, ...scale, durationMs: minutes * 60_000 });
       expect(found(await run(plan, { parts }))).toEqual({ seed, violations: [] });
     },
-    TIMEOUT_MS,
   );
 });
 
 describe("Locks and jobs in a mesh whose voters and workers fail", () => {
-  it(
-    "have one holder and one run at a time, and no job is lost",
-    async () => {
-      const lines: string[] = [];
-      const plan = scenarioPlan("jobs", 1, { peers: 6, minutes: 1, faultsPerPeerMinute: 2 });
-      const result = await run(plan, { parts: scenarios.jobs.parts, trace: (line) => lines.push(line) });
-      expect(found(result)).toEqual({ seed: 1, violations: [] });
-      // The invariants would also hold if nothing had happened.
-      expect(lines.filter((line) => line.includes("is granted")).length).toBeGreaterThan(1);
-      expect(lines.filter((line) => line.includes("starts run")).length).toBeGreaterThan(5);
-    },
-    TIMEOUT_MS,
-  );
+  it("have one holder and one run at a time, and no job is lost", async () => {
+    const lines: string[] = [];
+    const plan = scenarioPlan("jobs", 1, { peers: 6, minutes: 1, faultsPerPeerMinute: 2 });
+    const result = await run(plan, { parts: scenarios.jobs.parts, trace: (line) => lines.push(line) });
+    expect(found(result)).toEqual({ seed: 1, violations: [] });
+    // The invariants would also hold if nothing had happened.
+    expect(lines.filter((line) => line.includes("is granted")).length).toBeGreaterThan(1);
+    expect(lines.filter((line) => line.includes("starts run")).length).toBeGreaterThan(5);
+  });
 });
 
 describe("A simulation", () => {
-  it(
-    "is the same for the same seed, line by line, and another one for another",
-    async () => {
-      const traceOf = async (seed: number) => {
-        const lines: string[] = [];
-        const { digest } = await run(planFor(seed), { trace: (line) => lines.push(line) });
-        return { lines, digest };
-      };
-      const [one, again, other] = [await traceOf(4), await traceOf(4), await traceOf(5)];
-      expect(one.lines.length).toBeGreaterThan(100);
-      expect(again).toEqual(one);
-      expect(other.digest).not.toBe(one.digest);
-    },
-    2 * TIMEOUT_MS,
-  );
+  it("is the same for the same seed, line by line, and another one for another", async () => {
+    const traceOf = async (seed: number) => {
+      const lines: string[] = [];
+      const { digest } = await run(planFor(seed), { trace: (line) => lines.push(line) });
+      return { lines, digest };
+    };
+    const [one, again, other] = [await traceOf(4), await traceOf(4), await traceOf(5)];
+    expect(one.lines.length).toBeGreaterThan(100);
+    expect(again).toEqual(one);
+    expect(other.digest).not.toBe(one.digest);
+  });
 });

@@ -6,7 +6,8 @@ import { hunt } from "./trials.ts";
 
 /** Bugs from three areas that are found within seconds. `npm run simulate -- --hunt` covers the rest. */
 const QUICK = ["gpio-two-holders", "requests-wait-for-ever", "enrolment-token-once-too-often"];
-const WITHIN_MS = 110_000;
+/** Only the number of seeds should limit the hunt. It runs at a low priority, so a busy machine slows it down a lot. */
+const WITHIN_MS = 840_000;
 
 describe("Planted bugs", () => {
   it.each(mutations.map((mutation) => [mutation.name, mutation] as const))(

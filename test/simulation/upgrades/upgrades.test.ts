@@ -7,7 +7,6 @@ import { DocumentWrites } from "../workload/document-writes.ts";
 import { UpgradeWorld } from "./upgrade-world.ts";
 
 const SEED = 7;
-const TIMEOUT_MS = 120_000;
 let mesh: UpgradeWorld;
 afterEach(() => mesh.end());
 
@@ -49,79 +48,71 @@ class PinHolder {
   }
 }
 
-it(
-  "upgrades five nodes under load, one of which loses its power in the middle",
-  async () => {
-    mesh = await UpgradeWorld.start(5, SEED);
-    const [first] = mesh.machines;
-    if (first === undefined) throw new Error("There are five");
-    const writes = new DocumentWrites({ intervalMs: 500 });
-    writes.begin(mesh.world);
-    const program = new PinHolder();
-    await program.reserve(mesh.machines[2]?.id ?? "");
-    let fewest = 5;
-    const seen = new Set<string>();
-    mesh.onSecond = () => {
-      void program.write();
-      fewest = Math.min(fewest, mesh.machines.filter(({ isRunning }) => isRunning).length);
-      seen.add(mesh.versions.join(" "));
-    };
-    const id = await mesh.upgradeTo("2.0.0", first);
-    await mesh.until(
-      "two have the new version",
-      () => mesh.versions.filter((it) => it === "2.0.0").length === 2,
-    );
-    const [victim, root] = [...mesh.roots].find(([, { version }]) => version === "1.0.0") ?? [];
-    await mesh.until(
-      "the third one is being upgraded",
-      () =>
-        mesh
-          .view(id)
-          ?.steps.some(
-            ({ node, state, title }) =>
-              node === victim?.id && state === "running" && title.startsWith("Upgrade"),
-          ) === true,
-    );
-    root?.powerOff();
-    await mesh.pass(20_000);
-    root?.powerOn();
-    await mesh.until("it is over", () => mesh.view(id)?.endedAt !== null);
-    expect(mesh.view(id)).toMatchObject({ state: "done", problem: null });
-    expect(mesh.versions).toEqual(Array(5).fill("2.0.0"));
-    // Old and new ones were one mesh meanwhile, and most of them always there.
-    expect(seen.size).toBeGreaterThanOrEqual(5);
-    expect(fewest).toBeGreaterThanOrEqual(3);
-    expect(program).toMatchObject({ isLost: false });
-    expect(program.writes).toBeGreaterThan(30);
-    expect(program.longestRefusal).toBeLessThan(10);
-    writes.end();
-    expect(mesh.world.violations).toEqual([]);
-  },
-  TIMEOUT_MS,
-);
+it("upgrades five nodes under load, one of which loses its power in the middle", async () => {
+  mesh = await UpgradeWorld.start(5, SEED);
+  const [first] = mesh.machines;
+  if (first === undefined) throw new Error("There are five");
+  const writes = new DocumentWrites({ intervalMs: 500 });
+  writes.begin(mesh.world);
+  const program = new PinHolder();
+  await program.reserve(mesh.machines[2]?.id ?? "");
+  let fewest = 5;
+  const seen = new Set<string>();
+  mesh.onSecond = () => {
+    void program.write();
+    fewest = Math.min(fewest, mesh.machines.filter(({ isRunning }) => isRunning).length);
+    seen.add(mesh.versions.join(" "));
+  };
+  const id = await mesh.upgradeTo("2.0.0", first);
+  await mesh.until(
+    "two have the new version",
+    () => mesh.versions.filter((it) => it === "2.0.0").length === 2,
+  );
+  const [victim, root] = [...mesh.roots].find(([, { version }]) => version === "1.0.0") ?? [];
+  await mesh.until(
+    "the third one is being upgraded",
+    () =>
+      mesh
+        .view(id)
+        ?.steps.some(
+          ({ node, state, title }) =>
+            node === victim?.id && state === "running" && title.startsWith("Upgrade"),
+        ) === true,
+  );
+  root?.powerOff();
+  await mesh.pass(20_000);
+  root?.powerOn();
+  await mesh.until("it is over", () => mesh.view(id)?.endedAt !== null);
+  expect(mesh.view(id)).toMatchObject({ state: "done", problem: null });
+  expect(mesh.versions).toEqual(Array(5).fill("2.0.0"));
+  // Old and new ones were one mesh meanwhile, and most of them always there.
+  expect(seen.size).toBeGreaterThanOrEqual(5);
+  expect(fewest).toBeGreaterThanOrEqual(3);
+  expect(program).toMatchObject({ isLost: false });
+  expect(program.writes).toBeGreaterThan(30);
+  expect(program.longestRefusal).toBeLessThan(10);
+  writes.end();
+  expect(mesh.world.violations).toEqual([]);
+});
 
-it(
-  "goes on without a node that is off, which is upgraded when it is back",
-  async () => {
-    mesh = await UpgradeWorld.start(5, SEED);
-    const [first, , , off] = mesh.machines;
-    const root = off && mesh.roots.get(off);
-    if (first === undefined || root === undefined) throw new Error("There are five");
-    const id = await mesh.upgradeTo("2.0.0", first);
-    root.powerOff();
-    await mesh.until("it is over", () => mesh.view(id)?.endedAt !== null);
-    expect(mesh.view(id)).toMatchObject({ state: "done", problem: null });
-    expect(mesh.versions.toSorted()).toEqual(["1.0.0", ...Array(4).fill("2.0.0")]);
-    await mesh.pass(60_000);
-    root.powerOn();
-    await mesh.pass(30_000);
-    const next = await mesh.upgradeTo("2.0.0", first);
-    expect(new Set(mesh.view(next)?.steps.map(({ node }) => node))).toEqual(new Set([off?.id]));
-    await mesh.until("it is over, too", () => mesh.view(next)?.endedAt !== null);
-    expect(mesh.versions).toEqual(Array(5).fill("2.0.0"));
-  },
-  TIMEOUT_MS,
-);
+it("goes on without a node that is off, which is upgraded when it is back", async () => {
+  mesh = await UpgradeWorld.start(5, SEED);
+  const [first, , , off] = mesh.machines;
+  const root = off && mesh.roots.get(off);
+  if (first === undefined || root === undefined) throw new Error("There are five");
+  const id = await mesh.upgradeTo("2.0.0", first);
+  root.powerOff();
+  await mesh.until("it is over", () => mesh.view(id)?.endedAt !== null);
+  expect(mesh.view(id)).toMatchObject({ state: "done", problem: null });
+  expect(mesh.versions.toSorted()).toEqual(["1.0.0", ...Array(4).fill("2.0.0")]);
+  await mesh.pass(60_000);
+  root.powerOn();
+  await mesh.pass(30_000);
+  const next = await mesh.upgradeTo("2.0.0", first);
+  expect(new Set(mesh.view(next)?.steps.map(({ node }) => node))).toEqual(new Set([off?.id]));
+  await mesh.until("it is over, too", () => mesh.view(next)?.endedAt !== null);
+  expect(mesh.versions).toEqual(Array(5).fill("2.0.0"));
+});
 
 it.each([
   ["does not start", "does not start"],
@@ -150,5 +141,4 @@ it.each([
     await mesh.until("all are back", () => mesh.versions.every((version) => version === "1.0.0"));
     await mesh.until("all run", () => mesh.machines.every(({ isRunning }) => isRunning));
   },
-  TIMEOUT_MS,
 );

@@ -102,7 +102,7 @@ describe("meshFileStore", () => {
     expect((mesh.sentBytes.get(first.id) ?? 0) / file.bytes).toBeLessThan(4);
   });
 
-  it("keeps what it has when it is stopped, and asks only for the rest", async () => {
+  it("stops a download that is cancelled", async () => {
     const content = contentOf(20 * MEGABYTE);
     const [a, b] = (await mesh.startMany(2)) as [FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -113,6 +113,13 @@ describe("meshFileStore", () => {
       onProgress: () => cancel.abort(),
     });
     await expect(cancelled).rejects.toMatchObject({ code: "CANCELLED" });
+  });
+
+  it("keeps what it has when it is stopped, and asks only for the rest", async () => {
+    const content = contentOf(20 * MEGABYTE);
+    const [a, b] = (await mesh.startMany(2)) as [FilesNode, FilesNode];
+    const file = await a.store.add(chunksOf(content), anySize, patiently());
+    await expect.poll(() => b.store.holders(file.sha256).length).toBe(1);
     // As if half of it had come when the process was killed.
     await b.store.stop();
     await writeFile(join(b.path, `${file.sha256}.part`), content.subarray(0, 15 * MEGABYTE + 5));

@@ -27,7 +27,7 @@ export function isFlaky({ ok, firstFailure }: Outcome): boolean {
   return ok && firstFailure !== undefined;
 }
 
-/** What the history keeps of a run. Files that were skipped or ran with another clock say nothing about their usual run. */
+/** Each file's duration and result, for the history. Skipped files and year-ahead runs are left out, because their times are not typical. */
 export function fileRunsOf(outcomes: readonly Outcome[]): Map<string, FileRun> {
   const runs = new Map<string, FileRun>();
   for (const outcome of outcomes.filter(({ job }) => !job.yearAhead)) {

@@ -258,7 +258,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     await expect(runToEnd(runner, request)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
-  it("keeps the peer and its pins working while jobs eat memory, disk and processes, and print without end", async () => {
+  it("keeps the peer and its pins working while jobs exhaust their resource limits", async () => {
     const holder = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
     await waitFor("the job has set its pin", isHigh);
     const peerProcess = await show("pi-controller", "MainPID");

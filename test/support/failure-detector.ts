@@ -6,5 +6,5 @@
  */
 export const PATIENT_DETECTOR = { PI_CONTROLLER_TOLERATED_STALL_SECONDS: "30" } as const;
 
-/** What users have. For tests that wait until a stopped or disconnected node is declared dead. */
+/** The product's default, for tests that wait until a stopped or disconnected node is declared dead. */
 export const DEFAULT_DETECTOR = { PI_CONTROLLER_TOLERATED_STALL_SECONDS: "2" } as const;

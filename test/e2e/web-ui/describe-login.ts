@@ -33,7 +33,7 @@ export function describeLoginPage(ui: () => OneNodeUi): void {
       expect(complaints).toEqual([]);
     });
 
-    it("says why a login at a provider led nowhere, and takes the code out of the address", async () => {
+    it("explains a failed OpenID login, and removes the error code from the URL", async () => {
       const { browser, peer } = ui();
       const { page, complaints } = await openPage(cleanup, browser, `${peer.url}/#oidc-error=UNIMPLEMENTED`);
       await page.getByRole("alert").getByText("This node no longer has a login provider").waitFor();

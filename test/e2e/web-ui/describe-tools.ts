@@ -35,7 +35,7 @@ export function describeLocksFlagsAndTerminal(ui: () => OneNodeUi): void {
       await expectFits(page, "locks");
     });
 
-    it("changes a flag, and undoes that", async () => {
+    it("undoes a change to a flag", async () => {
       await page.goto(`${peer.url}/flags`);
       await button("Add flag…").click();
       await field("Name").fill("garden.minutes");

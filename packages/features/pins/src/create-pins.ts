@@ -1,4 +1,4 @@
-import type { Documents } from "@pi-controller/document";
+import { catchUpWithMesh, type Documents, type MeshCatchUpComponents } from "@pi-controller/document";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import {
   type HardwareEventType,
@@ -21,7 +21,6 @@ import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/compone
 import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
 import { StoredAtStart } from "./owner/records/sealing.ts";
-import { catchUpWithMesh, type MeshCatchUpComponents } from "./owner/restoring/mesh-catch-up.ts";
 import { pinProcedures } from "./procedures.ts";
 import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";

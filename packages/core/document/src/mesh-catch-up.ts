@@ -1,6 +1,6 @@
-import type { Documents } from "@pi-controller/document";
 import { abortable, type Clock, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { Documents } from "./documents.ts";
 
 /** The first node to answer may have been off too, so the others get this much longer. */
 const GRACE_MS = 1_000;

@@ -23,6 +23,7 @@ import {
   type MeshStateComponents,
   type MeshStateOptions,
 } from "./mesh-state.ts";
+import { type StartupCatchUp, startupCatchUp } from "./startup-catch-up.ts";
 import { trustUpkeep } from "./trust-upkeep.ts";
 
 export interface MemberCoreComponents<Security extends CoreSecurity, Each extends Feature>
@@ -115,6 +116,8 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const parts: CoreParts = { membership, documents, events, roster, news, nodes };
   const security = components.security(parts);
   const meshNodes = meshNodesOf(components, state);
+  const catchUp = createCatchUp(components, state);
+  const { caughtUp } = catchUp;
   // Features need the dispatcher, so their methods are added below.
   const earlier: EarlierMethod[] = [earlierAuditMethod];
   const { evidence, callAudit: audit } = security;
@@ -132,6 +135,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     network,
     gossip,
     documents,
+    caughtUp,
     evidence,
     nodes: meshNodes,
     events: {
@@ -144,7 +148,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const features = components.features({
     ...shared,
     connector,
-    meshContext: meshContextFactory({ ...shared, meshNodes, evidence }, options.bootEpoch),
+    meshContext: meshContextFactory({ ...shared, caughtUp, meshNodes, evidence }, options.bootEpoch),
   });
   const actions = new Map(features.flatMap(({ actions = [] }) => actions.map((each) => [each.name, each])));
   earlier.push(...features.flatMap(({ earlierMethods = [] }) => earlierMethods));
@@ -163,6 +167,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     registration: createRegistration(components, state, options),
     services: [...servicesInStartOrder(components, state, features), ...security.early],
     lateServices: [
+      catchUp,
       ...security.late,
       ...operations.services,
       ...features.flatMap(({ services = [] }) => services),
@@ -225,6 +230,14 @@ function servicesInStartOrder(
     state.watch,
     state.connector,
   ];
+}
+
+function createCatchUp(
+  { component, network, trust }: Dependencies,
+  { documents }: MeshState,
+): StartupCatchUp {
+  const otherMembers = () => [...trust.view.members.keys()].filter((node) => node !== network.self);
+  return startupCatchUp({ ...component("peer"), documents, otherMembers });
 }
 
 function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: MeshState): MeshNodes {

@@ -9,6 +9,7 @@ import type { MeshState, MeshStateComponents } from "./mesh-state.ts";
 export interface MeshContextComponents
   extends Pick<MeshStateComponents, "component" | "gossip" | "network" | "signer" | "trust">,
     Pick<MeshState, "documents" | "events" | "nodes"> {
+  readonly caughtUp: Promise<void>;
   readonly evidence: UserEvidence;
   readonly meshNodes: MeshNodes;
   readonly operations: Operations;
@@ -35,6 +36,7 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
     documents,
     documentSync: documents,
+    caughtUp: components.caughtUp,
     network,
     gossip,
     events: events.of(manifest),

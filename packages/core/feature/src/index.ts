@@ -107,6 +107,11 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
   /** How far the documents have caught up with other peers since the start. */
   readonly documentSync: Pick<Documents, "observeSyncedPeers" | "syncedPeers" | "wasLost">;
+  /**
+   * Resolves once this node has what the mesh decided while it was off, or has waited 15 s for it; at once in a mesh of one.
+   * Wait for it before acting on stored orders, but never in a service's `start`. It stays pending if the peer stops first.
+   */
+  readonly caughtUp: Promise<void>;
   readonly network: Pick<Network, "self" | "request" | "handle">;
   /** Broadcasts to all members, with no guarantee of delivery. */
   readonly gossip: Gossip;

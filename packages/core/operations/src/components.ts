@@ -17,6 +17,8 @@ export interface OperationsComponents {
   readonly network: Pick<Network, "self" | "request" | "handle">;
   readonly gossip: Gossip;
   readonly documents: Pick<Documents, "mesh" | "own" | "node">;
+  /** Resolves once the documents have what the mesh decided while this node was off, or the wait for that is over. */
+  readonly caughtUp: Promise<void>;
   readonly nodes: MeshNodes;
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
   readonly events: OperationEvents;

@@ -74,6 +74,21 @@ describe("an operation", () => {
     });
   });
 
+  it("is not resumed after a start until the peer has caught up with the mesh", async () => {
+    const world = await new OperationsWorld(1).start();
+    const [machine = expect.unreachable()] = world.machines;
+    const { id } = await world.finish(world.of(0).start(planOf([{ id: machine.id }]), contextOf()));
+    await world.until("the step runs", () => machine.acting.size > 0);
+    world.kill(machine);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    world.caughtUp = promise;
+    await world.finish(world.begin(machine));
+    await world.clock.advance(15_000);
+    expect(wholes(world)).toEqual([0]);
+    resolve();
+    await world.until("it is done", () => world.of(0).get(id).state === "done");
+  });
+
   it("fails without waiting for the node of a finished irreversible step, and never undoes that step", async () => {
     const world = await new OperationsWorld(2).start();
     const [first, second] = world.machines;

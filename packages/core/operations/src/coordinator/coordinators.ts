@@ -1,11 +1,12 @@
 import { repeat, type Service, Subscriptions, type Timer } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { OperationsComponents } from "../components.ts";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
 import { electCoordinator, leftBehind, reversibleSteps } from "./decisions.ts";
 import { Drive, type DriveComponents, type DriveOptions } from "./drive.ts";
 
-export interface CoordinatorsComponents extends DriveComponents {
+export interface CoordinatorsComponents extends DriveComponents, Pick<OperationsComponents, "caughtUp"> {
   /** Deletes this node's records of operations that no longer exist. */
   readonly forget: (olderThanMs: number) => Promise<void>;
 }
@@ -33,6 +34,7 @@ export class Coordinators implements Service {
   readonly #subscriptions = new Subscriptions();
   #poll: Timer | undefined;
   #isRunning = false;
+  #isStopped = false;
 
   constructor(components: CoordinatorsComponents, options: CoordinatorsOptions) {
     this.#components = components;
@@ -40,13 +42,14 @@ export class Coordinators implements Service {
   }
 
   async start(): Promise<void> {
-    const { clock, logger, nodes, store } = this.#components;
+    const { caughtUp, clock, logger, nodes, store } = this.#components;
     const { self } = this.#options;
     // Not fatal: others then leave this peer out.
     await store.takePart(self).catch((error: unknown) => {
       logger.warn({ error }, "Others cannot be told that this peer takes part in operations");
     });
     const begin = () => {
+      if (this.#isStopped) return;
       this.#isRunning = true;
       this.#subscriptions.add(
         nodes.observe(() => this.#reconcile()),
@@ -59,7 +62,8 @@ export class Coordinators implements Service {
     };
     const onError = (error: unknown) => logger.warn({ error }, "Old operations could not be forgotten");
     this.#subscriptions.add(
-      clock.setTimer(begin, START_DELAY_MS),
+      // An operation may have been cancelled, or finished by another peer, while this node was off.
+      clock.setTimer(() => void caughtUp.then(begin), START_DELAY_MS),
       () => this.#setPolling(false),
       repeat(clock, TIDY_INTERVAL_MS, () => this.#removeOld(), onError),
     );
@@ -67,6 +71,7 @@ export class Coordinators implements Service {
 
   async stop(): Promise<void> {
     this.#isRunning = false;
+    this.#isStopped = true;
     this.#subscriptions.end();
     const ending = [...this.#drives.values()];
     for (const { abort } of ending) abort.abort(new MeshError("CANCELLED", "The peer stops"));

@@ -60,6 +60,8 @@ export class OperationsWorld {
   /** The node that a step asks before its thing is deleted again. */
   releasedBy: NodeId | undefined;
   makingMs = () => 5_000;
+  /** For the peers that start from now on. */
+  caughtUp = Promise.resolve();
 
   constructor(count: number, seed = 1) {
     this.random = seededRandom(seed);
@@ -107,6 +109,7 @@ export class OperationsWorld {
         ...common,
         ...(isOld ? { network: deaf } : {}),
         documents,
+        caughtUp: this.caughtUp,
         nodes: {
           all: () => members,
           nameOf: (node) => node.slice(0, 6),

@@ -1,0 +1,32 @@
+import { catchUpWithMesh, type MeshCatchUpComponents } from "@pi-controller/document";
+import { type Service, sleep } from "@pi-controller/runtime";
+
+/** Long enough for a Pi that has just booted to find the others. Stated in docs/limits.md. */
+const CATCH_UP_MS = 15_000;
+/** Statements and signed records are verified in the background, shortly after they have arrived. */
+const VERIFY_MS = 500;
+
+export interface StartupCatchUp extends Service {
+  /** See `MeshContext.caughtUp`. */
+  readonly caughtUp: Promise<void>;
+}
+
+/** The one wait for the mesh that all features share. Start it once the peer looks for the other members. */
+export function startupCatchUp(components: MeshCatchUpComponents): StartupCatchUp {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const stopping = new AbortController();
+  async function catchUp(signal: AbortSignal): Promise<void> {
+    if (components.otherMembers().length === 0) return;
+    if (await catchUpWithMesh(components, CATCH_UP_MS, signal))
+      await sleep(components.clock, VERIFY_MS, signal);
+  }
+  return {
+    name: "catching up with the mesh",
+    caughtUp: promise,
+    async start() {
+      // It rejects only when the peer stops, and then nothing may start any more.
+      catchUp(stopping.signal).then(resolve, () => undefined);
+    },
+    stop: async () => stopping.abort(),
+  };
+}

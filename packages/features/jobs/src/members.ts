@@ -60,6 +60,13 @@ export class Members {
     return rendezvousOrder(`${jobId}/custody/`, present);
   }
 
+  /** The other members, in the order in which they are chosen to remember this node's runs of a schedule. */
+  witnessOrderFor(jobId: string): readonly NodeId[] {
+    const { nodes } = this.#context;
+    const others = nodes.all().filter((node) => node !== nodes.self);
+    return rendezvousOrder(`${jobId}/witnesses/${nodes.self}/`, others);
+  }
+
   /** The nodes that see to it that a job runs. The targets of a standing job need none. */
   custodiansOf(job: JobDefinition): readonly NodeId[] {
     if (!isStanding(job)) return job.custodians;

@@ -6,7 +6,7 @@ import { jobSignalSchema, READ_JOB_CONTENTS, RUN_JOBS } from "./contract/jobs.ts
 import { jobNameSchema, jobSpecSchema } from "./contract/spec.ts";
 import { jobIdSchema, MAX_REASON_LENGTH, outputPageSchema, runIdSchema } from "./contract/views.ts";
 import { jobSummarySchema, signedJobSchema } from "./model/definition.ts";
-import { progressSchema } from "./model/progress.ts";
+import { progressSchema, runKeySchema } from "./model/progress.ts";
 import { runRecordsSchema } from "./model/runs.ts";
 
 const reasonSchema = z.string().max(MAX_REASON_LENGTH);
@@ -20,6 +20,8 @@ export const statusSchema = z.object({
   isExecuting: z.boolean(),
   /** Its latest runs. */
   runs: runRecordsSchema,
+  /** The latest run that the asking node is known to have started. Earlier releases leave it out. */
+  witnessed: runKeySchema.optional(),
 });
 export type Status = z.infer<typeof statusSchema>;
 

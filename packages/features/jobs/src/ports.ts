@@ -15,7 +15,17 @@ type Context = MeshContext<typeof manifest>;
 export interface SchedulerContext
   extends Pick<
     Context,
-    "calls" | "clock" | "events" | "logger" | "membership" | "network" | "newId" | "nodes" | "now" | "signer"
+    | "calls"
+    | "caughtUp"
+    | "clock"
+    | "events"
+    | "logger"
+    | "membership"
+    | "network"
+    | "newId"
+    | "nodes"
+    | "now"
+    | "signer"
   > {
   readonly documents: { readonly mesh: Pick<Context["documents"]["mesh"], "collection"> };
   readonly evidence: Pick<Context["evidence"], "recallIntent" | "verifyIntent">;

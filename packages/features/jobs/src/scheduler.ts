@@ -13,6 +13,7 @@ import { Custodian } from "./custody/custodian.ts";
 import { Capacity } from "./execution/capacity.ts";
 import { Executor } from "./execution/executor.ts";
 import { removeOrphans } from "./execution/orphans.ts";
+import { StartupCheck } from "./execution/startup-check.ts";
 import { type Duty, JobStore } from "./history/job-store.ts";
 import { Journal } from "./history/journal.ts";
 import { Retention } from "./history/retention.ts";
@@ -53,6 +54,7 @@ export class Scheduler implements Service {
   readonly #standing: StandingJobs;
   readonly #revocations: RevocationWatch;
   readonly #subscriptions = new Subscriptions();
+  readonly #stopping = new AbortController();
 
   constructor(context: SchedulerContext, ports: SchedulerPorts) {
     this.#context = { ...context, ...ports };
@@ -69,9 +71,14 @@ export class Scheduler implements Service {
     this.#peers = peers;
     this.#journal = journal;
     this.#retention = retention;
-    this.#executor = new Executor({ ...parts, onRoom: () => this.#custodian.offerWaitingJobs() });
-    this.#custodian = new Custodian(parts);
     this.#standing = new StandingJobs(parts);
+    const startupCheck = new StartupCheck({ ...parts, standing: this.#standing });
+    this.#executor = new Executor({
+      ...parts,
+      startupCheck,
+      onRoom: () => this.#custodian.offerWaitingJobs(),
+    });
+    this.#custodian = new Custodian(parts);
     this.#revocations = new RevocationWatch(parts);
     const handlers = this.#handlers(admission);
 
@@ -79,6 +86,7 @@ export class Scheduler implements Service {
       ...parts,
       standing: this.#standing,
       openJobs: () => this.#custodian.jobs,
+      stopping: this.#stopping.signal,
     });
     const queries = new Queries({ ...parts, submissions });
     this.api = {
@@ -109,6 +117,7 @@ export class Scheduler implements Service {
 
   /** Runs keep going. */
   async stop(): Promise<void> {
+    this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is stopping"));
     this.#subscriptions.end();
     this.api.followers.stop();
     this.#revocations.stop();
@@ -178,7 +187,10 @@ export class Scheduler implements Service {
         return this.#executor.status(admission.accept(job).id);
       },
       "jobs.offer": (signed) => this.#executor.offer(signed),
-      "jobs.status": ({ job }) => this.#executor.status(job),
+      "jobs.status": ({ job }, from) => ({
+        ...this.#executor.status(job),
+        witnessed: this.#store.witnessed(job, from),
+      }),
       "jobs.report": (report, from) => {
         this.#custodian.receive(report, from);
         this.#executor.wake(report.job);

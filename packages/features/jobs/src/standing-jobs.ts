@@ -56,6 +56,15 @@ export class StandingJobs {
     this.#components.admission.accept(job);
   }
 
+  /** Adopts one job's record now, without waiting for a pass, which other jobs can hold up. */
+  async refresh(id: string): Promise<void> {
+    const { admission } = this.#components;
+    const record = this.#records.get(id);
+    // The passes log a record that is refused, and try it again.
+    const job = record && (await admission.verify(record).catch(() => undefined));
+    if (job !== undefined && isStanding(job)) admission.accept(job);
+  }
+
   async #adoptRecords(): Promise<void> {
     const { admission, logger, store } = this.#components;
     const stored = new Set(store.standingTexts().map(({ text }) => text));

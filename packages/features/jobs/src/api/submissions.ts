@@ -1,4 +1,5 @@
 import { type CallContext, demand } from "@pi-controller/procedures";
+import { abortable } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Admission } from "../admission.ts";
@@ -39,15 +40,19 @@ const LASTING_MS = 1_000;
 type Origin = Pick<CallContext, "correlationId" | "requester">;
 type Request = z.output<typeof submitJob.input>;
 
-export interface SubmissionComponents extends DelegationComponents, Pick<SchedulerContext, "newId" | "now"> {
+export interface SubmissionComponents
+  extends DelegationComponents,
+    Pick<SchedulerContext, "caughtUp" | "newId" | "now"> {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
   readonly members: Members;
   readonly peers: Pick<Peers, "tryAsk">;
-  readonly standing: Pick<StandingJobs, "publish">;
+  readonly standing: Pick<StandingJobs, "publish" | "refresh">;
   readonly store: JobStore;
   readonly openJobs: () => number;
+  /** Aborts when the peer stops. */
+  readonly stopping: AbortSignal;
 }
 
 /** Turns users' requests into signed jobs and revisions. */
@@ -98,7 +103,10 @@ export class Submissions {
    * @throws MeshError UNAUTHENTICATED or PERMISSION_DENIED if the grant has lapsed; as `delegableSchedule`
    */
   async triggerGranted(name: string, grant: string): Promise<AcceptedJob> {
-    const { admission, evidence, newId, nodes, signer } = this.#components;
+    const { admission, caughtUp, evidence, newId, nodes, signer, standing } = this.#components;
+    // The schedule may have been deleted or changed while this node was off.
+    await abortable(caughtUp, this.#components.stopping);
+    await standing.refresh(name);
     const { id: copyOf, secrets, spec: scheduled } = delegableSchedule(this.#components, name);
     const { schedule: _schedule, ...spec } = scheduled;
     const requester = await evidence.verifyIntent(grant, grantDigestOf(name, nodes.self), {

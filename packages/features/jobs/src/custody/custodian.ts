@@ -2,7 +2,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { hasRunEnded } from "../contract/views.ts";
 import { JobLoops, type Loop } from "../job-loops.ts";
 import type { InputOf } from "../messages.ts";
-import { isStanding } from "../model/definition.ts";
+import { isStanding, isTargetedSchedule } from "../model/definition.ts";
 import { finalRuns, witnessesOf } from "../model/witnesses.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
 import { Delivery, type DeliveryComponents } from "./delivery.ts";
@@ -70,6 +70,12 @@ export class Custodian {
     const { journal, members, nodes, store } = this.#components;
     const job = store.job(report.job);
     if (job === undefined || job.state === "deleted") return;
+    const { latest } = report.progress;
+    if (isTargetedSchedule(job) && latest !== undefined) {
+      // With overlapping runs, the one that has just ended need not be the latest.
+      const started = report.runs.find(({ slot, startedAt }) => startedAt !== null && slot === latest.slot);
+      if (started !== undefined) store.witness(job.id, from, started);
+    }
     if (witnessesOf(job, from).includes(nodes.self))
       journal.absorb(job, from, { ...report, runs: finalRuns(job, report.runs) });
     if (!members.custodiansOf(job).includes(nodes.self)) return;

@@ -43,9 +43,10 @@ export class Executor {
 
   /** Picks up where the previous process left off. */
   start(): void {
-    const { capacity, nodes, store } = this.#components;
+    const { capacity, nodes, startupCheck, store } = this.#components;
     const jobs = store.jobsWithDuty("execution");
     for (const job of jobs) {
+      startupCheck.noteInherited(job.id);
       const lease = store.lease(job.id);
       if (lease !== undefined) this.#hold(job, lease, true);
       // Runs that are alive come before any that wait.

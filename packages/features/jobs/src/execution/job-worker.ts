@@ -3,12 +3,14 @@ import type { JobStore } from "../history/job-store.ts";
 import type { Loop } from "../job-loops.ts";
 import { type AcceptedJob, isStanding, runsAnywhere } from "../model/definition.ts";
 import { type DueWork, dueWork, timeUntilScheduled } from "../model/due-work.ts";
+import { type Findings, forgottenCursorMs, NO_FINDINGS, objectionTo } from "../model/findings.ts";
 import { mismatches } from "../model/placement.ts";
 import { type Progress, unfinishedAttempt } from "../model/progress.ts";
 import { type Ending, endRun, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { isRevoked, REVOKED } from "../revocation.ts";
 import type { JobLock } from "./job-lock.ts";
+import type { StartupCheck } from "./startup-check.ts";
 import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";
 
 /** Timers follow the monotonic clock, so this is how soon a jump of the wall clock, or a new label, is noticed. */
@@ -18,6 +20,7 @@ const SETTLE_MS = 2_000;
 
 export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
   readonly historyLostAtMs?: number | undefined;
+  readonly startupCheck: StartupCheck;
   readonly store: JobStore;
 }
 
@@ -32,6 +35,9 @@ export class JobWorker {
   /** Aborts with the error of a task, so that the loop starts over from the store. */
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
+  /** Undefined while the startup check is under way. No run starts meanwhile. */
+  #findings: Findings | undefined;
+  readonly #checked = Promise.withResolvers<Findings>();
   #queuedMs: number | undefined;
   /** When the job was last seen not to select this node. Earlier times were not this node's to run. */
   #unselectedAtMs = 0;
@@ -48,6 +54,7 @@ export class JobWorker {
   async run(): Promise<void> {
     const { clock, nodes, store } = this.#components;
     const { id, wakeup } = this.#loop;
+    const checking = this.#check().catch((error: unknown) => this.#failure.abort(error));
     try {
       for (const run of store.openRuns(id, nodes.self)) this.#launch(this.#job(), run);
       // Runs that ended while the peer was away must not count as overlapping a time that is due.
@@ -64,7 +71,7 @@ export class JobWorker {
       }
     } finally {
       this.#failure.abort();
-      await Promise.all(this.#tasks.values());
+      await Promise.all([checking, ...this.#tasks.values()]);
     }
   }
 
@@ -72,6 +79,15 @@ export class JobWorker {
   stopRuns(ending: Ending): number {
     for (const task of this.#tasks.keys()) task.stop(ending);
     return this.#tasks.size;
+  }
+
+  async #check(): Promise<void> {
+    const { startupCheck } = this.#components;
+    const job = this.#job();
+    const isNeeded = startupCheck.isNeeded(job);
+    this.#findings = isNeeded ? await startupCheck.run(job, this.#signal) : NO_FINDINGS;
+    if (isNeeded) this.#loop.wakeup.wake();
+    this.#checked.resolve(this.#findings);
   }
 
   #job(): AcceptedJob {
@@ -82,6 +98,7 @@ export class JobWorker {
 
   #expectsWork(job: AcceptedJob): boolean {
     if (job.state !== "active") return false;
+    if (this.#findings === undefined) return true;
     if (this.#lock !== undefined) return !this.#lock.isHeld && !this.#lock.isLost;
     return isStanding(job) && !runsAnywhere(job);
   }
@@ -89,22 +106,24 @@ export class JobWorker {
   /** @returns how long nothing needs doing, in ms */
   #step(job: AcceptedJob): number {
     const { journal, now, trust } = this.#components;
+    const findings = this.#findings;
     const isSelected = this.#isSelected(job);
     for (const task of this.#tasks.keys()) {
       const ending = this.#reasonToStop(job, task, isSelected);
       if (ending === undefined) task.wakeup.wake();
       else task.stop(ending);
     }
+    if (findings === undefined) return RECHECK_MS;
     if (!isSelected && this.#lock === undefined) this.#unselectedAtMs = now();
     const isClockUnknown = job.spec.schedule !== undefined && trust.clock.status().basis === "unknown";
     if (job.state !== "active" || !isSelected || isClockUnknown || this.#lock?.isHeld === false)
       return RECHECK_MS;
 
     const stored = journal.progressOf(job);
-    const progress = {
-      ...stored,
-      cursorMs: Math.max(stored.cursorMs, job.spec.schedule ? this.#responsibleSinceMs(stored) : 0),
-    };
+    const sinceMs = job.spec.schedule
+      ? [this.#responsibleSinceMs(stored), forgottenCursorMs(findings, now())]
+      : [];
+    const progress = { ...stored, cursorMs: Math.max(stored.cursorMs, ...sinceMs) };
     // A target has accepted its job in time, and may wait longer than that for its turn.
     const timing = this.#lock === undefined ? { ...job, expiresAtMs: null } : job;
     const situation = { nowMs: now(), isBusy: this.#tasks.size > 0, queuedUntilMs: this.#queuedMs };
@@ -152,7 +171,13 @@ export class JobWorker {
   }
 
   #launch(job: AcceptedJob, run: RunRecord): void {
-    const task = new Task(this.#components, job, run, this.#lock);
+    const task = new Task(this.#components, {
+      job,
+      run,
+      lock: this.#lock,
+      objectionTo: async (next) =>
+        objectionTo(job, next, await this.#checked.promise, this.#components.now()),
+    });
     const ended = task
       .run(this.#signal)
       .catch((error: unknown) => this.#failure.abort(error))

@@ -38,23 +38,34 @@ export interface TaskComponents extends SupplyComponents, TurnComponents, Pick<S
   readonly store: Pick<JobStore, "progress">;
 }
 
+export interface TaskOptions {
+  readonly job: AcceptedJob;
+  /** New, or left open by an earlier process. */
+  readonly run: RunRecord;
+  /** Required for an "anywhere" job. */
+  readonly lock: JobLock | undefined;
+  /** Awaited before each attempt. @returns how the run ends if it must not start */
+  readonly objectionTo: (run: RunRecord) => Promise<Ending | undefined>;
+}
+
 /** Takes one slot of a job through its attempts on this node: wait, start, watch, record, and retry. */
 export class Task {
   readonly job: AcceptedJob;
   readonly wakeup: Wakeup;
   readonly #components: TaskComponents;
   readonly #lock: JobLock | undefined;
+  readonly #objectionTo: TaskOptions["objectionTo"];
   readonly #stopping = new AbortController();
   #run: RunRecord;
   #stop: Ending | undefined;
 
-  /** @param run new, or left open by an earlier process. @param lock required for an "anywhere" job */
-  constructor(components: TaskComponents, job: AcceptedJob, run: RunRecord, lock: JobLock | undefined) {
+  constructor(components: TaskComponents, { job, lock, objectionTo, run }: TaskOptions) {
     this.job = job;
     this.wakeup = new Wakeup(components.clock);
     this.#components = components;
     this.#run = run;
     this.#lock = lock;
+    this.#objectionTo = objectionTo;
   }
 
   get slot(): number {
@@ -150,6 +161,8 @@ export class Task {
     const onBlocked = (reason: string): void => this.#explain(reason);
     // An earlier process may have reserved them, and they would count as taken.
     await pinsFor(this.#components, job)?.release(this.#run.id);
+    const objection = await abortable(this.#objectionTo(this.#run), signal);
+    if (objection !== undefined) return objection;
     if (this.#lock === undefined) {
       if (this.#run.attempt === 1)
         await awaitTurn(this.#components, { job, slot, wakeup, onBlocked }, signal);

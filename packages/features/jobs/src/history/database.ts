@@ -52,7 +52,20 @@ export function jobDatabaseFile(path: string): DatabaseFile {
   return { path, name: "job database" };
 }
 
+/** The latest run of a schedule that another node has started. Added without a new `version`, so that earlier releases still open the file. */
+const CREATE_WITNESSED_RUNS = `
+  CREATE TABLE IF NOT EXISTS witnessed_runs (
+    job TEXT NOT NULL,
+    node TEXT NOT NULL,
+    slot INTEGER NOT NULL,
+    attempt INTEGER NOT NULL,
+    PRIMARY KEY (job, node)
+  ) WITHOUT ROWID`;
+
 /** @param path in an existing directory, or `:memory:` */
 export function openJobDatabase(path: string): DatabaseSync {
-  return openDatabase(jobDatabaseFile(path), tables, (database) => database);
+  return openDatabase(jobDatabaseFile(path), tables, (database) => {
+    database.exec(CREATE_WITNESSED_RUNS);
+    return database;
+  });
 }

@@ -1,7 +1,7 @@
 import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type AcceptedJob, isStanding, parseJob, type SignedJob } from "../model/definition.ts";
-import { type Progress, parseNote } from "../model/progress.ts";
+import { type Progress, parseNote, type RunKey } from "../model/progress.ts";
 import type { RunRecord } from "../model/runs.ts";
 import type { Lease } from "../ports.ts";
 import type { Sql } from "./sql.ts";
@@ -208,6 +208,24 @@ export class JobStore {
       ...[job, after, limit],
     );
     return { runs: rows.map(recordOf), sequence: rows.at(-1)?.sequence ?? after };
+  }
+
+  /** Remembers the latest run of a schedule that another node has started, without adding it to the history. */
+  witness(job: string, node: NodeId, { attempt, slot }: RunKey): void {
+    const known = this.witnessed(job, node);
+    if (known?.slot === slot && known.attempt >= attempt) return;
+    this.#sql.run("INSERT OR REPLACE INTO witnessed_runs VALUES (?, ?, ?, ?)", job, node, slot, attempt);
+  }
+
+  /** The latest run that another node is known to have started. */
+  witnessed(job: string, node: NodeId): RunKey | undefined {
+    const [row] = this.#sql.all<RunKey>(
+      "SELECT slot, attempt FROM witnessed_runs WHERE job = ? AND node = ?",
+      ...[job, node],
+    );
+    // The latest attempt may still be waiting.
+    const run = row ?? this.runs(job, 2, node).find(({ startedAt }) => startedAt !== null);
+    return run && { slot: run.slot, attempt: run.attempt };
   }
 
   lastSequence(): number {

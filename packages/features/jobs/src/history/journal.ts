@@ -3,7 +3,7 @@ import type { EventsOf, NodeId } from "@pi-controller/schema";
 import { hasRunEnded, type RunState } from "../contract/views.ts";
 import type { manifest } from "../manifest.ts";
 import type { Members } from "../members.ts";
-import { type AcceptedJob, runsAnywhere } from "../model/definition.ts";
+import { type AcceptedJob, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
 import { credibleProgress, isFromTheFuture } from "../model/due-work.ts";
 import { type Attempt, type LatestAttempt, mergeProgress, type Progress } from "../model/progress.ts";
 import { type Ending, endRun, isAsRecent, newRun, type RunRecord, runIdOf } from "../model/runs.ts";
@@ -20,6 +20,8 @@ export const NODE_LOST: Ending = { state: "lost", reason: "its node stopped resp
 const EVENT_RATE = { perSecond: 4, burst: 60, maxSenders: 2 };
 /** Of one job, from one other node. Retention removes only runs that have ended. */
 const MAX_OPEN_COPIES = 16;
+/** How many other nodes remember that a target has started a scheduled run. */
+const SCHEDULE_WITNESSES = 2;
 const ROUTINE_EVENTS: readonly (keyof Events)[] = [
   "jobs.job.submitted",
   "jobs.run.started",
@@ -64,7 +66,7 @@ export class Journal {
     }
     // A run that is about to start is reported once it has.
     if (runs.length === 0 || runs.some(({ reason, state }) => state !== "waiting" || reason !== null)) {
-      for (const node of this.#listenersOf(job)) {
+      for (const node of new Set([...this.#listenersOf(job), ...this.#witnessesOf(job, runs)])) {
         void this.#components.peers.tryAsk(node, "jobs.report", { job: job.id, progress, runs: [...runs] });
       }
     }
@@ -173,6 +175,14 @@ export class Journal {
   #isNews(run: RunRecord): boolean {
     const known = this.#components.store.run(run.id);
     return known === undefined || (isAsRecent(run, known) && JSON.stringify(run) !== JSON.stringify(known));
+  }
+
+  /** The nodes that learn of a scheduled run, so that an old copy of this node's card does not repeat it. */
+  #witnessesOf(job: AcceptedJob, runs: readonly RunRecord[]): NodeId[] {
+    const { members } = this.#components;
+    if (!isTargetedSchedule(job) || runs.every(({ startedAt }) => startedAt === null)) return [];
+    const present = members.witnessOrderFor(job.id).filter((node) => members.isPresent(node));
+    return present.slice(0, SCHEDULE_WITNESSES);
   }
 
   /** The custodians, and the next node that waits for this one to finish. */

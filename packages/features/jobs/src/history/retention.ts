@@ -75,6 +75,9 @@ export class Retention {
       oldestMs,
     );
     await this.#removeRuns(`job IN (SELECT id FROM jobs WHERE state = 'deleted' AND NOT is_executing)`);
+    const isObsolete = "job IN (SELECT id FROM jobs WHERE state = 'deleted')";
+    if (sql.all(`SELECT 1 FROM witnessed_runs WHERE ${isObsolete}`).length > 0)
+      sql.run(`DELETE FROM witnessed_runs WHERE ${isObsolete}`);
     const crowded = sql.all<{ job: string; node: string }>(
       "SELECT job, node FROM runs GROUP BY job, node HAVING count(*) > ?",
       RETENTION.runsPerJob,

@@ -121,6 +121,11 @@ export function runsAnywhere({ spec }: { readonly spec: Pick<JobSpec, "placement
   return spec.placement.kind === "anywhere";
 }
 
+/** Whether each of the job's nodes follows a schedule by itself, with neither a lock nor custodians. */
+export function isTargetedSchedule(job: Pick<JobDefinition, "spec">): boolean {
+  return job.spec.schedule !== undefined && !runsAnywhere(job);
+}
+
 export function lockNameOf({ copyOf, id }: Pick<JobDefinition, "copyOf" | "id">): string {
   return copyOf === undefined ? `jobs/${id}` : `jobs/${copyOf}/${id}`;
 }

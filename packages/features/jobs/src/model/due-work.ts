@@ -13,7 +13,7 @@ const MAX_SKIP_RECORDS = 20;
 /** As in Debian's cron, a clock that goes back further than this has been corrected. After less, the schedule waits. */
 const CLOCK_CORRECTION_MS = 3 * 3_600_000;
 /** How far another node's clock may be ahead when it reports a scheduled time. */
-const CLOCK_SKEW_MS = 10_000;
+export const CLOCK_SKEW_MS = 10_000;
 
 type Job = Pick<JobDefinition, "expiresAtMs" | "revision" | "spec" | "submittedAtMs">;
 

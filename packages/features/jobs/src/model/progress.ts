@@ -13,6 +13,10 @@ export const attemptShape = {
   failures: z.int().nonnegative(),
 };
 
+/** Identifies a run among those of one job on one node. */
+export const runKeySchema = z.object({ slot: attemptShape.slot, attempt: attemptShape.attempt });
+export type RunKey = z.infer<typeof runKeySchema>;
+
 const latestSchema = z.object({
   ...attemptShape,
   node: nodeIdSchema,

@@ -6,7 +6,7 @@ import type { JobSpec } from "../contract/spec.ts";
 import { MAX_REASON_LENGTH, type RunState, runSchema } from "../contract/views.ts";
 import type { RunExit } from "../runner/runner.ts";
 import type { JobDefinition } from "./definition.ts";
-import { type Attempt, attemptShape } from "./progress.ts";
+import { type Attempt, attemptShape, type RunKey } from "./progress.ts";
 
 const MAX_RETRY_DELAY_MS = 300_000;
 /** Keeps a service that fails at once from spinning. */
@@ -33,7 +33,7 @@ export interface Ending {
 }
 
 /** Every node derives the same id, so records of one run merge and a repeated start does nothing. */
-export function runIdOf(job: string, { attempt, slot }: Attempt, node: NodeId): string {
+export function runIdOf(job: string, { attempt, slot }: RunKey, node: NodeId): string {
   return hash("sha256", `${job} ${slot} ${attempt} ${node}`).slice(0, 20);
 }
 

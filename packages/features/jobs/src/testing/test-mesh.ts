@@ -10,6 +10,7 @@ import {
   type Logger,
   seededRandom,
   silentLogger,
+  sleep,
   startAll,
   type TimeBasis,
   ulidFactory,
@@ -21,7 +22,7 @@ import { getJob, listRuns, submitJob } from "../contract/jobs.ts";
 import type { Job, JobDetails, Run } from "../contract/views.ts";
 import { openJobDatabase } from "../history/database.ts";
 import type { Method } from "../messages.ts";
-import type { SignedJob } from "../model/definition.ts";
+import { parseJob, type SignedJob } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
 import type { RunRequest } from "../runner/runner.ts";
 import type { Scheduler, SchedulerPorts } from "../scheduler.ts";
@@ -45,6 +46,8 @@ export interface TestNode {
   /** What the other nodes believe about it, whatever the truth. */
   seenAs?: MembershipState | undefined;
   joinedAtMs: number;
+  /** What its next peer sees in the mesh document until `catchUpMs` after its start. By default it is up to date at once. */
+  stale?: { readonly records: readonly SignedJob[]; readonly catchUpMs: number } | undefined;
   database?: DatabaseSync;
   peer?: { dispatcher: Dispatcher; scheduler: Scheduler; network: SchedulerContext["network"] } | undefined;
 }
@@ -151,6 +154,23 @@ export class TestMesh {
     this.node(name).runner.powerOff();
   }
 
+  /** Copies a node's job database. @returns writes the copy back; the node must be off */
+  copyCard(name: string): () => void {
+    const node = this.node(name);
+    const tables = ["jobs", "runs", "spent_jobs", "witnessed_runs"].map((table) => ({
+      table,
+      rows: node.database?.prepare(`SELECT * FROM ${table}`).all() ?? [],
+    }));
+    return () => {
+      const database = openJobDatabase(":memory:");
+      for (const { rows, table } of tables) {
+        for (const values of rows.map(Object.values))
+          database.prepare(`INSERT INTO ${table} VALUES (${values.map(() => "?").join()})`).run(...values);
+      }
+      node.database = database;
+    };
+  }
+
   /** Powers a node off, and ends its membership. */
   async remove(name: string): Promise<void> {
     this.#removed.add(this.node(name).id);
@@ -191,7 +211,14 @@ export class TestMesh {
       audit: { record: () => undefined },
     });
     const { procedures, scheduler, services } = createScheduler(
-      { ...base, ...view, calls: dispatcher, newId: ulidFactory(base), now: this.#now },
+      {
+        ...base,
+        ...view,
+        ...this.#documentsOf(node),
+        calls: dispatcher,
+        newId: ulidFactory(base),
+        now: this.#now,
+      },
       {
         database: {
           exists: () => node.database !== undefined,
@@ -241,9 +268,24 @@ export class TestMesh {
     };
   }
 
-  #viewFrom(
-    self: TestNode,
-  ): Pick<SchedulerContext, "documents" | "events" | "membership" | "nodes" | "roster" | "trust"> {
+  #documentsOf({ stale }: TestNode): Pick<SchedulerContext, "caughtUp" | "documents"> {
+    const contextOf = (records: Collection<SignedJob>, caughtUp: Promise<void>) => ({
+      caughtUp,
+      documents: { mesh: { collection: () => records as never } },
+    });
+    if (stale === undefined) return contextOf(this.records, Promise.resolve());
+    const own = memoryRecords();
+    const copy = (records: readonly SignedJob[]): void => {
+      for (const record of records) void own.put(parseJob(record).id, record);
+    };
+    copy(stale.records);
+    return contextOf(
+      own,
+      sleep(this.clock, stale.catchUpMs).then(() => copy(this.records.all())),
+    );
+  }
+
+  #viewFrom(self: TestNode): Pick<SchedulerContext, "events" | "membership" | "nodes" | "roster" | "trust"> {
     const stateOf = (id: NodeId): MembershipState => {
       const node = this.node(id);
       if (node === self) return "alive";
@@ -265,7 +307,6 @@ export class TestMesh {
         all: () => this.nodes.map(nodeView),
         get: (id) => ({ value: nodeView(this.node(id)), revision: "1" }),
       },
-      documents: { mesh: { collection: () => this.records as never } },
       trust: {
         clock: { status: () => ({ basis: this.timeBasis, behindByMs: 0 }) },
         view: {

@@ -1,0 +1,96 @@
+import { isGone } from "@pi-controller/procedures";
+import { abortable, sleep } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { JobStore } from "../history/job-store.ts";
+import type { Members } from "../members.ts";
+import type { Status } from "../messages.ts";
+import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
+import type { Findings } from "../model/findings.ts";
+import { runIdOf } from "../model/runs.ts";
+import type { Peers } from "../peers.ts";
+import type { SchedulerContext } from "../ports.ts";
+import type { StandingJobs } from "../standing-jobs.ts";
+
+/** A job that arrives this soon after its submission has missed nothing. */
+const FRESH_MS = 5_000;
+/** More than are told of a run, because other nodes may have been present then. */
+const MAX_ASKED = 5;
+/** How long to keep asking a node that is present. After a power cut it may be starting too. */
+const PATIENCE_MS = 3_000;
+const RETRY_MS = 500;
+
+export interface StartupCheckComponents
+  extends Pick<SchedulerContext, "caughtUp" | "clock" | "membership" | "nodes" | "now"> {
+  readonly members: Members;
+  readonly peers: Pick<Peers, "ask">;
+  readonly standing: Pick<StandingJobs, "refresh">;
+  readonly store: Pick<JobStore, "job" | "run">;
+}
+
+/** Finds out what has happened to a job while this node was off, before the node starts a run of it. */
+export class StartupCheck {
+  readonly #components: StartupCheckComponents;
+  readonly #inherited = new Set<string>();
+
+  constructor(components: StartupCheckComponents) {
+    this.#components = components;
+  }
+
+  /** Marks a job that an earlier process was working on. */
+  noteInherited(id: string): void {
+    this.#inherited.add(id);
+  }
+
+  isNeeded(job: AcceptedJob): boolean {
+    if (this.#inherited.has(job.id)) return true;
+    // Taking its lock has included asking its custodians.
+    if (runsAnywhere(job) && !isStanding(job)) return false;
+    return Math.abs(this.#components.now() - job.submittedAtMs) >= FRESH_MS;
+  }
+
+  /** Waits for the mesh, adopts the job's record, and asks the nodes that know of its runs. @throws the signal's reason */
+  async run(stored: AcceptedJob, signal: AbortSignal): Promise<Findings> {
+    const { caughtUp, nodes, standing, store } = this.#components;
+    const { id } = stored;
+    await abortable(caughtUp, signal);
+    if (isStanding(stored)) await standing.refresh(id);
+    const job = store.job(id) ?? stored;
+    const answers = await Promise.all(this.#nodesToAsk(job).map((node) => this.#ask(node, id, signal)));
+    const statuses = answers.filter((status) => status !== undefined);
+    // The only revisions of a one-off job are its cancellation and deletion. Those of a standing job need their signature.
+    const claimed = isStanding(job) ? [] : statuses.map(({ revision }) => revision);
+    this.#inherited.delete(id);
+    return {
+      revision: Math.max(job.revision, ...claimed),
+      forgotten: statuses
+        .flatMap(({ witnessed }) => witnessed ?? [])
+        .filter((key) => (store.run(runIdOf(id, key, nodes.self))?.startedAt ?? null) === null),
+    };
+  }
+
+  #nodesToAsk(job: AcceptedJob): NodeId[] {
+    const { members, membership, nodes } = this.#components;
+    const informed = isTargetedSchedule(job)
+      ? members.witnessOrderFor(job.id)
+      : new Set([...job.custodians, ...job.targets]);
+    return [...informed]
+      .filter((node) => node !== nodes.self && !isGone(membership, node))
+      .slice(0, MAX_ASKED);
+  }
+
+  /** @returns undefined if the node does not answer */
+  async #ask(node: NodeId, job: string, signal: AbortSignal): Promise<Status | undefined> {
+    const { clock, members, peers } = this.#components;
+    const untilMs = clock.monotonic() + PATIENCE_MS;
+    for (;;) {
+      try {
+        return await peers.ask(node, "jobs.status", { job }, signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        const hasNoJobs = error instanceof MeshError && error.code === "UNIMPLEMENTED";
+        if (hasNoJobs || !members.isPresent(node) || clock.monotonic() >= untilMs) return undefined;
+      }
+      await sleep(clock, RETRY_MS, signal);
+    }
+  }
+}

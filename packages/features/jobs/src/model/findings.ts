@@ -1,0 +1,43 @@
+// What the mesh knew about a job when this node asked after its start, and what follows for its runs. Pure.
+import type { JobDefinition } from "./definition.ts";
+import { CLOCK_SKEW_MS } from "./due-work.ts";
+import type { RunKey } from "./progress.ts";
+import type { Ending } from "./runs.ts";
+
+export interface Findings {
+  /** The newest revision of the job. */
+  readonly revision: number;
+  /** Runs that other nodes have seen this node start, and of which it has no record: its card is an old copy. */
+  readonly forgotten: readonly RunKey[];
+}
+
+export const NO_FINDINGS: Findings = { revision: 0, forgotten: [] };
+
+/**
+ * @param job the revision for which the run was created
+ * @returns how a waiting run ends if it must not start
+ */
+export function objectionTo(
+  job: Pick<JobDefinition, "revision">,
+  run: RunKey,
+  { forgotten, revision }: Findings,
+  nowMs: number,
+): Ending | undefined {
+  const isCovered = ({ attempt, slot }: RunKey): boolean =>
+    slot > run.slot || (slot === run.slot && attempt >= run.attempt);
+  if (credible(forgotten, nowMs).some(isCovered))
+    return { state: "lost", reason: "its node's card was restored from a copy made before the run" };
+  if (revision > job.revision)
+    return { state: "cancelled", reason: "the job was changed or cancelled while its node was off" };
+  return undefined;
+}
+
+/** The latest scheduled time that this node has run and forgotten; 0 if there is none. */
+export function forgottenCursorMs({ forgotten }: Findings, nowMs: number): number {
+  return Math.max(0, ...credible(forgotten, nowMs).map(({ slot }) => slot));
+}
+
+/** A time in the future counts only once it has come, so that a wrong clock or a false claim cannot suspend a schedule. */
+function credible(runs: readonly RunKey[], nowMs: number): RunKey[] {
+  return runs.filter(({ slot }) => slot <= nowMs + CLOCK_SKEW_MS);
+}

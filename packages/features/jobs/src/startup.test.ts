@@ -1,0 +1,201 @@
+import { describe, expect, it } from "vitest";
+import { cancelJob, deleteJob, type JobSpecInput, pauseJob } from "./contract/index.ts";
+import { MIB, TestMesh } from "./testing/test-mesh.ts";
+import { testCall } from "./testing/test-users.ts";
+
+const MINUTE_MS = 60_000;
+const CATCH_UP_MS = 10_000;
+const ABC = ["pi-a", "pi-b", "pi-c"];
+const id = "task";
+const SCHEDULE = { name: id, command: ["true"], schedule: { cron: "*/10 * * * *" } };
+const SERVICE = { name: id, command: ["sleep", "infinity"], service: true };
+
+const on = (mesh: TestMesh, ...names: string[]): Pick<JobSpecInput, "placement"> => ({
+  placement: { kind: "nodes", nodes: names.map((name) => mesh.node(name).id) },
+});
+const scheduledTimes = ({ started }: TestMesh) =>
+  started.map(({ request }) => request.env?.["PI_CONTROLLER_SCHEDULED_FOR"]?.slice(11, 16));
+
+/** Powers pi-b off while `change` is made, and starts it a quarter of an hour later with its outdated document. */
+async function missChange(mesh: TestMesh, change: () => Promise<unknown>): Promise<void> {
+  await mesh.clock.advance(1_000);
+  await mesh.powerOff("pi-b");
+  mesh.node("pi-b").stale = { records: mesh.records.all(), catchUpMs: CATCH_UP_MS };
+  await change();
+  await mesh.clock.advance(15 * MINUTE_MS);
+  mesh.started.length = 0;
+  await mesh.boot("pi-b");
+}
+
+describe.each([
+  ["schedule", SCHEDULE],
+  ["service", SERVICE],
+])("a %s whose node was off", (_, spec) => {
+  it.each([
+    ["deleted", (mesh: TestMesh) => mesh.call(deleteJob, { id })],
+    ["paused", (mesh: TestMesh) => mesh.call(pauseJob, { id })],
+  ])("does not start if it was %s meanwhile", async (_change, change) => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
+    await missChange(mesh, () => change(mesh));
+    await mesh.clock.advance(MINUTE_MS);
+    expect([mesh.started, mesh.problems]).toEqual([[], []]);
+  });
+
+  it("does not start there if it has moved meanwhile", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
+    await missChange(mesh, () => mesh.submit({ ...spec, ...on(mesh, "pi-c") }));
+    await mesh.clock.advance(MINUTE_MS);
+    expect(mesh.started).toEqual([]);
+  });
+
+  it("starts only in its new version", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
+    await missChange(mesh, () => mesh.submit({ ...spec, ...on(mesh, "pi-b"), env: { V: "2" } }));
+    await mesh.clock.advance(MINUTE_MS);
+    expect(mesh.started.map(({ request }) => request.env?.["V"])).toEqual(["2"]);
+  });
+
+  it("starts once the node has caught up, if nothing has changed", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
+    await missChange(mesh, async () => {});
+    await mesh.clock.advance(CATCH_UP_MS - 1);
+    expect(mesh.started).toEqual([]);
+    await mesh.clock.advance(100);
+    expect(mesh.started).toHaveLength(1);
+  });
+});
+
+describe("a node that is catching up", () => {
+  async function restart(mesh: TestMesh): Promise<void> {
+    await mesh.kill("pi-b");
+    mesh.node("pi-b").stale = { records: mesh.records.all(), catchUpMs: 15_000 };
+    await mesh.boot("pi-b");
+  }
+
+  it("keeps a run that is under way, and its lock", async () => {
+    const mesh = await TestMesh.start(ABC);
+    mesh.node("pi-b").labels = { chosen: "" };
+    await mesh.submit({ ...SERVICE, needs: { labels: "chosen" }, leaseMs: 5_000 });
+    await mesh.clock.advance(MINUTE_MS);
+    await restart(mesh);
+    await mesh.clock.advance(MINUTE_MS);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "running" }]);
+  });
+
+  it("runs a job that has just been submitted", async () => {
+    const mesh = await TestMesh.start(ABC);
+    await restart(mesh);
+    await mesh.submit({ command: ["true"], ...on(mesh, "pi-b") });
+    await mesh.clock.advance(100);
+    expect(mesh.started).toHaveLength(1);
+  });
+
+  it("lets no rule trigger a schedule that was deleted meanwhile", async () => {
+    const mesh = await TestMesh.start(ABC);
+    const submissions = () => mesh.node("pi-b").peer?.scheduler.api.submissions ?? expect.unreachable();
+    await mesh.submit({ ...SCHEDULE, ...on(mesh, "pi-b"), paused: true });
+    await mesh.clock.advance(1_000);
+    const admin = testCall("admin", () => mesh.clock.now());
+    const grant = await submissions().grant(id, mesh.node("pi-b").id, admin);
+    await missChange(mesh, () => mesh.call(deleteJob, { id }));
+    await expect(mesh.settle(submissions().triggerGranted(id, grant))).rejects.toMatchObject({
+      code: "NOT_FOUND",
+    });
+  });
+});
+
+describe("a run that was waiting when its node went off", () => {
+  /** Fills pi-b's memory until its power is cut. */
+  async function busyMesh() {
+    const mesh = await TestMesh.start(ABC);
+    const large = { ...on(mesh, "pi-b"), needs: { memoryBytes: 600 * MIB } };
+    await mesh.submit({ command: ["sleep", "infinity"], ...large });
+    await mesh.clock.advance(1_000);
+    return { large, mesh };
+  }
+
+  it("does not start if its job was cancelled meanwhile", async () => {
+    const { large, mesh } = await busyMesh();
+    const job = await mesh.submit({ command: ["true"], ...large });
+    await missChange(mesh, async () => {
+      await mesh.call(cancelJob, { id: job.id });
+      // So pi-a does not deliver the cancellation.
+      mesh.node("pi-b").seenAs = "dead";
+    });
+    await mesh.clock.advance(MINUTE_MS);
+    expect(mesh.started).toEqual([]);
+  });
+
+  it("does not start if its schedule was paused meanwhile", async () => {
+    const { large, mesh } = await busyMesh();
+    await mesh.submit({ ...SCHEDULE, ...large });
+    await mesh.clock.advance(11 * MINUTE_MS);
+    await missChange(mesh, () => mesh.call(pauseJob, { id }));
+    await mesh.clock.advance(MINUTE_MS);
+    expect(mesh.started).toEqual([]);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled" }]);
+  });
+
+  it("is not repeated by an old copy of the card", async () => {
+    const { large, mesh } = await busyMesh();
+    const job = await mesh.submit({ command: ["true"], ...large });
+    await mesh.clock.advance(1_000);
+    const restore = mesh.copyCard("pi-b");
+    for (const afterPowerCut of [() => {}, restore]) {
+      await mesh.powerOff("pi-b");
+      afterPowerCut();
+      await mesh.boot("pi-b");
+      await mesh.clock.advance(MINUTE_MS);
+    }
+    expect(mesh.started).toHaveLength(2);
+    expect(await mesh.job(job.id)).toMatchObject({ state: "succeeded" });
+  });
+});
+
+describe("an old copy of a card", () => {
+  async function restoredAt(minutes: number, isCopiedFirst = false): Promise<TestMesh> {
+    const mesh = await TestMesh.start(ABC);
+    const empty = mesh.copyCard("pi-b");
+    await mesh.submit({ ...SCHEDULE, ...on(mesh, "pi-b") });
+    await mesh.clock.advance(MINUTE_MS);
+    const restore = isCopiedFirst ? empty : mesh.copyCard("pi-b");
+    await mesh.clock.advance(21 * MINUTE_MS);
+    await mesh.powerOff("pi-b");
+    restore();
+    await mesh.clock.advance((minutes - 22) * MINUTE_MS);
+    return mesh;
+  }
+
+  it.each([
+    ["has the schedule", false],
+    ["is older than the schedule", true],
+  ])("that %s does not repeat its latest run", async (_, isCopiedFirst) => {
+    const mesh = await restoredAt(23, isCopiedFirst);
+    await mesh.boot("pi-b");
+    await mesh.clock.advance(8 * MINUTE_MS);
+    expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
+    expect((await mesh.runs(id)).map(({ state }) => state)).toEqual(["succeeded"]);
+  });
+
+  it("catches up on a time that was really missed", async () => {
+    const mesh = await restoredAt(35);
+    await mesh.boot("pi-b");
+    await mesh.clock.advance(MINUTE_MS);
+    expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
+  });
+
+  it("waits for a witness that is starting too", async () => {
+    const mesh = await restoredAt(23);
+    await mesh.powerOff("pi-a");
+    await mesh.powerOff("pi-c");
+    mesh.node("pi-a").seenAs = "alive";
+    await mesh.boot("pi-b");
+    await mesh.boot("pi-a", 1_500);
+    await mesh.clock.advance(MINUTE_MS);
+    expect(mesh.node("pi-b").database?.prepare("SELECT * FROM runs").all()).toEqual([]);
+  });
+});

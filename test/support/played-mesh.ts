@@ -181,6 +181,7 @@ export class PlayedMesh {
       network: this.#networkAt(node),
       signatures: { current: () => isSigned, accepted: () => isSigned, former: () => isSigned },
       calls: this,
+      caughtUp: Promise.resolve(),
       clock,
       random: systemRandom(),
       logger: silentLogger,

@@ -53,6 +53,7 @@ export class Alerting implements Service {
   readonly #upkeep: Reconciler;
   /** By channel id. */
   readonly #workers = new Map<string, Worker>();
+  #isCaughtUp = false;
 
   constructor(components: AlertingComponents) {
     const { signal } = this.#stopped;
@@ -69,7 +70,7 @@ export class Alerting implements Service {
   }
 
   async start(): Promise<void> {
-    const { clock, documents, logger, observeEvents, state, store } = this.#parts;
+    const { caughtUp, clock, documents, logger, observeEvents, state, store } = this.#parts;
     const onError = (error: unknown) => logger.warn({ error }, "Could not check for alerts");
     await Promise.all([store.load(), state.load()]);
     this.#subscriptions.add(
@@ -79,6 +80,9 @@ export class Alerting implements Service {
       repeat(clock, UPKEEP_MS, () => this.#upkeep.trigger(), onError),
     );
     this.#upkeep.trigger();
+    void caughtUp.then(() => {
+      this.#isCaughtUp = true;
+    });
   }
 
   async stop(): Promise<void> {
@@ -220,7 +224,8 @@ export class Alerting implements Service {
       worker.secretDigest = channel.record.secretDigest;
       worker.conditions.tick(channel.record, conditions);
       worker.outages.tick(channel);
-      worker.courier.tick(channel);
+      // The channel may have been paused, changed or deleted while this node was off.
+      if (this.#isCaughtUp) worker.courier.tick(channel);
     }
   }
 

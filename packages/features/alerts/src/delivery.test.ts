@@ -133,3 +133,18 @@ it("delivers while the clock jumps back to 1970", async () => {
   expect(mesh.titles).toEqual([["Frost"]]);
   expect(await mesh.node("a").alerting.views.channel("phone")).toMatchObject({ state: "ok" });
 });
+
+it("holds alerts after a start until the node has caught up with the mesh", async () => {
+  const mesh = await TestMesh.withChannel("a");
+  const node = mesh.node("a");
+  const { promise, resolve } = Promise.withResolvers<void>();
+  await node.kill();
+  node.caughtUp = promise;
+  await mesh.start(node);
+  await send(node, "Frost");
+  await mesh.minutes(0.25);
+  expect(mesh.attempts).toEqual([]);
+  resolve();
+  await mesh.minutes(0.25);
+  expect(mesh.titles).toEqual([["Frost"]]);
+});

@@ -28,7 +28,10 @@ export interface NodeFacts {
 }
 
 export interface AlertsContext
-  extends Pick<MeshContext, "calls" | "clock" | "logger" | "network" | "newId" | "now" | "random"> {
+  extends Pick<
+    MeshContext,
+    "calls" | "caughtUp" | "clock" | "logger" | "network" | "newId" | "now" | "random"
+  > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly nodes: KnownNodes;
   readonly membership: Pick<MeshContext["membership"], "stateOf">;

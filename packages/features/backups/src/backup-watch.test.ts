@@ -15,6 +15,7 @@ it("follows a node's backups from its enrolment until its revocation, even if it
     nodes: { all: () => members },
     trust: { observe: (listener) => observe(listener as () => void) },
     clock,
+    caughtUp: Promise.resolve(),
     onChange,
   });
   const isBackupNoticedWith = async (ids: readonly string[]) => {
@@ -31,4 +32,25 @@ it("follows a node's backups from its enrolment until its revocation, even if it
   expect(await isBackupNoticedWith(["pi-b"])).toBe(true);
   expect(await isBackupNoticedWith([])).toBe(false);
   await watch.stop();
+});
+
+it("starts no check before the node has caught up with the mesh", async () => {
+  const clock = new VirtualClock();
+  const document = { collection: memoryCollection };
+  const { promise: caughtUp, resolve } = Promise.withResolvers<void>();
+  const onChange = vi.fn<() => void>();
+  const watch = backupWatch({
+    documents: { mesh: document, node: () => document } as unknown as BackupWatchComponents["documents"],
+    nodes: { all: () => ["pi-a"] },
+    trust: { observe: () => () => {} },
+    clock,
+    caughtUp,
+    onChange,
+  });
+  await watch.start(new AbortController().signal);
+  await clock.advance(10_000);
+  expect(onChange).not.toHaveBeenCalled();
+  resolve();
+  await clock.advance(0);
+  expect(onChange).toHaveBeenCalledOnce();
 });

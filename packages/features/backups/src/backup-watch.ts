@@ -22,14 +22,17 @@ export interface BackupWatchComponents {
   /** Its changes include those of `nodes`. */
   readonly trust: Pick<Trust, "observe">;
   readonly clock: Clock;
+  /** Until then, an outdated schedule would delete backups that are to be kept. */
+  readonly caughtUp: Promise<void>;
   /** Called soon after any node has created, adopted or deleted a backup. */
   readonly onChange: () => void;
 }
 
 /** Watches all nodes' backups, so that copying and deleting need not wait for the next periodic check. */
-export function backupWatch({ clock, documents, nodes, onChange, trust }: BackupWatchComponents): Service {
+export function backupWatch(components: BackupWatchComponents): Service {
+  const { caughtUp, clock, documents, nodes, onChange, trust } = components;
   const followed = new Map<NodeId, Subscriptions>();
-  const news = new SingleTimer(clock, onChange);
+  const news = new SingleTimer(clock, () => void caughtUp.then(onChange));
   const notify = () => news.ensure(GATHER_MS);
   const follow = (members: ReadonlySet<NodeId>) => {
     for (const node of members) {

@@ -15,7 +15,7 @@ export interface ClustersPorts {
 
 export interface ClustersComponents
   extends ClustersPorts,
-    Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "operations">,
+    Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "caughtUp" | "operations">,
     Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "network" | "signatures"> {
   readonly host: Host & K3sClient;
   readonly documents: Omit<FeatureContext["documents"], "status">;

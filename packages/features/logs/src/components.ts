@@ -12,7 +12,16 @@ import { sampleJournal } from "./journal/sample-journal.ts";
 
 export type JournalContext = Pick<
   FeatureContext,
-  "clock" | "documents" | "isSimulated" | "logger" | "nodes" | "now" | "random" | "signatures" | "trust"
+  | "caughtUp"
+  | "clock"
+  | "documents"
+  | "isSimulated"
+  | "logger"
+  | "nodes"
+  | "now"
+  | "random"
+  | "signatures"
+  | "trust"
 >;
 
 export interface JournalComponents {

@@ -93,6 +93,7 @@ export class TestMesh {
   devices: readonly DeviceInfo[];
   rules = ALL_RIGHTS;
   knowsOthers = true;
+  isCaughtUp = true;
   readonly #states = new Map<string, DeviceState>();
   readonly #observers = new Set<() => void>();
   readonly #watchers = new Set<StateListener>();
@@ -139,6 +140,7 @@ export class TestMesh {
     return {
       ...{ clock: this.clock, logger: silentLogger, random: seededRandom(1), now: () => this.clock.now() },
       connect: this.broker.connect,
+      isCaughtUp: () => this.isCaughtUp,
       requester: {
         userName: "mqtt",
         userId: null,

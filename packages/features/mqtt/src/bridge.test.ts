@@ -294,3 +294,15 @@ it("reconnects when its heartbeats stop coming back", async () => {
   expect(bridge.status().state).toBe("connected");
   expect(mesh.broker.retained.get("pis/nodes/a/status")).toBe("online");
 });
+
+it("only switches outputs off until the node has caught up with the mesh", async () => {
+  const mesh = new TestMesh(device("pump"));
+  mesh.isCaughtUp = false;
+  const bridge = await mesh.start();
+  await mesh.command("pump", "ON");
+  await mesh.command("pump", "OFF");
+  expect(bridge.status().lastRefusal?.reason).toContain("just started");
+  mesh.isCaughtUp = true;
+  await mesh.command("pump", "ON");
+  expect(mesh.operated).toEqual(["pump=0", "pump=1"]);
+});

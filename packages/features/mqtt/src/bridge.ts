@@ -27,6 +27,7 @@ export interface BridgeComponents
     "clock" | "devices" | "logger" | "now" | "operating" | "random" | "runCommand" | "seeing"
   > {
   readonly connect: ConnectBroker;
+  readonly isCaughtUp: () => boolean;
   readonly mesh: MeshFacts;
   readonly requester: Requester;
 }

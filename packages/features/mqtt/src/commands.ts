@@ -13,6 +13,8 @@ const LOG_EVERY_MS = 60_000;
 
 export interface CommandsComponents extends Pick<MqttComponents, "clock" | "logger" | "now" | "runCommand"> {
   readonly devices: Pick<MqttComponents["devices"], "get" | "operate">;
+  /** Until then, the connection may be one that was removed or restricted while this node was off. */
+  readonly isCaughtUp: () => boolean;
   readonly self: string;
   readonly caller: CommandCaller;
 }
@@ -37,7 +39,7 @@ export class Commands {
 
   /** Never rejects. @param isFresh whether the message is known to be recent */
   async handle(name: string, { isRetained, payload }: BrokerMessage, isFresh: boolean): Promise<void> {
-    const { clock, devices, self } = this.#components;
+    const { clock, devices, isCaughtUp, self } = this.#components;
     const device = devices.get(name);
     // An empty message is how somebody deletes a retained command.
     if (device?.node !== self || payload === "") return;
@@ -50,6 +52,8 @@ export class Commands {
           `The connection had stalled, so it may be over ${limit} old`,
         );
       }
+      if (!isCaughtUp() && !isOff(device, payload))
+        throw new MeshError("UNAVAILABLE", "This node has just started, and is still waiting for the others");
       const waitMs = this.#rate.take(name, clock.monotonic());
       if (waitMs > 0 && isOff(device, payload)) return this.#holdOff(device);
       requireNoWait(waitMs, "Too many commands for this device");

@@ -41,6 +41,7 @@ export class MqttService implements Service {
   readonly #components: MqttServiceComponents;
   readonly #store: ConnectionStore;
   readonly #reconciler: Reconciler;
+  #isCaughtUp = false;
   #active: { readonly bridge: Bridge; readonly version: number; readonly settings: MqttSettings } | undefined;
 
   constructor(components: MqttServiceComponents, options: { readonly path: string }) {
@@ -50,6 +51,9 @@ export class MqttService implements Service {
   }
 
   async start(): Promise<void> {
+    void this.#components.caughtUp.then(() => {
+      this.#isCaughtUp = true;
+    });
     await this.#store.start();
     this.#reconciler.trigger();
   }
@@ -162,8 +166,10 @@ export class MqttService implements Service {
     });
     if (next === undefined || next.lacksPassword || this.#reconciler.isStopped) return;
     const requester = roleRequester(trust, next.settings.role);
+    // It connects at once, because only a connected bridge can withdraw the entities of a connection that was removed.
+    const isCaughtUp = () => this.#isCaughtUp;
     const bridge = new Bridge(
-      { ...this.#components, connect, requester, mesh: meshFacts(this.#components) },
+      { ...this.#components, connect, isCaughtUp, requester, mesh: meshFacts(this.#components) },
       next,
     );
     this.#active = { bridge, version: next.version, settings: next.settings };

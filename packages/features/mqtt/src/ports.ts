@@ -35,6 +35,7 @@ export type MqttComponents = MqttPorts &
     FeatureContext,
     | "boardOf"
     | "calls"
+    | "caughtUp"
     | "clock"
     | "documents"
     | "logger"

@@ -54,6 +54,7 @@ export class TestNode {
   absence: MembershipState = "dead";
   downtime: "restart" | "shutdown" | undefined;
   bootEpoch = 0;
+  caughtUp = Promise.resolve();
   diskUsed = 0.5;
   /** It reaches neither other nodes nor the receiver. */
   isCutOff = false;
@@ -196,6 +197,7 @@ export class TestMesh {
       temperatureCelsius: 82,
     });
     return {
+      caughtUp: node.caughtUp,
       clock: this.clock,
       random: this.#random,
       logger: silentLogger,

@@ -38,6 +38,8 @@ export function startUpkeep(
   ];
 
   async function pass(): Promise<void> {
+    // Outdated records could hide a running operation, or name a server that has been added again since.
+    await components.caughtUp;
     const record = own.get();
     if (record === undefined || stopping.signal.aborted) return;
     const notice = findRemovalNotice(documents, record);

@@ -9,12 +9,13 @@ const cluster = { id: "home", uid: "01KCWQ7M1V0000000000000000" };
 const record = { node: "b", cluster, role: "agent", state: "member", addedBy: "first" };
 
 /** Whether an agent disables K3s when its peer starts and finds this notice. */
-async function obeys(changes: Partial<RemovalNotice>): Promise<boolean> {
+async function obeys(changes: Partial<RemovalNotice>, caughtUp = Promise.resolve()): Promise<boolean> {
   const notice = { ...record, signature: "by an admin", ...changes };
   const collection = () => ({ get: () => notice, observe: () => () => {}, delete: async () => {} });
   const clock = new VirtualClock();
   const disableK3s = vi.fn<() => Promise<void>>();
   const components = {
+    caughtUp,
     clock,
     logger: silentLogger,
     random: { next: () => 0.5 },
@@ -32,6 +33,9 @@ async function obeys(changes: Partial<RemovalNotice>): Promise<boolean> {
 
 describe("a removal notice", () => {
   it("is obeyed when a user has signed it", async () => expect(await obeys({})).toBe(true));
+
+  it("is not obeyed before the node has caught up with the mesh", async () =>
+    expect(await obeys({}, new Promise(() => {}))).toBe(false));
 
   it.each([
     ["nobody has signed it", { signature: "forged" }],

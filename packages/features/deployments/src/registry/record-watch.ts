@@ -5,9 +5,9 @@ import type { SignedRecordsComponents } from "./signed-records.ts";
 
 export interface RecordWatchComponents
   extends SignedRecordsComponents,
-    Pick<DeploymentsContext, "clock">,
+    Pick<DeploymentsContext, "caughtUp" | "clock">,
     Pick<DeploymentsPorts, "ownNode"> {
-  /** Called after each change while a deployment uses, or has used, this node's cluster. */
+  /** Called after each change while a deployment uses, or has used, this node's cluster; but not before `caughtUp`. */
   readonly onClusterUsed: () => Promise<unknown>;
 }
 
@@ -21,6 +21,7 @@ export class RecordWatch implements Service {
   readonly #subscriptions = new Subscriptions();
   readonly #verified = new WeakSet<object>();
   readonly #passes: Reconciler;
+  #isCaughtUp = false;
 
   constructor(components: RecordWatchComponents) {
     this.#components = components;
@@ -33,13 +34,17 @@ export class RecordWatch implements Service {
   }
 
   async start(): Promise<void> {
-    const { documents, ownNode } = this.#components;
+    const { caughtUp, documents, ownNode } = this.#components;
     const trigger = (): void => this.#passes.trigger();
     this.#subscriptions.add(
       ownNode.observe(trigger),
       ...SIGNED_COLLECTIONS.map((collection) => documents.mesh.collection(collection).observe(trigger)),
     );
     trigger();
+    void caughtUp.then(() => {
+      this.#isCaughtUp = true;
+      trigger();
+    });
   }
 
   async stop(): Promise<void> {
@@ -60,6 +65,7 @@ export class RecordWatch implements Service {
           this.#verified.add(record);
       }
     }
-    if (isClusterUsed) await onClusterUsed();
+    // A leader with outdated records would roll out a revision that has been replaced or deleted.
+    if (isClusterUsed && this.#isCaughtUp) await onClusterUsed();
   }
 }

@@ -319,13 +319,14 @@ it("tells observers only about the deployments that changed", async () => {
   expect(store.get("other")).toBe(other);
 });
 
-it("loads a cluster's services only once a deployment has used that cluster", async () => {
+it("loads a cluster's services only once a deployment has used that cluster, and the node has caught up", async () => {
   const { apply, context } = await startNode();
-  const loadsIn = async (id: string): Promise<boolean> => {
+  const loadsIn = async (id: string, caughtUp = Promise.resolve()): Promise<boolean> => {
     const onClusterUsed = vi.fn(async () => {});
     const own = { cluster: { id, uid: "" }, kubeName: "a", role: "server" } as const;
     const watch = new RecordWatch({
       ...context,
+      caughtUp,
       ownNode: { get: () => own, observe: () => () => {} },
       onClusterUsed,
     });
@@ -337,6 +338,7 @@ it("loads a cluster's services only once a deployment has used that cluster", as
   await apply(app(1), { clusters: ["edge"] });
   for (let version = 2; version < 9; version++) await apply(app(version), { clusters: ["home"] });
   expect([await loadsIn("home"), await loadsIn("edge"), await loadsIn("other")]).toEqual([true, true, false]);
+  expect(await loadsIn("home", new Promise(() => {}))).toBe(false);
 });
 
 it("restores a backup into an empty mesh, dependencies first", async () => {

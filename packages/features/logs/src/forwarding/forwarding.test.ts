@@ -41,8 +41,9 @@ function setUp() {
   const records = memoryRecords();
   const saved: Checkpoint[] = [];
   journal.write({ message: "history" });
-  async function start(): Promise<Forwarding> {
+  async function start(caughtUp = Promise.resolve()): Promise<Forwarding> {
     const forwarding = new Forwarding({
+      caughtUp,
       clock,
       journal,
       records,
@@ -99,6 +100,24 @@ describe("log forwarding", () => {
     expect(server.received.slice(70)).toEqual(["a: while stopped", "a: after"]);
   });
 
+  it.each([
+    ["sends nothing after a start if it was turned off meanwhile", null, []],
+    ["sends the lines of a start only to the server that was set meanwhile", to("b"), ["b: starting"]],
+  ])("%s", async (_, settings, received) => {
+    const { clock, log, server, start } = setUp();
+    const first = await start();
+    await first.change(to("a"), admin);
+    await clock.advance(1_000);
+    await first.stop();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const second = await start(promise);
+    await log("starting");
+    await second.change(settings, admin);
+    resolve();
+    await clock.advance(5_000);
+    expect(server.received).toEqual(received);
+  });
+
   it("ignores settings that a member has altered", async () => {
     const { log, records, server, start } = setUp();
     const forwarding = await start();
@@ -132,6 +151,7 @@ describe("log forwarding", () => {
     onTestFinished(() => rm(directory, { recursive: true }));
     const checkpointPath = join(directory, "checkpoint");
     const context = {
+      caughtUp: Promise.resolve(),
       clock,
       logger: silentLogger,
       now: () => clock.now(),

@@ -13,6 +13,8 @@ import { Forwarder, type ForwarderComponents } from "./forwarder.ts";
 import { type Decision, idleStatus } from "./records.ts";
 
 export interface ForwardingComponents extends ForwarderComponents, DecisionsComponents {
+  /** Nothing is sent until then, because forwarding may have been turned off while this node was off. */
+  readonly caughtUp: Promise<void>;
   readonly checkpoints: CheckpointStore;
   readonly trust: { observe(listener: () => void): Unsubscribe };
 }
@@ -33,6 +35,7 @@ export class Forwarding {
   /** Where the next forwarder starts. */
   #cursor: string | undefined;
   #isCheckpointDue = false;
+  #isCaughtUp = false;
 
   constructor(components: ForwardingComponents) {
     const { clock, logger } = components;
@@ -50,7 +53,7 @@ export class Forwarding {
   }
 
   async start(): Promise<void> {
-    const { checkpoints, records, trust } = this.#components;
+    const { caughtUp, checkpoints, records, trust } = this.#components;
     const checkpoint = await checkpoints.load();
     this.#revision = checkpoint?.revision ?? 0;
     this.#cursor = checkpoint?.cursor;
@@ -58,6 +61,10 @@ export class Forwarding {
     // The statement that introduces a signer may arrive after their decision.
     this.#subscriptions.add(records.observe(reconcile), trust.observe(reconcile));
     reconcile();
+    void caughtUp.then(() => {
+      this.#isCaughtUp = true;
+      reconcile();
+    });
   }
 
   async stop(): Promise<void> {
@@ -79,6 +86,7 @@ export class Forwarding {
   async status(): Promise<ForwarderStatus> {
     await this.#reconciler.settled();
     if (this.#forwarder !== undefined) return this.#forwarder.status;
+    if (this.#decision?.settings) return idleStatus("connecting");
     const isIgnoring =
       this.#decision === undefined && this.#components.records.all().some(({ settings }) => settings);
     return isIgnoring
@@ -97,6 +105,11 @@ export class Forwarding {
   async #reconcile(): Promise<void> {
     const decision = await currentDecision(this.#components, this.#revision);
     if (decision?.signature !== this.#decision?.signature) await this.#apply(decision);
+    if (decision?.settings && this.#forwarder === undefined && this.#isCaughtUp) {
+      this.#forwarder = new Forwarder(this.#components, decision.settings, this.#cursor);
+      this.#isCheckpointDue = true;
+      await this.#forwarder.start();
+    }
     if (this.#isCheckpointDue) await this.#saveCheckpoint();
     if (this.#forwarder === undefined) this.#checkpointTimer.cancel();
     else this.#checkpointTimer.ensure(CHECKPOINT_MS);
@@ -109,12 +122,7 @@ export class Forwarding {
     if (decision === undefined) return;
     this.#revision = decision.revision;
     this.#isCheckpointDue = true;
-    if (decision.settings === null) {
-      this.#cursor = undefined;
-      return;
-    }
-    this.#forwarder = new Forwarder(this.#components, decision.settings, this.#cursor);
-    await this.#forwarder.start();
+    if (decision.settings === null) this.#cursor = undefined;
   }
 
   async #stopForwarder(): Promise<void> {

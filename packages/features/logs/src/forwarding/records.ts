@@ -28,7 +28,7 @@ export const inspectForwarder = procedure({
 
 /** The status of a node that is not forwarding. */
 export function idleStatus(
-  state: "off" | "unverified" | "unknown",
+  state: "connecting" | "off" | "unverified" | "unknown",
   problem: string | null = null,
 ): z.infer<typeof forwarderStatusSchema> {
   return { state, problem, sent: 0, lost: 0, lastSentAt: null };

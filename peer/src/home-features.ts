@@ -6,7 +6,7 @@ import { devicesFeature, textFile } from "@pi-controller/devices";
 import { historyFeature } from "@pi-controller/history";
 import { mqttFeature } from "@pi-controller/mqtt";
 import type { PinsFeature } from "@pi-controller/pins";
-import { type RulesPorts, rulesFeature } from "@pi-controller/rules";
+import { type RulesFeature, type RulesPorts, ruleFile, rulesFeature } from "@pi-controller/rules";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
@@ -49,6 +49,7 @@ export function createHomeFeatures(
     pins,
     sensors: sensors.sensors,
     machineTime: member.hardware.pinMachine.time,
+    rulesStarted: () => rules.started,
     definitionsFile: textFile(pathOf(DEVICES)),
     statesFile: textFile(pathOf(DEVICE_STATES)),
   });
@@ -70,10 +71,10 @@ export function createHomeFeatures(
       queuePath: pathOf(ALERT_QUEUE),
     },
   );
-  const rules = rulesFeature(
+  const rules: RulesFeature = rulesFeature(
     context(manifests.rules),
     { ...rulesPorts(member), devices: devices.directory, alerts, jobs },
-    { path: pathOf(RULES) },
+    ruleFile(pathOf(RULES)),
   );
   const mqttContext = context(manifests.mqtt);
   const mqtt = mqttFeature(

@@ -1,4 +1,4 @@
-// The devices feature on real pin owners, documents and dispatchers, with simulated boards and a virtual clock.
+// Devices and rules on real pin owners, documents and dispatchers, with simulated boards and a virtual clock.
 import type { DeviceDirectory, DeviceState, Sensors } from "@pi-controller/device-model";
 import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
 import {
@@ -8,6 +8,8 @@ import {
   type DeviceValue,
   getDevice,
   listDevices,
+  operating,
+  seeing,
   setDevice,
 } from "@pi-controller/devices/contract";
 import {
@@ -18,8 +20,24 @@ import {
   nodeIdOf,
   reservationsCollection,
 } from "@pi-controller/pins/testing";
-import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
-import { seededRandom, silentLogger, startAll, stopAll, ulidFactory } from "@pi-controller/runtime";
+import { type CallContext, isGone, type ProcedureDefinition } from "@pi-controller/procedures";
+import {
+  type RuleStore,
+  type RulesFeature,
+  type RulesPorts,
+  rulesFeature,
+  type StoredRule,
+} from "@pi-controller/rules";
+import { createRule, getRule, type Rule as HomeRule, type RuleInput } from "@pi-controller/rules/contract";
+import {
+  Emitter,
+  type Service,
+  seededRandom,
+  silentLogger,
+  startAll,
+  stopAll,
+  ulidFactory,
+} from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { expect, onTestFinished, vi } from "vitest";
@@ -42,9 +60,20 @@ class MemoryFile {
   }
 }
 
+function storeIn(file: MemoryFile): RuleStore {
+  return {
+    exists: () => file.text !== undefined,
+    open: async () => ({
+      read: async () => JSON.parse(file.text ?? "[]") as StoredRule[],
+      write: (rules) => file.write(JSON.stringify(rules)),
+    }),
+  };
+}
+
 interface Machine {
   readonly definitionsFile: MemoryFile;
   readonly statesFile: MemoryFile;
+  readonly rulesFile: MemoryFile;
   bootId: string;
   /** How far its wall clock is off. */
   clockErrorMs: number;
@@ -60,7 +89,9 @@ export class Home {
   readonly readers = new Map<string, Reader>();
   /** The 1-Wire ids of the sensors whose drivers were unbound. */
   readonly unbound: string[] = [];
-  readonly #features = new Map<number, DevicesFeature>();
+  readonly #features = new Map<number, { readonly devices: DevicesFeature; readonly rules: RulesFeature }>();
+  readonly #removedUsers = new Set<string>();
+  readonly #trust = new Emitter<void>((error) => this.#errors.push(error));
   readonly #machines = new Map<number, Machine>();
   readonly #newId = ulidFactory({ clock: this.clock, random: seededRandom(1) });
   readonly #errors: unknown[] = [];
@@ -77,6 +108,7 @@ export class Home {
     const machine = this.#machines.get(index) ?? {
       definitionsFile: new MemoryFile(),
       statesFile: new MemoryFile(),
+      rulesFile: new MemoryFile(),
       bootId: "first",
       clockErrorMs: 0,
     };
@@ -85,7 +117,7 @@ export class Home {
   }
 
   feature(index = 0): DevicesFeature {
-    const feature = this.#features.get(index);
+    const feature = this.#features.get(index)?.devices;
     if (feature === undefined) throw new Error(`Node ${index} is not running`);
     return feature;
   }
@@ -100,15 +132,15 @@ export class Home {
 
   async begin(index = 0): Promise<void> {
     const peer = await this.mesh.begin(index);
-    const feature = this.#createFeature(peer, this.machine(index));
-    peer.parts.dispatcher.add(feature.procedures ?? []);
-    this.#features.set(index, feature);
-    await this.finish(startAll(feature.services ?? [], new AbortController().signal));
+    const features = this.#createFeatures(peer, this.machine(index));
+    peer.parts.dispatcher.add(Object.values(features).flatMap(({ procedures = [] }) => procedures));
+    this.#features.set(index, features);
+    await this.finish(startAll(this.#servicesOf(index), new AbortController().signal));
     await this.run(100);
   }
 
   async end(index = 0): Promise<void> {
-    await this.finish(stopAll(this.feature(index).services ?? []));
+    await this.finish(stopAll(this.#servicesOf(index)));
     this.#features.delete(index);
     await this.mesh.end(index);
   }
@@ -169,6 +201,40 @@ export class Home {
     return (await this.call(getDevice, { name })).state;
   }
 
+  addRule(name: string, rule: Omit<RuleInput, "name">, user = "ada"): Promise<HomeRule> {
+    return this.call(createRule, { name, ...rule }, { context: contextOf(user) });
+  }
+
+  rule(name: string): Promise<HomeRule> {
+    return this.call(getRule, { name });
+  }
+
+  /** Suspends the rules that this user has saved. */
+  removeUser(name: string): void {
+    this.#removedUsers.add(name);
+    this.#trust.emit();
+  }
+
+  /** Sets what the sensors without a 1-Wire id read. */
+  setTemperature(temperature: number | "unplugged"): void {
+    this.readers.set("", temperature === "unplugged" ? unplugged : async () => ({ temperature }));
+  }
+
+  /** Records each change of a device's value from now on, as in "pump 1". */
+  recordSwitching(): string[] {
+    const changes: string[] = [];
+    const last = new Map(
+      this.directory()
+        .list()
+        .map(({ name }) => [name, this.directory().stateOf(name).values["on"]]),
+    );
+    this.directory().watchLocal((name, { values: { on } }) => {
+      if (on !== undefined && on !== last.get(name)) changes.push(`${name} ${on}`);
+      last.set(name, on);
+    });
+    return changes;
+  }
+
   async names(at = 0): Promise<string[]> {
     return (await this.call(listDevices, {}, { at })).items.map(({ name }) => name);
   }
@@ -177,7 +243,14 @@ export class Home {
     return this.events.filter(({ type }) => type === `devices.device.${what}`).map(({ data }) => data);
   }
 
-  #createFeature({ documents, parts }: GpioPeer, machine: Machine): DevicesFeature {
+  #servicesOf(index: number): Service[] {
+    return Object.values(this.#features.get(index) ?? {}).flatMap(({ services = [] }) => services);
+  }
+
+  #createFeatures(
+    { documents, parts }: GpioPeer,
+    machine: Machine,
+  ): { devices: DevicesFeature; rules: RulesFeature } {
     const { clock, dispatcher, network, nodes, pins } = parts;
     const isSigned = (signature: string, digest: string) =>
       evidence.verifyIntent(signature, digest).then(Boolean, () => false);
@@ -192,10 +265,14 @@ export class Home {
       newId: this.#newId,
       now: () => this.clock.now() + machine.clockErrorMs,
       signatures: { current: () => isSigned },
-      trust: { observe: () => () => {} },
+      trust: {
+        clock: { status: () => ({ basis: "mesh", behindByMs: 0 }) as const },
+        observe: (listener: () => void) => this.#trust.on(listener),
+      },
     };
-    return devicesFeature(context, {
+    const devices = devicesFeature(context, {
       ...machine,
+      rulesStarted: () => rules.started,
       machineTime: { bootId: machine.bootId, uptimeMs: () => this.clock.monotonic() },
       pins: {
         owner: async () => pins.owner,
@@ -204,6 +281,39 @@ export class Home {
       },
       sensors: this.#sensors(),
     });
+    const recallIntent = (signature: string) => {
+      const recalled = evidence.recallIntent(signature);
+      return this.#removedUsers.has(recalled.signer?.userName ?? "")
+        ? { ...recalled, signer: undefined }
+        : recalled;
+    };
+    const knownNodes = {
+      self: network.self,
+      all: () => nodes.all(),
+      nameOf: (node: string) => nodes.nameOf(node),
+      isAlive: (node: string) => !isGone(nodes, node),
+    };
+    const rules: RulesFeature = rulesFeature(
+      { ...context, nodes: knownNodes, evidence: { ...evidence, recallIntent } },
+      { ...this.#rulesPorts(), devices: devices.directory },
+      storeIn(machine.rulesFile),
+    );
+    return { devices, rules };
+  }
+
+  #rulesPorts(): Omit<RulesPorts, "devices"> {
+    const noJobs = () => Promise.reject(new MeshError("NOT_FOUND", "There are no jobs"));
+    return {
+      alerts: { send: async (data) => void this.events.push({ type: "alert", data }) },
+      jobs: { grant: noJobs, run: noJobs },
+      eventLog: { types: () => [], observe: () => () => {} },
+      rights: {
+        seeing,
+        operating,
+        runningJobs: { verb: "create", resource: "job-execution" },
+        sendingAlerts: { verb: "create", resource: "alert-messages" },
+      },
+    };
   }
 
   #sensors(): Sensors {

@@ -61,6 +61,35 @@ export const actorSchema = z.object({
 });
 export type Actor = z.infer<typeof actorSchema>;
 
+/** The kinds of reason for an output's value. Later releases may add more. */
+export const reasonSources = [
+  "stop",
+  "time-limit",
+  "interlock",
+  "shortest-time",
+  "command",
+  "fallback",
+  "thermostat",
+  "restart",
+  "default",
+] as const;
+export type ReasonSource = (typeof reasonSources)[number];
+
+const reasonTextSchema = z.string().max(300);
+
+/** Why an output has its value. */
+export const reasonSchema = z.object({
+  /** One of `reasonSources`. */
+  source: z.string().max(32),
+  /** Completes "On: " or "Off: ", as in "set by ann". */
+  text: reasonTextSchema,
+  /** When the reason runs out. */
+  until: timestampSchema.optional(),
+  /** What would otherwise decide. During an emergency stop: what will switch the output on once the stop is cleared. */
+  overruled: z.object({ text: reasonTextSchema, value: z.number() }).optional(),
+});
+export type Reason = z.infer<typeof reasonSchema>;
+
 export const deviceStateSchema = z.object({
   /** `stopped`: the emergency stop holds the output. `unknown`: not read yet, or its node is out of reach. */
   status: z.enum(["ok", "failed", "stopped", "unknown"]),
@@ -74,6 +103,8 @@ export const deviceStateSchema = z.object({
   changedAt: timestampSchema.optional(),
   /** When a timed command or the longest time on ends. */
   until: timestampSchema.optional(),
+  /** Only for an output that has values. Nodes of earlier releases give none. */
+  reason: reasonSchema.optional(),
 });
 export type DeviceState = z.infer<typeof deviceStateSchema>;
 

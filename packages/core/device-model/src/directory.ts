@@ -1,3 +1,4 @@
+import type { Demand } from "./demand.ts";
 import type { Actor, DeviceCommand, DeviceInfo, DeviceState } from "./device.ts";
 
 // Not the runtime package's type, which would bring Node's types into the SDK.
@@ -21,10 +22,18 @@ export interface DeviceDirectory {
   watch(names: readonly string[] | "all", listener: StateListener): Unsubscribe;
 
   /**
-   * Sets an output of this node.
+   * Sets an output of this node. Commands in one turn of the event loop count in their order, and only the last value reaches the pin.
    *
    * @throws MeshError NOT_FOUND; INVALID_ARGUMENT for an input or a value out of range; FAILED_PRECONDITION during an emergency stop;
    *   UNAVAILABLE while the device is starting or has failed
    */
   operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState>;
+  /**
+   * Makes up for an "off" that was missed. It ends a command from before that time, and otherwise changes nothing.
+   *
+   * @param dueAtMs in ms since 1970
+   */
+  catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void;
+  /** Replaces what a rule wants of an output of this node, which need not exist. Undefined withdraws it. */
+  demand(name: string, rule: string, demand: Demand | undefined): void;
 }

@@ -1,5 +1,6 @@
 import type {
   Actor,
+  Demand,
   DeviceCommand,
   DeviceDirectory,
   DeviceInfo,
@@ -10,6 +11,7 @@ import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "./catalog.ts";
+import type { Demands } from "./demands.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext } from "./ports.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
@@ -17,6 +19,7 @@ import { deviceNotFound, UNKNOWN } from "./states.ts";
 
 export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "network"> {
   readonly catalog: DeviceCatalog;
+  readonly demands: Pick<Demands, "set">;
   readonly local: LazyService<LocalDevices>;
   readonly remote: LazyService<RemoteStates>;
 }
@@ -104,6 +107,14 @@ export class MeshDirectory implements DeviceDirectory {
     const devices = this.#components.local.loaded;
     if (devices === undefined) throw deviceNotFound(name);
     return devices.operate(name, command, actor);
+  }
+
+  catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
+    this.#components.local.loaded?.catchUpOnOff(name, dueAtMs, actor);
+  }
+
+  demand(name: string, rule: string, demand: Demand | undefined): void {
+    this.#components.demands.set(name, rule, demand);
   }
 
   /** Passes a device's new state on to the watchers. */

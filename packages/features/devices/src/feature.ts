@@ -7,6 +7,7 @@ import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
 import { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
+import { Demands } from "./demands.ts";
 import { MeshDirectory } from "./directory.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import { createAtOwner, deleteAtOwner, setAtOwner, updateAtOwner } from "./owner-procedures.ts";
@@ -26,12 +27,14 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     ...context,
     ownRecords: () => local.loaded?.records() ?? [],
   });
+  const demands = new Demands();
   const local = new LazyService<LocalDevices>("devices", async () => {
     const { LocalDevices } = await import("./local/local-devices.ts");
     return new LocalDevices({
       ...context,
       ...ports,
       catalog,
+      demands,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
   });
@@ -39,7 +42,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     const { RemoteStates } = await import("./remote/remote-states.ts");
     return new RemoteStates({ ...context, onState: (...update) => directory.publish(...update) });
   });
-  const directory: MeshDirectory = new MeshDirectory({ ...context, catalog, local, remote });
+  const directory: MeshDirectory = new MeshDirectory({ ...context, catalog, demands, local, remote });
   const api = new LazyService<DevicesApi>("devices API", async () => {
     const { DevicesApi } = await import("./api/devices-api.ts");
     return new DevicesApi({ ...context, catalog, directory });

@@ -63,6 +63,8 @@ export interface DevicesPorts {
   readonly pins: DevicePins;
   readonly sensors: Sensors;
   readonly machineTime: MachineTime;
+  /** Resolves once the rules that this node had stored have made their demands. */
+  readonly rulesStarted: () => Promise<void>;
   /** This node's devices. */
   readonly definitionsFile: TextFile;
   /** Its counters' totals, and the outputs' states that matter after a restart. */

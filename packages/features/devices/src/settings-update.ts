@@ -8,8 +8,10 @@ import {
 /** Applies an update. When the kind changes, earlier settings that the new kind lacks are dropped. */
 export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): DeviceSettings {
   const { name: _name, node: _node, replace = false, unset = [], kind = current.kind, ...given } = update;
+  // A dead time means nothing without its interlock.
+  const removed = unset.includes("interlock") ? [...unset, "deadTimeMs"] : unset;
   const isKept = (setting: SettingName) =>
-    !replace && !unset.includes(setting) && settingsOfKind[kind].includes(setting);
+    !replace && !removed.includes(setting) && settingsOfKind[kind].includes(setting);
   const kept = Object.entries(current).filter(([setting]) => isKept(setting as SettingName));
   const changed = Object.entries(given).filter(([, value]) => value !== undefined);
   return { ...Object.fromEntries([...kept, ...changed]), kind };

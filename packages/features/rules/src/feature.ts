@@ -1,38 +1,53 @@
 import { existsSync } from "node:fs";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, type Logger } from "@pi-controller/runtime";
 import { rulesBackupPart } from "./backup-part.ts";
+import type { RuleStorage } from "./node/rule-file.ts";
 import type { RulesContext, RulesPorts } from "./ports.ts";
 import { ruleProcedures } from "./procedures.ts";
 
-/**
- * Rules and thermostats. A node without rules loads none of the code that runs them.
- *
- * @param options.path the file with this node's rules
- */
-export function rulesFeature(
-  context: RulesContext,
-  ports: RulesPorts,
-  { path }: { readonly path: string },
-): Feature {
+export interface RulesFeature extends Feature {
+  /** Resolves once this node's stored rules run, or have failed to load. */
+  readonly started: Promise<void>;
+}
+
+/** Where a node's rules are kept. It is opened only if it exists, or once a rule is saved. */
+export interface RuleStore {
+  exists(): boolean;
+  open(logger: Logger): Promise<RuleStorage>;
+}
+
+/** @param path the file with this node's rules */
+export function ruleFile(path: string): RuleStore {
+  return {
+    exists: () => existsSync(path),
+    open: async (logger) => new (await import("./node/rule-file.ts")).RuleFile(path, logger),
+  };
+}
+
+/** Rules and thermostats. A node without rules loads none of the code that runs them. */
+export function rulesFeature(context: RulesContext, ports: RulesPorts, store: RuleStore): RulesFeature {
   const components = { ...context, ...ports };
+  const started = Promise.withResolvers<void>();
   const local = new LazyService("rules", async () => {
-    const [{ LocalRules }, { RuleFile }] = await Promise.all([
+    const [{ LocalRules }, storage] = await Promise.all([
       import("./node/local-rules.ts"),
-      import("./node/rule-file.ts"),
+      store.open(context.logger),
     ]);
-    return new LocalRules(components, new RuleFile(path, context.logger));
+    return new LocalRules(components, storage);
   });
   const stored = backgroundService("stored rules", async () => {
-    if (!existsSync(path)) return;
     // Rules that cannot be read must not keep the peer from starting.
-    await local
-      .load()
-      .catch((error: unknown) => context.logger.error({ error }, "Could not start the rules"));
+    if (store.exists())
+      await local
+        .load()
+        .catch((error: unknown) => context.logger.error({ error }, "Could not start the rules"));
+    started.resolve();
   });
   const registry = async () => new (await import("./registry.ts")).Registry(components);
   return {
+    started: started.promise,
     procedures: ruleProcedures(registry, () => local.load()),
     services: [local, stored],
     backupParts: [rulesBackupPart(context)],

@@ -1,2 +1,3 @@
-export { rulesFeature } from "./feature.ts";
+export { type RuleStore, type RulesFeature, ruleFile, rulesFeature } from "./feature.ts";
+export type { StoredRule } from "./node/rule-file.ts";
 export type { RulesPorts } from "./ports.ts";

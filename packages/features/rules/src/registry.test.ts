@@ -152,10 +152,10 @@ describe("a rule's rights", () => {
     await home.hold(10, 1);
     home.deny("kim", (access) => access.name === "heater");
     await home.hold(10, 1);
-    expect([home.isOn("heater"), (await home.rule()).status]).toEqual([false, "suspended"]);
+    expect([home.wanted("heater"), (await home.rule()).status]).toEqual(["off", "suspended"]);
     await home.callsAt(HOUSE).call(enableRule, { name }, home.as("ada"));
     await home.hold(10, 1);
-    expect([home.isOn("heater"), (await home.rule()).author]).toEqual([true, "ada"]);
+    expect([home.wanted("heater"), (await home.rule()).author]).toEqual(["on", "ada"]);
   });
 
   it("keep others from taking away a rule whose output they may not operate", async () => {

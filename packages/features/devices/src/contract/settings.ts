@@ -4,7 +4,7 @@ import {
   deviceKindSchema,
   sensorSourceSchema,
 } from "@pi-controller/device-model";
-import { displayNameSchema } from "@pi-controller/schema";
+import { displayNameSchema, dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 /** The longest timed command, and the highest `maxOnSeconds`. */
@@ -38,6 +38,13 @@ export const deviceSettingsSchema = z.strictObject({
   afterRestart: z.enum(["off", "on", "last"]).optional().describe("An output's state after a restart"),
   maxOnSeconds: durationSecondsSchema.optional().describe("The longest time that an output stays on"),
   pulseMs: z.int().min(50).max(60_000).optional().describe("Makes a switch momentary, with this pulse"),
+  interlock: dnsLabelSchema.optional().describe("A group of this node's outputs, of which at most one is on"),
+  deadTimeMs: z
+    .int()
+    .min(0)
+    .max(600_000)
+    .optional()
+    .describe("The pause between two outputs of an interlock"),
   powerMilliwatts: z.number().min(0).max(100_000).optional().describe("What it draws from the board"),
   frequencyHz: z.number().min(1).max(100_000).optional().describe("A dimmer's PWM frequency"),
   minPulseMicroseconds: pulseWidthSchema.optional().describe("A servo's pulse width at 0°"),
@@ -66,8 +73,8 @@ const input = [...common, "activeLow", "pull", "debounceMs"] as const;
 
 /** The settings that each kind accepts. A sensor requires `chip`, and all other kinds require `gpio`. */
 export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>> = {
-  switch: [...output, "activeLow", "maxOnSeconds", "pulseMs"],
-  dimmer: [...output, "activeLow", "maxOnSeconds", "frequencyHz"],
+  switch: [...output, "activeLow", "maxOnSeconds", "pulseMs", "interlock", "deadTimeMs"],
+  dimmer: [...output, "activeLow", "maxOnSeconds", "frequencyHz", "interlock", "deadTimeMs"],
   servo: [...output, "minPulseMicroseconds", "maxPulseMicroseconds", "maxAngle"],
   contact: input,
   button: input,
@@ -89,6 +96,8 @@ export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>
 /** The defaults of omitted settings. `activeLow` is false for outputs, and for inputs true unless they are pulled down. */
 export const settingDefaults = {
   afterRestart: "off",
+  /** Long enough for a relay to open, and for a shutter's motor to stop before it reverses. */
+  deadTimeMs: 500,
   /** The most that software PWM can do, so that a dimmer works on any pin. */
   frequencyHz: 100,
   minPulseMicroseconds: 1_000,

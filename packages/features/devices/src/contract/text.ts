@@ -1,4 +1,4 @@
-import type { Actor, Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import type { Actor, Channel, DeviceInfo, DeviceState, Reason } from "@pi-controller/device-model";
 
 const BINARY_WORDS: Readonly<Record<string, readonly [string, string]>> = {
   closed: ["open", "closed"],
@@ -23,6 +23,19 @@ export function describeActor({ name, type }: Actor): string {
     stop: "safety stop",
   };
   return causes[type];
+}
+
+/**
+ * Such as `set by ann until 14:30; thermostat frost-guard wants it on`.
+ *
+ * @param formatTime turns a timestamp into text
+ */
+export function describeReason(
+  { overruled, text, until }: Reason,
+  formatTime: (at: string) => string,
+): string {
+  const main = until === undefined ? text : `${text} until ${formatTime(until)}`;
+  return overruled === undefined ? main : `${main}; ${overruled.text}`;
 }
 
 /** All values of a device, such as `21.5 °C, 40 %`, or else its status. */

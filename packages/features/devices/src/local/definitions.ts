@@ -6,6 +6,13 @@ import { type DeviceRecord, deviceRecordSchema } from "../records.ts";
 
 const fileSchema = z.object({ devices: z.array(z.unknown()) });
 
+/** Earlier releases would run an interlocked output without its interlock. They cannot read this form, so they keep it and do not run it. */
+const interlockedSchema = z.object({ interlocked: deviceRecordSchema });
+
+function entryOf(record: DeviceRecord): DeviceRecord | z.infer<typeof interlockedSchema> {
+  return record.settings.interlock === undefined ? record : { interlocked: record };
+}
+
 /** The authoritative list of this node's devices. */
 export class Definitions {
   readonly #file: TextFile;
@@ -30,7 +37,15 @@ export class Definitions {
     if (text === undefined) return;
     const stored = fileSchema.safeParse(parseJson(text)).data;
     if (stored === undefined) throw new MeshError("DATA_LOSS", "This node's list of devices is damaged");
-    const parsed = stored.devices.map((device) => deviceRecordSchema.safeParse(device).data);
+    const plain = stored.devices.map((device) => deviceRecordSchema.safeParse(device).data);
+    const parsed = stored.devices.map((device, index) => {
+      const record = interlockedSchema.safeParse(device).data?.interlocked;
+      // A device that took its name or pin under an earlier release has precedence.
+      const isReplaced = plain.some(
+        (each) => each?.name === record?.name || each?.resource === record?.resource,
+      );
+      return record === undefined || isReplaced ? plain[index] : record;
+    });
     this.#records = parsed.filter((record) => record !== undefined);
     this.#unreadable = stored.devices.filter((_, index) => parsed[index] === undefined);
     this.#exists = true;
@@ -44,7 +59,7 @@ export class Definitions {
   /** @throws MeshError RESOURCE_EXHAUSTED if the disk is full, otherwise UNAVAILABLE; nothing has changed then */
   async save(records: readonly DeviceRecord[]): Promise<void> {
     try {
-      await this.#file.write(JSON.stringify({ devices: [...records, ...this.#unreadable] }));
+      await this.#file.write(JSON.stringify({ devices: [...records.map(entryOf), ...this.#unreadable] }));
     } catch (error) {
       const code = errorCode(error) === "ENOSPC" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
       const reason = errorCode(error) ?? errorMessage(error);

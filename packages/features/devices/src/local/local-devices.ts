@@ -1,20 +1,22 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Actor, DeviceState, StateListener } from "@pi-controller/device-model";
+import type { Actor, DeviceCommand, DeviceState, StateListener } from "@pi-controller/device-model";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
 import { type DeviceSettings, type DeviceUpdate, MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import type { Demands } from "../demands.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
 import { deviceNotFound, UNKNOWN } from "../states.ts";
+import { checkInterlock } from "./check-interlock.ts";
 import { Definitions } from "./definitions.ts";
 import { DeviceEvents } from "./device-events.ts";
 import { deviceMetrics } from "./metrics.ts";
-import type { OutputCommand } from "./output-position.ts";
+import { Interlocks } from "./output/interlocks.ts";
 import { checkWiring, planDevice } from "./plan.ts";
 import { Publisher } from "./publisher.ts";
 import { Reservations } from "./reservations.ts";
@@ -25,6 +27,7 @@ import { StateLog } from "./state-log.ts";
 
 export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly catalog: Pick<DeviceCatalog, "all" | "refresh">;
+  readonly demands: Pick<Demands, "follow">;
   readonly onState: StateListener;
 }
 
@@ -44,6 +47,7 @@ export class LocalDevices implements Service {
     refusal: () =>
       new MeshError("RESOURCE_EXHAUSTED", "Too many changes of devices are waiting on this node"),
   });
+  readonly #interlocks = new Interlocks();
   readonly #stopping = new AbortController();
   readonly #definitions: Definitions;
   readonly #saved: SavedStates;
@@ -87,6 +91,7 @@ export class LocalDevices implements Service {
     await stopDevices();
     // A change that was under way may have started one more.
     await this.#changes.always(stopDevices);
+    for (const device of this.#running.values()) device.close();
     this.#reservations.stop();
     this.#events.flush();
     await this.#saved.stop();
@@ -109,10 +114,15 @@ export class LocalDevices implements Service {
     return this.#log.answer(request);
   }
 
-  async operate(name: string, command: OutputCommand, actor: Actor): Promise<DeviceState> {
+  async operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const device = this.#running.get(name);
     if (device === undefined) throw deviceNotFound(name);
     return device.operate(command, actor);
+  }
+
+  /** See `DeviceDirectory.catchUpOnOff`. */
+  catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
+    this.#running.get(name)?.catchUpOnOff(dueAtMs, actor);
   }
 
   /** A new output is off, whatever it does after a restart. @throws MeshError as `devices.create` */
@@ -121,7 +131,7 @@ export class LocalDevices implements Service {
       const { newId, sensors } = this.#components;
       this.#checkRoomFor(name, movedFrom);
       const record = { id: newId(), name, revision: 1, ...(await planDevice(settings, sensors)) };
-      await this.#checkWiring(record);
+      await this.#checkWiring(record, movedFrom);
       await this.#definitions.ensureFile();
       try {
         await this.#reservations.hold(name, record);
@@ -136,7 +146,7 @@ export class LocalDevices implements Service {
     });
   }
 
-  /** An output keeps its state unless its wiring changes. @throws MeshError as `devices.update` */
+  /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
   update(update: DeviceUpdate, by: string): Promise<OwnedDevice> {
     return this.#change(async () => {
       const [before, device] = this.#require(update.name);
@@ -160,6 +170,7 @@ export class LocalDevices implements Service {
       await device.stop();
       this.#running.delete(name);
       await this.#releaseUnused();
+      device.close();
       this.#saved.delete(record.id);
       this.#log.reset();
       this.#components.onState(name, UNKNOWN);
@@ -186,10 +197,11 @@ export class LocalDevices implements Service {
       if (isStopped) await device.start("off");
       throw error;
     }
-    const position = await device.stop();
+    await device.stop();
     await this.#releaseUnused();
     if (!isDeepStrictEqual(meaningOf(before), meaningOf(record))) device.forgetState();
-    await device.start(isSameWiring ? (position ?? "off") : "off", record);
+    const isSameInterlock = before.settings.interlock === record.settings.interlock;
+    await device.start(isSameWiring && isSameInterlock ? "keep" : "off", record);
     // A counter's new start count must not be undone by a power cut.
     await this.#saved.saveNow();
   }
@@ -208,6 +220,7 @@ export class LocalDevices implements Service {
       this.#events.stateChanged(current, state, before);
     };
     const parts = {
+      interlocks: this.#interlocks,
       reservations: this.#reservations,
       saved: this.#saved,
       shutdown: this.#stopping.signal,
@@ -242,9 +255,10 @@ export class LocalDevices implements Service {
     }
   }
 
-  async #checkWiring(record: DeviceRecord): Promise<void> {
+  async #checkWiring(record: DeviceRecord, movedFrom?: NodeId): Promise<void> {
     const others = this.records().filter(({ id }) => id !== record.id);
     checkWiring(record, others);
+    checkInterlock(this.#components, record, { others, movedFrom });
     await this.#reservations.checkDataPin(record.name, record);
   }
 

@@ -81,6 +81,9 @@ function checkSettings(settings: DeviceSettings): void {
   if (pulseMs !== undefined && maxOnSeconds !== undefined) {
     throw invalid("maxOnSeconds", "does not apply to a momentary switch");
   }
+  if (settings.deadTimeMs !== undefined && settings.interlock === undefined) {
+    throw invalid("deadTimeMs", "applies only to an output with an interlock");
+  }
   const {
     minPulseMicroseconds = settingDefaults.minPulseMicroseconds,
     maxPulseMicroseconds = settingDefaults.maxPulseMicroseconds,

@@ -1,18 +1,17 @@
-import type { Actor, DeviceState } from "@pi-controller/device-model";
+import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
 import { abortable, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import { isOutput } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 import { UNKNOWN } from "../states.ts";
 import { binaryInput } from "./binary-input.ts";
-import { type Driver, type DriverComponents, failedState } from "./driver.ts";
-import { Output, type OutputStart } from "./output.ts";
-import type { OutputCommand, Position } from "./output-position.ts";
+import { type Driver, failedState } from "./driver.ts";
+import { type ControllerComponents, OutputController, type OutputStart } from "./output/controller.ts";
 import { PulseCounter } from "./pulse-counter.ts";
 import type { HeldPin, Reservations } from "./reservations.ts";
 import { SensorPoller } from "./sensor-poller.ts";
 
-export interface RunningDeviceComponents extends Omit<DriverComponents, "record" | "report"> {
+export interface RunningDeviceComponents extends Omit<ControllerComponents, "report"> {
   readonly reservations: Pick<Reservations, "hold" | "lastStopMs">;
   readonly report: (device: DeviceRecord, state: DeviceState, before: DeviceState) => void;
 }
@@ -29,6 +28,8 @@ export class RunningDevice {
   #record: DeviceRecord;
   #state: DeviceState = UNKNOWN;
   #driver: Driver | undefined;
+  /** Outlives the drivers, so that commands and limits survive a change of settings or a fault. */
+  #output: OutputController | undefined;
   #running = new AbortController();
 
   constructor(components: RunningDeviceComponents, record: DeviceRecord) {
@@ -43,19 +44,32 @@ export class RunningDevice {
 
   /** Never rejects: a device that cannot start shows why in its state. It may be started again after `stop`. */
   start(start: OutputStart, record = this.#record): Promise<void> {
+    if (record.settings.kind !== this.#record.settings.kind) this.close();
     this.#record = record;
+    if (isOutput(record.settings.kind)) {
+      this.#output ??= new OutputController(
+        { ...this.#components, report: (state) => this.#show(state) },
+        record,
+      );
+      this.#output.configure(record, start);
+    }
     this.#running = new AbortController();
     return this.#queue.always(() => this.#open(start));
   }
 
-  /** Leaves the pin reserved and as it is. @returns where an output stands */
-  async stop(): Promise<Position | undefined> {
+  /** Leaves the pin reserved and as it is. */
+  async stop(): Promise<void> {
     this.#running.abort();
     return this.#queue.always(async () => {
       this.#retry.cancel();
-      const driver = await this.#close();
-      return driver instanceof Output ? driver.position : undefined;
+      await this.#closeDriver();
     });
+  }
+
+  /** For a device that was stopped for good, and whose pin was released. */
+  close(): void {
+    this.#output?.close();
+    this.#output = undefined;
   }
 
   /** For a device whose next reading will mean something else than its last. */
@@ -63,16 +77,15 @@ export class RunningDevice {
     this.#show(UNKNOWN);
   }
 
-  async operate(command: OutputCommand, actor: Actor): Promise<DeviceState> {
+  async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const { name, settings } = this.#record;
-    if (!isOutput(settings.kind)) {
-      throw fieldError(`${name} is a ${settings.kind}`, "name", "only a switch, dimmer or servo can be set");
-    }
-    // Refused rather than queued, because the pins can take many seconds to start, and a late command surprises people.
-    if (!(this.#driver instanceof Output)) {
-      throw new MeshError("UNAVAILABLE", `${name} is not ready: ${this.#state.problem ?? "it is starting"}`);
-    }
-    return this.#driver.operate(command, actor);
+    if (this.#output !== undefined) return this.#output.operate(command, actor);
+    throw fieldError(`${name} is a ${settings.kind}`, "name", "only a switch, dimmer or servo can be set");
+  }
+
+  /** See `DeviceDirectory.catchUpOnOff`. */
+  catchUpOnOff(dueAtMs: number, actor: Actor): void {
+    this.#output?.catchUpOnOff(dueAtMs, actor);
   }
 
   async #open(start: OutputStart): Promise<void> {
@@ -95,7 +108,7 @@ export class RunningDevice {
     const { kind } = record.settings;
     const components = { ...this.#components, record, report: (state: DeviceState) => this.#show(state) };
     if (kind === "sensor" || pin === undefined) return new SensorPoller(components);
-    if (isOutput(kind)) return new Output(components, pin, start);
+    if (this.#output !== undefined) return this.#output.driverFor(pin, start, this.#running.signal);
     return kind === "counter" ? new PulseCounter(components, pin) : binaryInput(components, pin);
   }
 
@@ -113,18 +126,18 @@ export class RunningDevice {
   }
 
   async #fail(error: unknown): Promise<void> {
-    await this.#close();
+    await this.#closeDriver();
     if (this.#running.signal.aborted) return;
+    this.#output?.fail(error);
     this.#show(failedState(error, this.#components.now()));
     this.#retry.set(RETRY_MS);
   }
 
-  async #close(): Promise<Driver | undefined> {
+  async #closeDriver(): Promise<void> {
     const driver = this.#driver;
     this.#driver = undefined;
     this.#subscriptions.end();
     await driver?.stop();
-    return driver;
   }
 
   #show(state: DeviceState): void {

@@ -7,8 +7,6 @@ type DeviceTrigger = TriggerOf<"change" | "reading">;
 interface ConditionComponents {
   readonly clock: Clock;
   readonly fire: (changedBy: Actor | undefined) => void;
-  /** The input is back, and the condition that fired before still holds. */
-  readonly resume: () => void;
 }
 
 /** Turns the values of an input into firings: one each time that the condition begins to hold. */
@@ -19,7 +17,6 @@ export class Condition {
   #last: number | undefined;
   #changedBy: Actor | undefined;
   #phase: "idle" | "waiting" | "held" | "fired" = "idle";
-  #isInterrupted = false;
 
   constructor(components: ConditionComponents, when: DeviceTrigger) {
     this.#components = components;
@@ -31,12 +28,16 @@ export class Condition {
     return this.#phase === "waiting";
   }
 
+  /** Whether it has fired, and has held ever since. Any change is an event, and never holds. */
+  get isHolding(): boolean {
+    return this.#phase === "fired" && (this.#when.type === "reading" || this.#when.to !== undefined);
+  }
+
   update(value: number, changedBy: Actor | undefined): void {
     const when = this.#when;
-    const [last, wasInterrupted] = [this.#last, this.#isInterrupted];
+    const last = this.#last;
     this.#last = value;
     this.#changedBy = changedBy;
-    this.#isInterrupted = false;
     if (when.type === "change" && when.to === undefined) {
       if (last !== undefined && value !== last) this.#fire();
     } else if (!holds(when, value, this.#phase === "fired")) {
@@ -44,15 +45,12 @@ export class Condition {
       this.#phase = "idle";
     } else if (this.#phase === "idle") {
       this.#begin(last === undefined);
-    } else if (this.#phase === "fired" && wasInterrupted) {
-      this.#components.resume();
     }
   }
 
   /** The input is lost. A wait starts again from zero once it is back. */
   interrupt(): void {
     this.#wait.cancel();
-    this.#isInterrupted = true;
     if (this.#phase === "waiting") this.#phase = "idle";
   }
 

@@ -1,4 +1,5 @@
 import type { RulesComponents } from "../ports.ts";
+import type { TimeTriggers } from "./time-triggers.ts";
 
 /** A thermostat or a triggered rule at work. It cannot be started a second time. */
 export interface RunningRule {
@@ -11,10 +12,17 @@ export interface RunningRule {
 }
 
 export interface EngineComponents extends RulesComponents {
-  /** When this node's rules came back after a restart, by the monotonic clock. Minus infinity if it had none then. */
-  readonly restartedMs: number;
-  /** By output: the triggered rule that last fired at it. The node's rules share it, and going to `onStale` does not count. */
-  readonly lastRuleOf: Map<string, string>;
+  readonly times: Pick<TimeTriggers, "add" | "problem">;
   /** Looks for a chain by which the rule triggers itself, among the rules that are known now. */
   readonly findCycle: () => readonly string[] | undefined;
+}
+
+/** Why an output of a rule cannot be switched right now. */
+export function outputProblem(
+  { devices }: Pick<RulesComponents, "devices">,
+  output: string,
+): string | undefined {
+  const { problem = "no reason given", status } = devices.stateOf(output);
+  if (status === "stopped") return `An emergency stop holds ${output}`;
+  return status === "failed" ? `${output} has failed: ${problem}` : undefined;
 }

@@ -1,47 +1,44 @@
-import type { DeviceState } from "@pi-controller/device-model";
-import { errorMessage, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import type { DeviceState, ThermostatDemand } from "@pi-controller/device-model";
+import { Subscriptions } from "@pi-controller/runtime";
 import type { RuleSpec, ThermostatSpec } from "../contract/index.ts";
 import { describeSeconds } from "../describe.ts";
 import { Input } from "./input.ts";
-import { setOutput } from "./outputs.ts";
-import type { EngineComponents, RunningRule } from "./running-rule.ts";
-
-const RETRY_MS = 5_000;
+import { type EngineComponents, outputProblem, type RunningRule } from "./running-rule.ts";
 
 interface Components extends EngineComponents {
   readonly onFired: () => void;
 }
 
-/** Whether the output should be on. Within the band around the target, it stays as it is. */
-function demands({ hysteresis, mode, target }: ThermostatSpec, reading: number, isOn: boolean): boolean {
+/** What a thermostat that is enabled but cannot run wants: its output is off, unless someone sets it. */
+export const SUSPENDED: ThermostatDemand = {
+  type: "thermostat",
+  value: "off",
+  problem: "it is suspended",
+  minOnSeconds: 0,
+  minOffSeconds: 0,
+  overrideSeconds: Infinity,
+};
+
+/** Within the band around the target, the output stays as it is. */
+function valueAt({ hysteresis, mode, target }: ThermostatSpec, reading: number): ThermostatDemand["value"] {
   const shortfall = mode === "heat" ? target - reading : reading - target;
-  return isOn ? shortfall > -hysteresis / 2 : shortfall >= hysteresis / 2;
+  if (shortfall >= hysteresis / 2) return "on";
+  return shortfall <= -hysteresis / 2 ? "off" : "keep";
 }
 
-/** A two-point controller. All of its times are monotonic. */
+/** A two-point controller. It only says what it wants: the output's controller keeps the shortest times and weighs overrides. */
 export class Thermostat implements RunningRule {
   readonly #components: Components;
   readonly #rule: RuleSpec;
   readonly #spec: ThermostatSpec;
   readonly #input: Input;
-  readonly #timer: SingleTimer;
   readonly #subscriptions = new Subscriptions();
   #output: DeviceState | undefined;
-  #switchedMs = Number.NEGATIVE_INFINITY;
-  #overriddenUntilMs = Number.NEGATIVE_INFINITY;
-  /** Set from a command until the output follows it, or it is time to try again. */
-  #isSwitching = false;
-  #isStopped = false;
-  #failure: string | undefined;
 
   constructor(components: Components, rule: RuleSpec, spec: ThermostatSpec) {
     this.#components = components;
     this.#rule = rule;
     this.#spec = spec;
-    this.#timer = new SingleTimer(components.clock, () => {
-      this.#isSwitching = false;
-      this.#control();
-    });
     this.#input = new Input(
       components,
       {
@@ -50,119 +47,60 @@ export class Thermostat implements RunningRule {
         use: "thermostat",
         staleAfterSeconds: rule.staleAfterSeconds,
       },
-      { onValue: () => this.#control(), onLost: () => this.#onSensorLost() },
+      { onValue: () => this.#demand(), onLost: () => this.#demand() },
     );
   }
 
   start(): void {
     const { devices } = this.#components;
     this.#subscriptions.add(devices.watch([this.#spec.output], (_name, state) => this.#onOutput(state)));
+    this.#demand();
     this.#input.start();
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#timer.cancel();
     this.#subscriptions.end();
     this.#input.stop();
+    this.#components.devices.demand(this.#spec.output, this.#rule.name, undefined);
   }
 
   problem(): string | undefined {
-    const { output } = this.#spec;
-    if (this.#output?.status === "stopped") return `An emergency stop holds ${output}`;
-    if (this.#output?.status === "failed")
-      return `${output} has failed: ${this.#output.problem ?? "no reason given"}`;
-    return this.#failure ?? this.#input.problem;
+    return outputProblem(this.#components, this.#spec.output) ?? this.#input.problem;
   }
 
   activity(): string | undefined {
-    const overrideMs = this.#overriddenUntilMs - this.#components.clock.monotonic();
-    if (overrideMs > 0) return `Overridden for another ${roughly(overrideMs)}`;
+    const { source, text: reason, until } = this.#output?.reason ?? {};
+    const left = until === undefined ? undefined : roughly(Date.parse(until) - this.#components.now());
+    if ((source === "command" || source === "fallback") && left !== undefined)
+      return `Overridden for another ${left}`;
     const { problem, text } = this.#input;
     if (text === undefined) return problem === undefined ? "Waiting for the first reading" : undefined;
     const isOn = isSwitchedOn(this.#output);
     const doing = `${isOn ? (this.#spec.mode === "heat" ? "Heating" : "Cooling") : "Idle"} at ${text}`;
-    const waitMs = this.#wanted() === isOn ? 0 : this.#waitMs();
-    return waitMs > 0
-      ? `${doing}; its shortest time ${isOn ? "on" : "off"} ends in ${roughly(waitMs)}`
-      : doing;
+    if (source === "shortest-time") return `${doing}; ${reason} ends in ${left}`;
+    return source === "interlock" ? `${doing}; ${this.#spec.output} is held off: ${reason}` : doing;
   }
 
-  #onSensorLost(): void {
-    if (this.#rule.onStale !== "keep") this.#overriddenUntilMs = Number.NEGATIVE_INFINITY;
-    this.#control();
+  #demand(): void {
+    const { minOffSeconds, minOnSeconds, output, overrideSeconds } = this.#spec;
+    const { problem, value: reading } = this.#input;
+    const withoutReading = problem === undefined ? "keep" : this.#rule.onStale;
+    const value = reading === undefined ? withoutReading : valueAt(this.#spec, reading);
+    const limits = { minOnSeconds, minOffSeconds, overrideSeconds };
+    this.#components.devices.demand(output, this.#rule.name, {
+      type: "thermostat",
+      value,
+      problem,
+      ...limits,
+    });
   }
 
   #onOutput(state: DeviceState): void {
-    const nowMs = this.#components.clock.monotonic();
     const before = this.#output;
     this.#output = state;
-    if (before === undefined || before.status === "unknown") {
-      this.#switchedMs = Math.max(this.#switchedMs, this.#lastSwitchMs(state));
-    } else {
-      const hasSwitched = isSwitchedOn(state) !== isSwitchedOn(before);
-      if (hasSwitched) {
-        this.#isSwitching = false;
-        this.#switchedMs = nowMs;
-        this.#overriddenUntilMs = nowMs + (this.#isOverride(state) ? this.#spec.overrideSeconds * 1_000 : 0);
-      }
-    }
-    this.#control();
-  }
-
-  /** A restart counts as a switching. That needs no stored time, and holds when the clock starts in 1970. */
-  #lastSwitchMs({ changedAt, changedBy }: DeviceState): number {
-    const { clock, now, restartedMs } = this.#components;
-    if (changedAt === undefined || changedBy?.type === "restart") return restartedMs;
-    return Math.max(restartedMs, clock.monotonic() - Math.max(now() - Date.parse(changedAt), 0));
-  }
-
-  #isOverride({ changedBy }: DeviceState): boolean {
-    if (changedBy?.type === "rule") return changedBy.name !== this.#rule.name;
-    return changedBy?.type === "user" || changedBy?.type === "mqtt";
-  }
-
-  #control(): void {
-    if (this.#isStopped || this.#isSwitching) return;
-    this.#timer.cancel();
-    if (this.#output?.status !== "ok") return;
-    const wanted = this.#wanted();
-    if (wanted === isSwitchedOn(this.#output)) {
-      this.#failure = undefined;
-      return;
-    }
-    const waitMs = Math.max(this.#waitMs(), this.#overriddenUntilMs - this.#components.clock.monotonic());
-    if (waitMs > 0) this.#timer.set(waitMs);
-    else void this.#switch(wanted ? "on" : "off");
-  }
-
-  #wanted(): boolean {
-    const { problem, value } = this.#input;
-    const { onStale } = this.#rule;
-    const isOn = isSwitchedOn(this.#output);
-    if (value !== undefined) return demands(this.#spec, value, isOn);
-    return problem === undefined || onStale === "keep" ? isOn : onStale === "on";
-  }
-
-  /** What is left of the shortest time. Without a sensor it switches off at once, but still spares a compressor an early start. */
-  #waitMs(): number {
-    const isOn = isSwitchedOn(this.#output);
-    if (isOn && this.#input.problem !== undefined) return 0;
-    const shortestMs = (isOn ? this.#spec.minOnSeconds : this.#spec.minOffSeconds) * 1_000;
-    return this.#switchedMs + shortestMs - this.#components.clock.monotonic();
-  }
-
-  async #switch(value: "on" | "off"): Promise<void> {
-    const { output } = this.#spec;
-    this.#isSwitching = true;
-    this.#timer.set(RETRY_MS);
-    try {
-      await setOutput(this.#components, this.#rule.name, { device: output, value });
-      this.#failure = undefined;
-      if (!this.#isStopped) this.#components.onFired();
-    } catch (error) {
-      this.#failure = `Could not switch ${output} ${value}: ${errorMessage(error)}`;
-    }
+    const isOwn = state.changedBy?.type === "rule" && state.changedBy.name === this.#rule.name;
+    if (isOwn && before !== undefined && isSwitchedOn(state) !== isSwitchedOn(before))
+      this.#components.onFired();
   }
 }
 
@@ -172,6 +110,6 @@ function isSwitchedOn(state: DeviceState | undefined): boolean {
 
 function roughly(durationMs: number): string {
   return describeSeconds(
-    durationMs > 90_000 ? Math.ceil(durationMs / 60_000) * 60 : Math.ceil(durationMs / 1_000),
+    durationMs > 90_000 ? Math.ceil(durationMs / 60_000) * 60 : Math.max(1, Math.ceil(durationMs / 1_000)),
   );
 }

@@ -54,25 +54,6 @@ describe("a change", () => {
     await home.clock.advance(1);
     expect(home.isOn("lamp")).toBe(false);
   });
-
-  it("waits for an output that is starting, but is dropped during an emergency stop", async () => {
-    const home = await TestHome.start();
-    await home.create({
-      when: { type: "change", device: "door" },
-      actions: [set("lamp", "on"), set("heater", "on")],
-    });
-    home.setState("lamp", { status: "unknown", values: {} });
-    home.setState("heater", { status: "stopped", values: { on: 0 } });
-    await home.feed("door", 1);
-    expect((await home.rule()).problem).toBe("An emergency stop holds heater");
-    await home.feed("lamp", 0);
-    await home.feed("heater", 0);
-    expect([home.isOn("lamp"), home.isOn("heater"), (await home.rule()).status]).toEqual([
-      true,
-      false,
-      "active",
-    ]);
-  });
 });
 
 describe("a reading", () => {
@@ -101,36 +82,10 @@ describe("a reading", () => {
     await home.create({ when: hot, actions: [set("pump", "on"), alert, { type: "job", job: "photo" }] });
     await home.feed("air", 35);
     await home.fail("air");
-    expect(home.isOn("pump")).toBe(false);
+    expect(home.wanted("pump")).toBe("off");
     await home.feed("air", 35);
-    expect([home.isOn("pump"), home.alerts.length, home.jobRuns]).toEqual([true, 1, [`photo on ${SHED}`]]);
-  });
-
-  it("does not undo another rule's command when the sensor is back", async () => {
-    const home = await TestHome.start();
-    await home.create({ when: hot, actions: [set("pump", "on")] });
-    await home.create({
-      name: "dry",
-      when: { type: "change", device: "door" },
-      actions: [set("pump", "off")],
-    });
-    await home.feed("air", 35);
-    await home.feed("door", 1);
-    await home.fail("air");
-    await home.feed("air", 35);
-    expect(home.isOn("pump")).toBe(false);
-  });
-
-  it("sets its output again after another rule with the same sensor has gone safe", async () => {
-    const home = await TestHome.start();
-    const cool: When = { type: "reading", device: "air", below: 25 };
-    await home.create({ name: "cool", when: cool, actions: [set("pump", "off")], staleAfterSeconds: 20 });
-    await home.create({ when: hot, actions: [set("pump", "on")] });
-    await home.feed("air", 35);
-    await home.clock.advance(MINUTE);
-    expect(home.isOn("pump")).toBe(false);
-    await home.feed("air", 35);
-    expect(home.isOn("pump")).toBe(true);
+    expect(home.demands.get("pump")).toEqual({ type: "holding" });
+    expect([home.alerts.length, home.jobRuns]).toEqual([1, [`photo on ${SHED}`]]);
   });
 });
 

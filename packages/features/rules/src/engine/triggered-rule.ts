@@ -1,4 +1,4 @@
-import type { Actor } from "@pi-controller/device-model";
+import type { Actor, Demand } from "@pi-controller/device-model";
 import { errorMessage, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent } from "@pi-controller/schema";
 import { type Action, type ActionOf, outputsOf, type TriggerOf } from "../contract/index.ts";
@@ -7,9 +7,7 @@ import type { StoredRule } from "../node/rule-file.ts";
 import { Condition } from "./condition.ts";
 import { Input } from "./input.ts";
 import { LoopGuard } from "./loop-guard.ts";
-import { setOutput } from "./outputs.ts";
-import type { EngineComponents, RunningRule } from "./running-rule.ts";
-import { TimeOfDay } from "./time-of-day.ts";
+import { type EngineComponents, outputProblem, type RunningRule } from "./running-rule.ts";
 
 interface Components extends EngineComponents {
   readonly onFired: () => void;
@@ -35,10 +33,9 @@ export class TriggeredRule implements RunningRule {
   readonly #subscriptions = new Subscriptions();
   #input: Input | undefined;
   #condition: Condition | undefined;
-  #time: TimeOfDay | undefined;
   /** The error from its last firing. */
   #failure: string | undefined;
-  readonly #stopped = new AbortController();
+  #isStopped = false;
 
   constructor(components: Components, record: StoredRule) {
     this.#components = components;
@@ -55,24 +52,31 @@ export class TriggeredRule implements RunningRule {
   }
 
   stop(): void {
-    this.#stopped.abort();
+    this.#isStopped = true;
     this.#subscriptions.end();
     this.#input?.stop();
     this.#condition?.interrupt();
-    this.#time?.stop();
+    this.#demand();
   }
 
   problem(): string | undefined {
-    const { devices } = this.#components;
-    const stopped = outputsOf(this.#record.spec).find((name) => devices.stateOf(name).status === "stopped");
-    if (stopped !== undefined) return `An emergency stop holds ${stopped}`;
-    return this.#input?.problem ?? this.#time?.problem ?? this.#failure;
+    const { spec } = this.#record;
+    const ofOutput = outputsOf(spec)
+      .map((output) => outputProblem(this.#components, output))
+      .find((problem) => problem !== undefined);
+    const ofTime = spec.when?.type === "time" ? this.#components.times.problem : undefined;
+    return ofOutput ?? this.#input?.problem ?? ofTime ?? this.#failure;
   }
 
   activity(): string | undefined {
-    return this.#condition?.isWaiting === true
-      ? "The condition holds, but not for long enough yet"
-      : undefined;
+    if (this.#condition?.isWaiting === true) return "The condition holds, but not for long enough yet";
+    if (this.#demandNow()?.type !== "holding") return undefined;
+    for (const { device, value } of this.#lastingActions()) {
+      const { reason, values } = this.#components.devices.stateOf(device);
+      if (!isOff(value) && reason !== undefined && Object.values(values)[0] === 0)
+        return `The condition holds, but ${device} is off: ${reason.text}`.slice(0, 300);
+    }
+    return undefined;
   }
 
   #watchOutputs(): void {
@@ -91,7 +95,6 @@ export class TriggeredRule implements RunningRule {
       {
         clock: this.#components.clock,
         fire: (changedBy) => this.#fire({ isChained: isByRule(changedBy) }, () => this.#inputText(when)),
-        resume: () => this.#resume(),
       },
       when,
     );
@@ -100,10 +103,13 @@ export class TriggeredRule implements RunningRule {
       this.#components,
       { ...when, use: "trigger", staleAfterSeconds: this.#record.spec.staleAfterSeconds },
       {
-        onValue: (value, changedBy) => condition.update(value, changedBy),
+        onValue: (value, changedBy) => {
+          condition.update(value, changedBy);
+          this.#demand();
+        },
         onLost: () => {
           condition.interrupt();
-          this.#goSafe();
+          this.#demand();
         },
       },
     );
@@ -121,16 +127,26 @@ export class TriggeredRule implements RunningRule {
   }
 
   #watchTime(when: TriggerOf<"time">): void {
+    const { devices, times } = this.#components;
     const record = this.#record;
-    const doneUntilMs = (): number[] => [Date.parse(record.updatedAt), record.lastFiredAtMs ?? 0];
-    const fire = (): void => this.#fire({ isChained: false });
-    this.#time = new TimeOfDay({ ...this.#components, doneUntilMs, fire }, when);
-    this.#time.start();
+    this.#subscriptions.add(
+      times.add({
+        name: record.spec.name,
+        when,
+        doneUntilMs: () => [Date.parse(record.updatedAt), record.lastFiredAtMs ?? 0],
+        fire: () => this.#fire({ isChained: false }),
+        // A valve that missed its time to close would otherwise stay open for a day.
+        miss: (dueMs) => {
+          for (const { device, value } of this.#lastingActions())
+            if (isOff(value)) devices.catchUpOnOff(device, dueMs, this.#actor);
+        },
+      }),
+    );
   }
 
   #fire({ isChained }: { readonly isChained: boolean }, detail?: () => string | undefined): void {
-    if (this.#stopped.signal.aborted) return;
-    const { clock, lastRuleOf, onFired, onRunaway } = this.#components;
+    if (this.#isStopped) return;
+    const { clock, onFired, onRunaway } = this.#components;
     const verdict = this.#guard.judge(isChained, clock.monotonic());
     if (verdict.kind === "suspend") {
       // A loop could otherwise end with a pump left on.
@@ -139,24 +155,24 @@ export class TriggeredRule implements RunningRule {
       return;
     }
     this.#failure = verdict.kind === "throttle" ? THROTTLED : undefined;
-    const { actions = [], name } = this.#record.spec;
-    for (const action of actions) {
-      if (action.type !== "set") continue;
-      lastRuleOf.set(action.device, name);
-      this.#set(action);
-    }
+    const { actions = [] } = this.#record.spec;
+    for (const action of actions) if (action.type === "set") this.#set(action);
     onFired();
     if (verdict.kind === "throttle") return;
     for (const action of actions) if (action.type !== "set") this.#sendSoon(action, detail?.());
   }
 
-  #set(command: Omit<ActionOf<"set">, "type">): void {
-    const done = setOutput(this.#components, this.#record.spec.name, command, this.#stopped.signal);
-    // The output's state tells of an emergency stop for as long as that lasts.
-    const unlessStopped = (error: unknown): void => {
-      if (this.#components.devices.stateOf(command.device).status !== "stopped") throw error;
+  get #actor(): Actor {
+    return { type: "rule", name: this.#record.spec.name };
+  }
+
+  #set({ device, forSeconds, value }: Omit<ActionOf<"set">, "type">): void {
+    const done = this.#components.devices.operate(device, { value, forSeconds }, this.#actor);
+    // The output's state tells of an emergency stop or a fault for as long as that lasts.
+    const unlessShown = (error: unknown): void => {
+      if (outputProblem(this.#components, device) === undefined) throw error;
     };
-    this.#attempt(`set ${command.device}`, done.catch(unlessStopped));
+    this.#attempt(`set ${device}`, done.catch(unlessShown));
   }
 
   /** In a later turn of the event loop, so that a job or an alert cannot delay an output. */
@@ -195,16 +211,31 @@ export class TriggeredRule implements RunningRule {
     for (const device of outputsOf(spec)) this.#set({ device, value: spec.onStale });
   }
 
-  /** Undoes `goSafe`. Toggles, timed commands, jobs and alerts are not repeated, and what a person or another rule has set stands. */
-  #resume(): void {
-    const { devices, lastRuleOf } = this.#components;
-    const { actions = [], name, onStale } = this.#record.spec;
-    if (onStale === "keep") return;
-    for (const action of actions) {
-      if (action.type !== "set" || action.value === "toggle" || action.forSeconds !== undefined) continue;
-      if (lastRuleOf.get(action.device) !== name) continue;
-      if (devices.stateOf(action.device).changedBy?.type === "rule") this.#set(action);
+  /** Tells the controllers of the outputs what holds now. */
+  #demand(): void {
+    const { spec } = this.#record;
+    const demand = this.#demandNow();
+    const lasting = this.#lastingActions().map(({ device }) => device);
+    for (const output of outputsOf(spec)) {
+      const applies = demand?.type !== "holding" || lasting.includes(output);
+      this.#components.devices.demand(output, spec.name, applies ? demand : undefined);
     }
+  }
+
+  #demandNow(): Demand | undefined {
+    if (this.#isStopped) return undefined;
+    const { onStale } = this.#record.spec;
+    const problem = this.#input?.problem;
+    if (problem !== undefined)
+      return onStale === "keep" ? undefined : { type: "fallback", value: onStale, problem };
+    return this.#condition?.isHolding === true ? { type: "holding" } : undefined;
+  }
+
+  /** The actions that set a state, unlike toggles and timed commands. */
+  #lastingActions(): ActionOf<"set">[] {
+    return (this.#record.spec.actions ?? [])
+      .filter((action) => action.type === "set")
+      .filter(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined);
   }
 
   #inputText({ device, type }: TriggerOf<"change" | "reading">): string | undefined {
@@ -223,6 +254,10 @@ function failureText(what: string, error: unknown): string {
   const hasLapsed = error instanceof MeshError && error.code === "UNAUTHENTICATED";
   const advice = hasLapsed ? ". Save the rule again to renew its signature" : "";
   return `Could not ${what}: ${errorMessage(error)}${advice}`;
+}
+
+function isOff(value: ActionOf<"set">["value"]): boolean {
+  return value === "off" || value === 0;
 }
 
 function isByRule(changedBy: Actor | undefined): boolean {

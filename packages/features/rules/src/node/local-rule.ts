@@ -1,8 +1,7 @@
 import { deviceProblems } from "../check-rule.ts";
-import type { Rule, RuleSpec } from "../contract/index.ts";
-import { setOutput } from "../engine/outputs.ts";
+import type { Rule } from "../contract/index.ts";
 import type { EngineComponents, RunningRule } from "../engine/running-rule.ts";
-import { Thermostat } from "../engine/thermostat.ts";
+import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
 import { TriggeredRule } from "../engine/triggered-rule.ts";
 import { type RuleStatus, viewOf } from "../published.ts";
 import { rightsOf } from "../rights.ts";
@@ -18,6 +17,7 @@ export class LocalRule {
   readonly record: StoredRule;
   readonly #components: LocalRuleComponents;
   #running: RunningRule | undefined;
+  #isSuspended = false;
   #refusal: string | undefined;
 
   constructor(components: LocalRuleComponents, record: StoredRule) {
@@ -29,33 +29,27 @@ export class LocalRule {
   reconcile(): void {
     this.#refusal = this.#findRefusal();
     const { spec, suspension } = this.record;
-    if (!spec.enabled || suspension !== undefined || this.#refusal !== undefined) {
-      void this.retire();
-    } else if (this.#running === undefined) {
+    if (!spec.enabled) return;
+    const mayRun = suspension === undefined && this.#refusal === undefined;
+    if (mayRun ? this.#running !== undefined : this.#isSuspended) return;
+    this.stop();
+    this.#isSuspended = !mayRun;
+    if (mayRun) {
       this.#running = this.#create();
       this.#running.start();
+    } else if (spec.thermostat !== undefined) {
+      this.#components.devices.demand(spec.thermostat.output, spec.name, SUSPENDED);
     }
   }
 
+  /** Withdraws its demands. A thermostat's output then goes off, unless another takes over in the same turn of the event loop. */
   stop(): void {
+    const { name, thermostat } = this.record.spec;
     this.#running?.stop();
     this.#running = undefined;
-  }
-
-  /** Stops it, and switches off a thermostat's output unless its successor takes that over. Never rejects. */
-  async retire(successor?: RuleSpec): Promise<void> {
-    const { name, thermostat } = this.record.spec;
-    const wasRunning = this.#running !== undefined;
-    this.stop();
-    if (!wasRunning || thermostat === undefined) return;
-    if (successor?.enabled === true && successor.thermostat?.output === thermostat.output) return;
-    // A deleted output has nothing to switch off, and `setOutput` would wait for it.
-    if (this.#components.devices.stateOf(thermostat.output).status !== "ok") return;
-    await setOutput(this.#components, name, { device: thermostat.output, value: "off" }).catch(
-      (error: unknown) => {
-        this.#components.logger.warn({ error, rule: name }, "Could not switch off a thermostat's output");
-      },
-    );
+    if (this.#isSuspended && thermostat !== undefined)
+      this.#components.devices.demand(thermostat.output, name, undefined);
+    this.#isSuspended = false;
   }
 
   /** Reports a missing device or right. Failed devices, dead nodes and emergency stops have their own alerts. */

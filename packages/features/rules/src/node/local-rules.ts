@@ -5,6 +5,7 @@ import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule } from "../check-rule.ts";
 import { outputsOf, type Rule, type RuleSpec, ruleSpecSchema } from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
+import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Saved, Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type PublishedRule, publishedRules, rulesCollection } from "../published.ts";
@@ -26,17 +27,17 @@ export class LocalRules implements Service {
   readonly #storage: RuleStorage;
   readonly #records: Collection<PublishedRule>;
   readonly #rules = new Map<string, LocalRule>();
-  readonly #lastRuleOf = new Map<string, string>();
+  readonly #times: TimeTriggers;
   readonly #changes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
   readonly #faultTimer: SingleTimer;
-  #restartedMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: RulesComponents, storage: RuleStorage) {
     this.#components = components;
     this.#storage = storage;
     this.#records = components.documents.own.collection(rulesCollection);
+    this.#times = new TimeTriggers(components);
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
     this.#faultTimer = new SingleTimer(components.clock, () => {
       for (const rule of this.#rules.values()) rule.reportFaults();
@@ -44,10 +45,10 @@ export class LocalRules implements Service {
   }
 
   async start(): Promise<void> {
-    const { clock, devices, trust } = this.#components;
+    const { devices, trust } = this.#components;
     const stored = await this.#storage.read();
-    if (stored.length > 0) this.#restartedMs = clock.monotonic();
     for (const record of stored) this.#activate(record);
+    this.#times.check();
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
       this.#faultTimer,
@@ -57,10 +58,12 @@ export class LocalRules implements Service {
         this.#faultTimer.ensure(REPORT_FAULTS_AFTER_MS);
       }),
     );
-    for (const record of stored) await this.#publish(record);
+    // Outputs wait for the start, and a write to the document can wait for other nodes.
+    void this.#changes.always(async () => {
+      for (const record of stored) await this.#publish(record);
+    });
   }
 
-  /** Leaves the outputs alone: each device has its own setting for a restart. */
   async stop(): Promise<void> {
     this.#subscriptions.end();
     await this.#changes.drained();
@@ -119,7 +122,7 @@ export class LocalRules implements Service {
         throw error;
       });
       this.#rules.delete(name);
-      await rule.retire();
+      rule.stop();
     });
   }
 
@@ -163,7 +166,7 @@ export class LocalRules implements Service {
   async #commit(record: StoredRule): Promise<Saved> {
     const { name } = record.spec;
     await this.#storage.write([...this.#recordsExcept(name), record]);
-    await this.#rules.get(name)?.retire(record.spec);
+    this.#rules.get(name)?.stop();
     const rule = this.#activate(record);
     await this.#publish(record);
     return { rule: rule.view(), revision: record.revision };
@@ -173,8 +176,7 @@ export class LocalRules implements Service {
     const rule = new LocalRule(
       {
         ...this.#components,
-        restartedMs: this.#restartedMs,
-        lastRuleOf: this.#lastRuleOf,
+        times: this.#times,
         findCycle: () => findCycle(record.spec, this.#allSpecs()),
         save: (isUrgent) =>
           isUrgent ? this.#saveTimer.set(0) : this.#saveTimer.ensure(SAVE_FIRINGS_AFTER_MS),

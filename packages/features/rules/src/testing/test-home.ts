@@ -1,6 +1,7 @@
-// Two nodes' rules on a virtual clock, with devices in memory. The system test runs rules against the real devices.
+// Two nodes' rules on a virtual clock, with devices in memory. test/simulation/devices runs them with real outputs.
 import type {
   Actor,
+  Demand,
   DeviceDirectory,
   DeviceInfo,
   DeviceKind,
@@ -62,6 +63,8 @@ export class TestHome {
     infoOf("pump", "switch", SHED),
   ];
   readonly alerts: { title: string; text: string; at: string }[] = [];
+  /** By output, whichever rule has made them. */
+  readonly demands = new Map<string, Demand | undefined>();
   readonly jobRuns: string[] = [];
   readonly emitted: string[] = [];
   readonly events = new Emitter<MeshEvent>(rethrow);
@@ -102,6 +105,8 @@ export class TestHome {
         this.clock.setTimer(() => this.report(name, 0, { type: "timer" }), forSeconds * 1_000);
       return this.devices.stateOf(name);
     },
+    catchUpOnOff: () => {},
+    demand: (name, _rule, demand) => void this.demands.set(name, demand),
   };
 
   private constructor(at: string) {
@@ -187,6 +192,12 @@ export class TestHome {
       this.infos.push(...deleted);
       this.#definitions.emit();
     };
+  }
+
+  /** What a thermostat or a fallback wants of an output. */
+  wanted(name: string): string | undefined {
+    const demand = this.demands.get(name);
+    return demand?.type === "holding" ? undefined : demand?.value;
   }
 
   isOn(name: string): boolean {

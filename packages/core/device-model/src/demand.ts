@@ -1,0 +1,27 @@
+// What rules want of an output for as long as something holds. The output's controller weighs this against commands and limits.
+
+export interface ThermostatDemand {
+  readonly type: "thermostat";
+  /** `keep` leaves the output as it is, as within the band around the target. */
+  readonly value: "on" | "off" | "keep";
+  /** Why it cannot regulate, such as a lost sensor. Switching off then does not wait for the shortest time on. */
+  readonly problem?: string | undefined;
+  readonly minOnSeconds: number;
+  readonly minOffSeconds: number;
+  /** How long a command overrides it. May be infinite. */
+  readonly overrideSeconds: number;
+}
+
+/** The condition of a triggered rule still holds, so its last command applies again after an interruption. */
+export interface HoldingDemand {
+  readonly type: "holding";
+}
+
+/** A triggered rule has lost its input. This counts as a command that ends when the input is back. */
+export interface FallbackDemand {
+  readonly type: "fallback";
+  readonly value: "on" | "off";
+  readonly problem: string;
+}
+
+export type Demand = ThermostatDemand | HoldingDemand | FallbackDemand;

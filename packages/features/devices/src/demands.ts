@@ -1,0 +1,29 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Demand } from "@pi-controller/device-model";
+import type { Unsubscribe } from "@pi-controller/runtime";
+
+type Listener = (rule: string, demand: Demand | undefined) => void;
+
+/** What this node's rules want of its outputs. It is kept by name, because a rule outlives an output that is deleted and added again. */
+export class Demands {
+  readonly #byOutput = new Map<string, Map<string, Demand>>();
+  readonly #listeners = new Map<string, Listener>();
+
+  /** @param demand undefined withdraws the rule's demand */
+  set(output: string, rule: string, demand: Demand | undefined): void {
+    const byRule = this.#byOutput.get(output) ?? new Map<string, Demand>();
+    if (isDeepStrictEqual(byRule.get(rule), demand)) return;
+    if (demand === undefined) byRule.delete(rule);
+    else byRule.set(rule, demand);
+    if (byRule.size === 0) this.#byOutput.delete(output);
+    else this.#byOutput.set(output, byRule);
+    this.#listeners.get(output)?.(rule, demand);
+  }
+
+  /** Calls back with the current demands on an output, and then with each change. Takes one listener for each output. */
+  follow(output: string, listener: Listener): Unsubscribe {
+    this.#listeners.set(output, listener);
+    for (const [rule, demand] of this.#byOutput.get(output) ?? []) listener(rule, demand);
+    return () => void this.#listeners.delete(output);
+  }
+}

@@ -1,0 +1,81 @@
+import { isOn } from "../signals.ts";
+import type { Command, Decision } from "./decision.ts";
+
+/** The commands of one output that have not ended, and why the last one did. It does no I/O. */
+export class Commands {
+  /** Where the output is without a command. */
+  rest: Decision;
+  /** The rules whose conditions hold. */
+  readonly holding = new Set<string>();
+  #latest: Command | undefined;
+  /** The fallbacks that began after the latest command. */
+  #fallbacks: Command[] = [];
+  /** A rule's command that nothing has switched off since. */
+  #resumable: Command | undefined;
+
+  constructor(rest: Decision) {
+    this.rest = rest;
+  }
+
+  /** The command that counts now. Among fallbacks, off wins. */
+  get current(): Command | undefined {
+    const fallback = this.#fallbacks.find((each) => !isOn(each)) ?? this.#fallbacks.at(-1);
+    const isResuming = this.holding.has(this.#resumable?.by.name ?? "");
+    return fallback ?? this.#latest ?? (isResuming ? this.#resumable : undefined);
+  }
+
+  /** The command that a restart may return to. Fallbacks are left out, because their rules decide again. */
+  get lasting(): Command | undefined {
+    return this.#latest?.isApplied === true ? this.#latest : undefined;
+  }
+
+  give(command: Command): void {
+    this.#latest = command;
+    this.#fallbacks = [];
+    if (command.canResume) this.#resumable = { ...command };
+    else if (!isOn(command)) this.#resumable = undefined;
+  }
+
+  /** @param rest where the output stays after a fallback to off */
+  beginFallback(fallback: Command, rest: Decision): void {
+    if (!isOn(fallback) && this.#latest !== undefined && isOn(this.#latest)) this.#latest = undefined;
+    this.#fallbacks.push(fallback);
+    this.rest = rest;
+  }
+
+  endFallback(rule: string): void {
+    this.#fallbacks = this.#fallbacks.filter(({ by }) => by.name !== rule);
+  }
+
+  /** Notes that a command has reached the pin. */
+  markApplied(command: Command, nowMs: number): void {
+    if (command === this.#resumable) {
+      this.#latest = { ...command, isApplied: true, sinceMs: nowMs };
+    } else if (!command.isApplied) {
+      command.isApplied = true;
+      if (isOn(command)) command.sinceMs = nowMs;
+    }
+  }
+
+  /** The output was forced to `rest`. Afterwards it leaves that value only for a rule that still wants it to. */
+  interrupt(rest: Decision): void {
+    if (this.#latest?.value !== rest.value) this.#latest = undefined;
+    this.#fallbacks = this.#fallbacks.filter(({ canResume }) => canResume);
+    this.rest = rest;
+  }
+
+  /** Ends the commands that match, or all of them, for good. */
+  end(rest: Decision, matches: (command: Command) => boolean = () => true): void {
+    const before = this.current;
+    if (this.#latest !== undefined && matches(this.#latest)) this.#latest = undefined;
+    if (this.#resumable !== undefined && matches(this.#resumable)) this.#resumable = undefined;
+    this.#fallbacks = this.#fallbacks.filter((fallback) => !matches(fallback));
+    if (this.current !== before) this.rest = rest;
+  }
+
+  /** Ends the commands that have overridden a thermostat for long enough. */
+  endOverrides(isOver: (command: Command) => boolean): void {
+    if (this.#latest !== undefined && isOver(this.#latest)) this.#resumable = undefined;
+    this.end(this.rest, isOver);
+  }
+}

@@ -1,0 +1,343 @@
+import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
+import type { GpioChange } from "@pi-controller/hardware/schemas";
+import { abortable, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { settingDefaults } from "../../contract/index.ts";
+import type { Demands } from "../../demands.ts";
+import type { DevicesPorts } from "../../ports.ts";
+import type { DeviceRecord } from "../../records.ts";
+import { UNKNOWN } from "../../states.ts";
+import type { Driver, DriverComponents } from "../driver.ts";
+import type { HeldPin } from "../reservations.ts";
+import { isOn, restingValue } from "../signals.ts";
+import {
+  type Command,
+  type Decision,
+  deadlineOf,
+  decide,
+  describeCommand,
+  type Facts,
+  overrideEndOf,
+  timedEndOf,
+} from "./decision.ts";
+import { Intent } from "./intent.ts";
+import type { Interlock, InterlockMember, InterlockStatus, Interlocks } from "./interlocks.ts";
+import { OutputPin } from "./output-pin.ts";
+import { Passes } from "./passes.ts";
+import { fullValue, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
+import { PositionSaver, positionAfterRestart } from "./restart.ts";
+import { fingerprintOf, type Outcome, stateOf } from "./state.ts";
+
+export interface ControllerComponents
+  extends Omit<DriverComponents, "record">,
+    Pick<DevicesPorts, "rulesStarted"> {
+  readonly demands: Pick<Demands, "follow">;
+  readonly interlocks: Interlocks;
+}
+
+/** Where an output begins: as its settings say for a restart, off, or where it stood before its settings changed. */
+export type OutputStart = "restart" | "off" | "keep";
+
+/** How often a stopped or failed output tries to write its resting value, which tells it when it works again. */
+const RETRY_MS = 1_000;
+/** A command is answered after an interlock's dead time if that ends this soon, and otherwise at once. */
+const MAX_ANSWER_DELAY_MS = 3_000;
+
+/**
+ * The only writer of a switch, dimmer or servo. Commands and demands change what holds; the controller then computes the value
+ * and writes it, so changes in one turn of the event loop reach the pin as one. The pin changes before anything is saved.
+ */
+export class OutputController {
+  readonly #components: ControllerComponents;
+  readonly #intent: Intent;
+  readonly #pin: OutputPin;
+  readonly #saver: PositionSaver;
+  readonly #passes: Passes;
+  readonly #timer: SingleTimer;
+  #record: DeviceRecord;
+  #interlock: { readonly group: Interlock; readonly member: InterlockMember } | undefined;
+  #unfollow: Unsubscribe | undefined;
+  #state: DeviceState = UNKNOWN;
+  /** Fingerprints of what was last reported, and of what the interlock was last told. */
+  readonly #last = { reported: "", interlock: "" };
+
+  constructor(components: ControllerComponents, record: DeviceRecord) {
+    const parts = { ...components, record: () => this.#record };
+    this.#components = components;
+    this.#record = record;
+    this.#pin = new OutputPin(parts);
+    this.#intent = new Intent({
+      ...parts,
+      onValue: () => onValueOf(this.#record, this.#pin.position),
+      claim: (by) => this.#interlock?.group.claim(this.#interlock.member, by),
+    });
+    this.#saver = new PositionSaver(components, record);
+    this.#passes = new Passes(components, () => this.#pass());
+    this.#timer = new SingleTimer(components.clock, () => this.#passes.request());
+  }
+
+  /** Takes the device's settings, and from then on the commands and demands of rules. Call it while no driver runs. */
+  configure(record: DeviceRecord, start: OutputStart): void {
+    const { clock, demands } = this.#components;
+    this.#leaveInterlock();
+    this.#record = record;
+    // A restart counts as a switching. That needs no stored time, and is right when the clock starts in 1970.
+    if (start === "restart") this.#pin.switchedMs = clock.monotonic();
+    if (start === "off" && this.#unfollow !== undefined) {
+      this.#pin.reset({ type: "user" });
+      this.#intent.commands.interrupt(this.#resting({ type: "user" }, "default", "its wiring was changed"));
+    }
+    this.#joinInterlock();
+    this.#unfollow ??= demands.follow(record.name, (rule, demand) => {
+      this.#intent.setDemand(rule, demand);
+      this.#passes.request();
+    });
+  }
+
+  /** Controls a reserved pin from the driver's start until its stop, which leaves the pin as it is. */
+  driverFor(held: HeldPin, start: OutputStart, signal: AbortSignal): Driver {
+    return {
+      start: async () => {
+        if (start === "restart") await this.#restore(signal);
+        this.#pin.held = held;
+        this.#pin.isInSync = false;
+        this.#last.reported = "";
+        this.#saver.reset();
+        await this.#passes.run();
+        await this.#saver.saved;
+      },
+      stop: async () => {
+        this.#pin.held = undefined;
+        await this.#passes.run();
+        this.#timer.cancel();
+      },
+      onPinChange: (change) => this.#onPinChange(change),
+    };
+  }
+
+  /** The device could not get its pin, or has lost it. Either way, it does not drive it. */
+  fail(error: unknown): void {
+    this.#pin.setBlocked(error);
+    this.#pin.noteOff();
+    this.#interrupt();
+    this.#wakeInterlock();
+  }
+
+  /** For a device that is deleted, or is no longer this kind of output. Call it after its pin was released. */
+  close(): void {
+    this.#unfollow?.();
+    this.#leaveInterlock();
+  }
+
+  /**
+   * Resolves once the command has reached the pin and, if a restart needs it, the disk. While the output has no pin or is
+   * stopped, a person's command is refused, because a late one would be a surprise. A rule's still counts; see `Commands`.
+   *
+   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, or if an interlocked output does not go off;
+   *   UNAVAILABLE; the hardware's errors
+   */
+  async operate(request: DeviceCommand, actor: Actor): Promise<DeviceState> {
+    if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.block !== undefined)) {
+      targetOf(this.#record, request, this.#pin.position);
+      // A stop may have been cleared since the last attempt.
+      await this.#passes.run();
+      this.#demandWritable();
+    }
+    const command = this.#give(request, actor);
+    await this.#passes.run();
+    while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
+    if (this.#pin.block !== undefined) throw this.#pin.block.error;
+    const stuck = this.#facts().interlock?.energized;
+    if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
+      const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not go off`;
+      throw new MeshError("FAILED_PRECONDITION", message);
+    }
+    const state = this.#state;
+    await this.#saver.saved;
+    return state;
+  }
+
+  /** See `DeviceDirectory.catchUpOnOff`. */
+  catchUpOnOff(dueAtMs: number, actor: Actor): void {
+    this.#intent.catchUpOnOff(dueAtMs, actor);
+    this.#passes.request();
+  }
+
+  #give(request: DeviceCommand, actor: Actor): Command {
+    const { position } = this.#pin;
+    const waiting = this.#intent.commands.current;
+    // Two toggles in a row cancel out, even if the first has not reached the pin.
+    const from = waiting?.isApplied === false ? { ...position, value: waiting.value } : position;
+    const command = this.#intent.give(targetOf(this.#record, request, from), actor, {
+      forMs: (request.forSeconds ?? Infinity) * 1_000,
+      isRepeatable: request.value !== "toggle" && request.forSeconds === undefined,
+    });
+    // Callers such as Home Assistant expect a report even if nothing changes.
+    this.#last.reported = "";
+    if (this.#pin.block === undefined) return command;
+    if (this.#pin.held === undefined) this.#interrupt();
+    // The stop may be the pause before a planned restart, which must not undo this.
+    else if (!isOn(command) && this.#afterRestart === "last") this.#saver.saveOff({ ...position, value: 0 });
+    return command;
+  }
+
+  #demandWritable(): void {
+    const { block, held } = this.#pin;
+    if (held === undefined) {
+      const problem = block?.error.message ?? "it is starting";
+      throw new MeshError("UNAVAILABLE", `${this.#record.name} is not ready: ${problem}`);
+    }
+    if (block !== undefined) throw block.error;
+  }
+
+  #isAboutToApply(command: Command): boolean {
+    const { block, held } = this.#pin;
+    if (command.isApplied || held === undefined || block !== undefined) return false;
+    if (this.#intent.commands.current !== command) return false;
+    const facts = this.#facts();
+    return (facts.interlock?.deadUntilMs ?? 0) - facts.nowMs <= MAX_ANSWER_DELAY_MS;
+  }
+
+  async #restore(signal: AbortSignal): Promise<void> {
+    const { reservations, rulesStarted } = this.#components;
+    // Only the rules can tell whether a thermostat controls the output, or a time to switch it off was missed.
+    if (this.#afterRestart !== "off") await abortable(rulesStarted(), signal);
+    const position = positionAfterRestart(this.#components, this.#record, await reservations.lastStopMs());
+    const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};
+    this.#pin.position = { ...position, ...cause, value: this.#pin.position.value, timedUntilMs: undefined };
+    this.#intent.restore(position);
+  }
+
+  #onPinChange({ cause }: GpioChange): void {
+    if (cause !== "safe") return;
+    // The next write finds out the real reason.
+    this.#pin.setBlocked(new MeshError("FAILED_PRECONDITION", "The output is stopped"));
+    this.#pin.noteOff();
+    this.#interrupt();
+    this.#passes.request();
+  }
+
+  #interrupt(): void {
+    const by = { type: "stop" } as const;
+    const isFault = this.#pin.block?.status === "failed";
+    if (!isFault) this.#saver.reset();
+    const text = isFault ? "it had a fault" : describeCommand(by).text;
+    this.#intent.commands.interrupt(this.#resting(by, "stop", text));
+  }
+
+  async #pass(): Promise<void> {
+    const { held } = this.#pin;
+    if (held === undefined) return;
+    const { clock } = this.#components;
+    const { commands, thermostat } = this.#intent;
+    commands.endOverrides((command) => overrideEndOf(command, thermostat) <= clock.monotonic());
+    const decision = decide(this.#facts());
+    const { by, command, source, text, value } = decision;
+    if (decision.endsCommands === true) commands.end({ by, source, text, value }, isOn);
+
+    const isDue = !this.#pin.isInSync || value !== this.#pin.position.value;
+    if (isDue && !(await this.#pin.write(held, decision))) this.#interrupt();
+    else if (command !== undefined) commands.markApplied(command, clock.monotonic());
+    this.#finish(decision);
+  }
+
+  /** Reports and saves the result of a pass, and arranges the next one. */
+  #finish(applied: Decision): void {
+    const { block, position } = this.#pin;
+    const facts = this.#facts();
+    const next = decide(facts);
+    const isSettled = next.value === position.value && next.endsCommands !== true;
+    const deadlineMs = deadlineOf(facts);
+    const nextMs =
+      block === undefined ? Math.min(next.untilMs ?? Infinity, deadlineMs) : facts.nowMs + RETRY_MS;
+    if (nextMs === Infinity) this.#timer.cancel();
+    else this.#timer.set(Math.max(0, Math.ceil(nextMs - facts.nowMs)));
+    if (next.value !== position.value) this.#passes.request();
+    this.#wakeInterlock();
+    // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
+    if (this.#afterRestart !== "off" && block?.status !== "stopped")
+      this.#saver.update(this.#lastingPosition());
+    this.#report({ block, deadlineMs, decision: isSettled ? next : applied, position });
+  }
+
+  #report(outcome: Outcome): void {
+    const { clock, now, report } = this.#components;
+    const fingerprint = fingerprintOf(outcome);
+    if (fingerprint === this.#last.reported) return;
+    this.#last.reported = fingerprint;
+    this.#state = stateOf(this.#record, outcome, { monotonicMs: clock.monotonic(), wallMs: now() });
+    report(this.#state);
+  }
+
+  /** Only a command is worth returning to. A thermostat may be gone after the restart, so its output is saved as off. */
+  #lastingPosition(): Position {
+    const { commands, thermostat } = this.#intent;
+    const { lasting, rest } = commands;
+    const { position } = this.#pin;
+    if (thermostat !== undefined || lasting === undefined) return { ...position, value: rest.value };
+    const endMs = timedEndOf(lasting);
+    return { ...position, value: lasting.value, timedUntilMs: endMs === Infinity ? undefined : endMs };
+  }
+
+  get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {
+    return this.#record.settings.afterRestart ?? settingDefaults.afterRestart;
+  }
+
+  #facts(): Facts {
+    const { block, position, switchedMs } = this.#pin;
+    const { commands, thermostat } = this.#intent;
+    return {
+      nowMs: this.#components.clock.monotonic(),
+      position,
+      switchedMs,
+      maxOnMs: maxOnMsOf(this.#record.settings),
+      maxValue: fullValue(this.#record),
+      safety: block && this.#resting({ type: "stop" }, "stop", "a safety stop holds it"),
+      interlock: this.#interlock?.group.factsFor(this.#interlock.member),
+      command: commands.current,
+      thermostat,
+      rest: commands.rest,
+    };
+  }
+
+  #resting(by: Actor, source: Decision["source"], text: string): Decision {
+    return { value: restingValue(this.#record.settings), by, source, text };
+  }
+
+  #joinInterlock(): void {
+    const { name, settings } = this.#record;
+    if (settings.interlock === undefined) return;
+    const member: InterlockMember = {
+      name,
+      deadTimeMs: settings.deadTimeMs ?? settingDefaults.deadTimeMs,
+      status: () => this.#interlockStatus(),
+      yieldTo: (other, by) => {
+        this.#intent.yieldTo(other, by);
+        this.#passes.request();
+      },
+      wake: () => this.#passes.request(),
+    };
+    this.#interlock = { group: this.#components.interlocks.get(settings.interlock), member };
+    this.#interlock.group.join(member);
+  }
+
+  #leaveInterlock(): void {
+    this.#interlock?.group.leave(this.#interlock.member, this.#components.clock.monotonic());
+    this.#interlock = undefined;
+  }
+
+  #interlockStatus(): InterlockStatus {
+    const { block, isEnergized, offSinceMs } = this.#pin;
+    const command = this.#intent.commands.current;
+    const commandedBy = command !== undefined && isOn(command) ? command.by : undefined;
+    return { commandedBy, isEnergized, isFailed: block?.status === "failed", offSinceMs };
+  }
+
+  #wakeInterlock(): void {
+    if (this.#interlock === undefined) return;
+    const fingerprint = JSON.stringify(this.#interlockStatus());
+    if (fingerprint === this.#last.interlock) return;
+    this.#last.interlock = fingerprint;
+    this.#interlock.group.wakeOthers(this.#interlock.member);
+  }
+}

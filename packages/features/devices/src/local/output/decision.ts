@@ -1,0 +1,169 @@
+// The value of an output, as a pure function of what holds now. Times are on the process's monotonic clock.
+import type { Actor, ReasonSource, ThermostatDemand } from "@pi-controller/device-model";
+import { describeActor } from "../../contract/index.ts";
+import { isOn, type OutputValue } from "../signals.ts";
+import type { Position } from "./position.ts";
+
+/** A value with its reason. */
+export interface Decision {
+  readonly value: OutputValue;
+  readonly by: Actor;
+  readonly source: ReasonSource;
+  /** Completes "On: " or "Off: ". */
+  readonly text: string;
+  /** When this reason runs out. */
+  readonly untilMs?: number | undefined;
+  /** What a lower rank wants instead. */
+  readonly overruled?: Decision | undefined;
+  /** The command that this carries out. */
+  readonly command?: Command;
+  /** Commands to be on must not come back once this reason is gone. */
+  readonly endsCommands?: boolean;
+}
+
+export interface Command {
+  readonly value: number;
+  readonly by: Actor;
+  /** When it was given, in ms since 1970. */
+  readonly givenAtMs: number;
+  /** How long it lasts. Infinite unless it is timed. */
+  readonly forMs: number;
+  /** Whether it may apply again after an interruption. A pulse, a toggle or a person's command never does. */
+  readonly canResume: boolean;
+  /** Set for a rule's fallback: why the rule has lost its input. */
+  readonly problem?: string;
+  /** Set if it comes from before a restart: where the output stood then. */
+  readonly restores?: Position;
+  /** Whether it has reached the pin. */
+  isApplied: boolean;
+  /** When it was given or, if it had to wait to switch on, applied. */
+  sinceMs: number;
+}
+
+export interface Thermostat extends ThermostatDemand {
+  readonly rule: string;
+}
+
+/** What the other outputs of an interlock are doing. */
+export interface InterlockFacts {
+  /** One that has a command to be on. */
+  readonly commanded: { readonly name: string; readonly by: Actor } | undefined;
+  /** One that is not known to be off. It is stuck if its pin cannot be written. */
+  readonly energized: { readonly name: string; readonly isStuck: boolean } | undefined;
+  readonly deadUntilMs: number;
+}
+
+export interface Facts {
+  readonly nowMs: number;
+  readonly position: Position;
+  /** When it last went on or off. */
+  readonly switchedMs: number;
+  /** The length of a pulse, or the longest time on. May be infinite. */
+  readonly maxOnMs: number;
+  /** A servo's range may have been reduced since its command. */
+  readonly maxValue: number;
+  /** The safe state, while something such as an emergency stop requires it. */
+  readonly safety: Decision | undefined;
+  readonly interlock: InterlockFacts | undefined;
+  readonly command: Command | undefined;
+  readonly thermostat: Thermostat | undefined;
+  /** Where the output rests while nothing controls it. */
+  readonly rest: Decision;
+}
+
+/** The first rank that has an opinion wins: safety, the device's limits, a command, a thermostat, the resting value. */
+export function decide(facts: Facts): Decision {
+  const wish = byCommand(facts) ?? byThermostat(facts) ?? facts.rest;
+  return bySafety(facts, wish) ?? byTimeLimit(facts) ?? byInterlock(facts, wish) ?? wish;
+}
+
+/** When the output has to turn itself off; infinite if never. Repeating a command does not extend a pulse or the longest time on. */
+export function deadlineOf({ command, maxOnMs, position }: Facts): number {
+  return isOn(position) ? Math.min(position.onSinceMs + maxOnMs, timedEndOf(command)) : Infinity;
+}
+
+/** A timed command runs from when it takes effect, so a dead time does not shorten it. */
+export function timedEndOf(command: Command | undefined): number {
+  return command?.isApplied === true ? command.sinceMs + command.forMs : Infinity;
+}
+
+/** When a thermostat takes over from a command. A command always reaches the pin first. */
+export function overrideEndOf({ isApplied, sinceMs }: Command, thermostat: Thermostat | undefined): number {
+  return isApplied && thermostat !== undefined ? sinceMs + thermostat.overrideSeconds * 1_000 : Infinity;
+}
+
+function bySafety({ safety }: Facts, wish: Decision): Decision | undefined {
+  if (safety === undefined) return undefined;
+  const next = wish.source === "shortest-time" ? wish.overruled : wish;
+  return { ...safety, overruled: next !== undefined && isOn(next) ? asOverruled(next) : undefined };
+}
+
+function byTimeLimit(facts: Facts): Decision | undefined {
+  if (deadlineOf(facts) > facts.nowMs) return undefined;
+  const text = timedEndOf(facts.command) <= facts.nowMs ? "its time ran out" : "it reached its time limit";
+  // A servo returns to 0° instead of going limp.
+  return { value: 0, by: { type: "timer" }, source: "time-limit", text, endsCommands: true };
+}
+
+function byInterlock({ command, interlock, nowMs, position }: Facts, wish: Decision): Decision | undefined {
+  if (interlock === undefined || !isOn(wish)) return undefined;
+  const { commanded, deadUntilMs, energized } = interlock;
+  const held = { value: 0, by: wish.by, source: "interlock", overruled: asOverruled(wish) } as const;
+  if (commanded !== undefined && command === undefined)
+    return { ...held, by: commanded.by, text: `interlocked with ${commanded.name}, which is on` };
+  if (isOn(position)) return undefined;
+  if (energized?.isStuck === true)
+    return { ...held, text: `interlocked with ${energized.name}, which did not go off`, endsCommands: true };
+  if (energized !== undefined) return { ...held, text: `interlocked with ${energized.name}, which is on` };
+  return deadUntilMs > nowMs
+    ? { ...held, text: "its interlock's dead time", untilMs: deadUntilMs }
+    : undefined;
+}
+
+function byCommand({ command, maxValue, position, thermostat }: Facts): Decision | undefined {
+  if (command === undefined) return undefined;
+  const { by, problem, value } = command;
+  const regulated = thermostat?.value === "keep" ? undefined : thermostat && wishOf(thermostat, position);
+  return {
+    value: Math.min(value, maxValue),
+    by,
+    command,
+    ...(problem === undefined
+      ? describeCommand(by)
+      : { source: "fallback", text: `${describeActor(by)} has lost its input (${problem})` }),
+    untilMs: Math.min(overrideEndOf(command, thermostat), timedEndOf(command)),
+    overruled: regulated?.value === value ? undefined : regulated,
+  };
+}
+
+function byThermostat({ nowMs, position, switchedMs, thermostat }: Facts): Decision | undefined {
+  if (thermostat === undefined) return undefined;
+  const wish = wishOf(thermostat, position);
+  const wasOn = isOn(position);
+  // Without a sensor it switches off at once, but still spares a compressor an early start.
+  if (isOn(wish) === wasOn || (wasOn && thermostat.problem !== undefined)) return wish;
+  const untilMs = switchedMs + (wasOn ? thermostat.minOnSeconds : thermostat.minOffSeconds) * 1_000;
+  if (untilMs <= nowMs) return wish;
+  const text = `its shortest time ${wasOn ? "on" : "off"}`;
+  return { value: position.value, by: wish.by, source: "shortest-time", text, untilMs, overruled: wish };
+}
+
+function wishOf({ problem, rule, value }: Thermostat, position: Position): Decision {
+  const wantsOn = value === "keep" ? isOn(position) : value === "on";
+  const wants = `thermostat ${rule} wants it ${wantsOn ? "on" : "off"}`;
+  const text = problem === undefined ? wants : `${wants} (${problem})`;
+  return { value: Number(wantsOn), by: { type: "rule", name: rule }, source: "thermostat", text };
+}
+
+/** "Set by ann" would be wrong for a command that has not switched anything on. */
+function asOverruled(wish: Decision): Decision {
+  return wish.command === undefined ? wish : { ...wish, text: `${describeActor(wish.by)} wants it on` };
+}
+
+/** The reason for a value that an actor has set. */
+export function describeCommand(by: Actor): Pick<Decision, "source" | "text"> {
+  if (by.type === "restart") return { source: "restart", text: "its node restarted" };
+  if (by.type === "stop") return { source: "stop", text: "a safety stop switched it off" };
+  if (by.type === "timer") return { source: "time-limit", text: "its time ran out" };
+  return { source: "command", text: `set by ${describeActor(by)}` };
+}

@@ -1,0 +1,139 @@
+import type { Actor, Demand, FallbackDemand, ThermostatDemand } from "@pi-controller/device-model";
+import { describeActor } from "../../contract/index.ts";
+import type { DevicesContext } from "../../ports.ts";
+import type { DeviceRecord } from "../../records.ts";
+import { isOn, restingValue } from "../signals.ts";
+import { Commands } from "./commands.ts";
+import { type Command, type Decision, describeCommand, type Thermostat } from "./decision.ts";
+import type { Position } from "./position.ts";
+
+interface Components extends Pick<DevicesContext, "clock" | "now"> {
+  readonly record: () => DeviceRecord;
+  /** The value that `on` stands for. */
+  readonly onValue: () => number;
+  /** Called before a command to go on begins to count. */
+  readonly claim: (by: Actor) => void;
+}
+
+/** What people and rules want of one output. It turns their commands and demands into what `decide` needs, and does no I/O. */
+export class Intent {
+  readonly commands: Commands;
+  readonly #components: Components;
+  #thermostat: Thermostat | undefined;
+  /** A restart does not return to a value that was set before this time, in ms since 1970. */
+  #supersededAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(components: Components) {
+    this.#components = components;
+    const value = restingValue(components.record().settings);
+    this.commands = new Commands({
+      value,
+      by: { type: "restart" },
+      source: "default",
+      text: "nothing has set it",
+    });
+  }
+
+  /** A thermostat has no say in a device that was changed into something other than a plain switch. */
+  get thermostat(): Thermostat | undefined {
+    const { kind, pulseMs } = this.#components.record().settings;
+    return kind === "switch" && pulseMs === undefined ? this.#thermostat : undefined;
+  }
+
+  /** @param options.isRepeatable giving it a second time would change nothing */
+  give(value: number, by: Actor, { forMs = Infinity, isRepeatable = false } = {}): Command {
+    const isResting = value === restingValue(this.#components.record().settings);
+    const canResume = isRepeatable && by.type === "rule" && !isResting;
+    const command = this.#command(value, by, { forMs: value === 0 ? Infinity : forMs, canResume });
+    this.#supersededAtMs = Infinity;
+    if (isOn(command)) this.#components.claim(by);
+    this.commands.give(command);
+    return command;
+  }
+
+  /** Ends what an "off" that was due at this time would have ended. @param dueAtMs in ms since 1970 */
+  catchUpOnOff(dueAtMs: number, by: Actor): void {
+    const rest = { value: 0, by, ...describeCommand(by) };
+    this.#supersededAtMs = Math.max(this.#supersededAtMs, dueAtMs);
+    this.commands.end(rest, (each) => isOn(each) && each.problem === undefined && each.givenAtMs < dueAtMs);
+  }
+
+  /** Another output of the interlock is to go on. */
+  yieldTo(name: string, by: Actor): void {
+    this.#supersededAtMs = Infinity;
+    this.commands.end({ value: 0, by, source: "interlock", text: `${name} was switched on` }, isOn);
+  }
+
+  setDemand(rule: string, demand: Demand | undefined): void {
+    const { commands } = this;
+    commands.endFallback(rule);
+    if (demand?.type === "holding") commands.holding.add(rule);
+    else commands.holding.delete(rule);
+    if (demand?.type === "fallback") this.#beginFallback(rule, demand);
+    if (demand?.type === "thermostat") this.#regulate(rule, demand);
+    else if (this.#thermostat?.rule === rule) this.#endThermostat(rule);
+  }
+
+  /** Returns to the position after a restart, unless something newer controls the output. */
+  restore(position: Position): void {
+    const { clock, now } = this.#components;
+    const { changedAt, changedBy = { type: "restart" }, timedUntilMs = Infinity, value } = position;
+    const givenAtMs = changedAt === undefined ? now() : Date.parse(changedAt);
+    if (value === null || value === 0) {
+      if (this.#supersededAtMs !== Infinity)
+        this.commands.rest = { value, by: changedBy, ...describeCommand(changedBy) };
+    } else if (givenAtMs >= this.#supersededAtMs && this.thermostat === undefined) {
+      const forMs = timedUntilMs - clock.monotonic();
+      const command = this.#command(value, changedBy, { forMs, canResume: false });
+      this.#components.claim(changedBy);
+      this.commands.give({ ...command, givenAtMs, restores: position });
+    }
+  }
+
+  #beginFallback(rule: string, { problem, value }: FallbackDemand): void {
+    const by = { type: "rule", name: rule } as const;
+    const fallback = this.#command(value === "on" ? this.#components.onValue() : 0, by, {
+      forMs: Infinity,
+      canResume: true,
+    });
+    if (isOn(fallback)) this.#components.claim(by);
+    else this.#supersededAtMs = Infinity;
+    const text = `${describeActor(by)} had lost its input`;
+    this.commands.beginFallback({ ...fallback, problem }, { value: 0, by, source: "fallback", text });
+  }
+
+  /** A thermostat takes over from all commands when it starts, and from those that contradict it when it loses its sensor. */
+  #regulate(rule: string, demand: ThermostatDemand): void {
+    const { commands } = this;
+    const before = this.#thermostat;
+    this.#thermostat = { ...demand, rule };
+    if (this.thermostat === undefined) return;
+    if (before === undefined) commands.end(commands.rest);
+    else if (before.problem === undefined && demand.problem !== undefined && demand.value !== "keep")
+      commands.end(commands.rest, (command) => isOn(command) !== (demand.value === "on"));
+  }
+
+  #endThermostat(rule: string): void {
+    if (this.thermostat !== undefined) {
+      const text = `thermostat ${rule} no longer runs`;
+      const rest: Decision = { value: 0, by: { type: "rule", name: rule }, source: "thermostat", text };
+      this.commands.end(rest);
+      this.commands.rest = rest;
+      this.#supersededAtMs = Infinity;
+    }
+    this.#thermostat = undefined;
+  }
+
+  #command(value: number, by: Actor, { canResume, forMs }: Pick<Command, "canResume" | "forMs">): Command {
+    const { clock, now, record } = this.#components;
+    return {
+      value,
+      by,
+      givenAtMs: now(),
+      forMs,
+      canResume: canResume && record().settings.pulseMs === undefined,
+      isApplied: false,
+      sinceMs: clock.monotonic(),
+    };
+  }
+}

@@ -1,0 +1,88 @@
+import { MeshError } from "@pi-controller/schema";
+import type { DevicesContext } from "../../ports.ts";
+import type { DeviceRecord } from "../../records.ts";
+import { problemOf, timestamp } from "../driver.ts";
+import type { HeldPin } from "../reservations.ts";
+import { isOn, restingValue, signalOf } from "../signals.ts";
+import type { Decision } from "./decision.ts";
+import { moved, type Position } from "./position.ts";
+
+interface Components extends Pick<DevicesContext, "clock" | "now"> {
+  readonly record: () => DeviceRecord;
+}
+
+/** Why an output's pin cannot be written. */
+export interface Block {
+  readonly status: "stopped" | "failed";
+  readonly error: MeshError;
+}
+
+/** An output's pin, and what is known about it. While it is blocked it counts as off, so that it never jumps back on by itself. */
+export class OutputPin {
+  /** Undefined while the device starts, is being changed, or has no reservation. */
+  held: HeldPin | undefined;
+  position: Position;
+  /** When it last went on or off, by the monotonic clock. */
+  switchedMs = Number.NEGATIVE_INFINITY;
+  block: Block | undefined;
+  /** Whether the pin is known to have the value of `position`. */
+  isInSync = false;
+  /** Whether the pin may be on. A killed peer can have left it that way. */
+  isEnergized = true;
+  offSinceMs = Number.NEGATIVE_INFINITY;
+  readonly #components: Components;
+  /** Tells a write that the pin was made safe while it was under way. */
+  #resets = 0;
+
+  constructor(components: Components) {
+    this.#components = components;
+    this.position = { value: restingValue(components.record().settings), onSinceMs: 0 };
+  }
+
+  /** Never rejects: a failure sets `block`, and a success clears it. @returns whether the pin now has the value */
+  async write(held: HeldPin, decision: Decision): Promise<boolean> {
+    const resets = this.#resets;
+    this.isEnergized ||= isOn(decision);
+    try {
+      await held.write(signalOf(this.#components.record().settings, decision.value));
+    } catch (error) {
+      this.setBlocked(error);
+      return false;
+    }
+    if (resets !== this.#resets) return false;
+    this.#move(decision);
+    const { isApplied, restores } = decision.command ?? {};
+    if (restores !== undefined && isApplied === false)
+      this.position = { ...restores, value: decision.value, timedUntilMs: undefined };
+    this.block = undefined;
+    this.isInSync = true;
+    if (!isOn(decision)) this.noteOff();
+    return true;
+  }
+
+  setBlocked(error: unknown): void {
+    const known = error instanceof MeshError ? error : new MeshError("UNAVAILABLE", problemOf(error));
+    this.block = { status: known.code === "FAILED_PRECONDITION" ? "stopped" : "failed", error: known };
+    this.reset({ type: "stop" });
+  }
+
+  /** From now on the output counts as being in its safe state. */
+  reset(by: Decision["by"]): void {
+    this.#resets++;
+    this.isInSync = false;
+    this.#move({ value: restingValue(this.#components.record().settings), by });
+  }
+
+  /** The pin is known to be off. */
+  noteOff(): void {
+    if (this.isEnergized) this.offSinceMs = this.#components.clock.monotonic();
+    this.isEnergized = false;
+  }
+
+  #move({ by, value }: Pick<Decision, "by" | "value">): void {
+    const { clock, now } = this.#components;
+    const nowMs = clock.monotonic();
+    if (isOn({ value }) !== isOn(this.position)) this.switchedMs = nowMs;
+    this.position = moved(this.position, value, by, { nowMs, at: timestamp(now()) });
+  }
+}

@@ -1,0 +1,194 @@
+import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+const GPIOS = { up: 17, down: 22 } as const;
+const relay = (name: keyof typeof GPIOS): DeviceSettings => ({
+  kind: "switch",
+  gpio: GPIOS[name],
+  interlock: "shutter",
+});
+
+async function shutter(settings: Partial<DeviceSettings> = {}): Promise<Home> {
+  const home = await Home.start();
+  for (const name of ["up", "down"] as const) await home.add(name, { ...relay(name), ...settings });
+  await home.run(settings.deadTimeMs ?? 500);
+  return home;
+}
+
+/** The relays that are on, such as "up". */
+function closed(home: Home): string {
+  return Object.entries(GPIOS)
+    .flatMap(([name, gpio]) => (home.pins().level(gpio) === "high" ? name : []))
+    .join();
+}
+
+function byRule(home: Home, name: string, value: "on" | "off" | "toggle", forSeconds?: number): void {
+  void home.directory().operate(name, { value, forSeconds }, { type: "rule", name: "evening" });
+}
+
+/** Which relays are on after each of these waits, in ms. */
+async function closedAfter(home: Home, ...waitsMs: number[]): Promise<string[]> {
+  const states: string[] = [];
+  for (const waitMs of waitsMs) {
+    await home.run(waitMs);
+    states.push(closed(home));
+  }
+  return states;
+}
+
+describe("an interlock", () => {
+  it("switches one output off, waits for the dead time, and switches the other on", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    byRule(home, "down", "on");
+    expect(await closedAfter(home, 0, 499, 1)).toEqual(["", "", "down"]);
+    expect((await home.state("up")).reason).toEqual({ source: "interlock", text: "down was switched on" });
+  });
+
+  it("answers a command after a short dead time", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    expect((await home.set("down", "on")).values).toEqual({ on: 1 });
+  });
+
+  it("answers at once if the longest dead time of its outputs is long, and says what it waits for", async () => {
+    const home = await shutter();
+    await home.call(updateDevice, { name: "up", deadTimeMs: 10_000 });
+    await home.run(10_000);
+    await home.set("up", "on");
+    expect(await home.set("down", "on")).toMatchObject({
+      values: { on: 0 },
+      reason: { source: "interlock", until: expect.any(String), overruled: { text: "ada wants it on" } },
+    });
+    expect(await closedAfter(home, 9_900, 100)).toEqual(["", "down"]);
+  });
+
+  it("keeps the dead time after an output was switched off by a command", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    byRule(home, "up", "off");
+    await home.run(200);
+    byRule(home, "down", "on");
+    expect(await closedAfter(home, 299, 1)).toEqual(["", "down"]);
+  });
+
+  it("needs no dead time to switch the same output on again", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    await home.set("up", "off");
+    byRule(home, "up", "on");
+    expect(await closedAfter(home, 0)).toEqual(["up"]);
+  });
+
+  it("leaves an output on when the other is switched off", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    await home.set("down", "off");
+    expect(closed(home)).toBe("up");
+  });
+
+  it.each(["off", "toggle"] as const)(
+    "lets %s cancel a command that waits for the dead time",
+    async (value) => {
+      const home = await shutter();
+      await home.set("up", "on");
+      byRule(home, "down", "on");
+      await home.run(100);
+      byRule(home, "down", value);
+      expect(await closedAfter(home, 1_000)).toEqual([""]);
+    },
+  );
+
+  it("runs a timed command for its whole time, and does not return to the other output", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    byRule(home, "down", "on", 2);
+    expect(await closedAfter(home, 2_499, 1, 5_000)).toEqual(["down", "", ""]);
+  });
+
+  it("lets the last of several commands in one moment win, even without a dead time", async () => {
+    const home = await shutter({ deadTimeMs: 0 });
+    await home.set("up", "on");
+    const changes = home.recordSwitching();
+    for (const name of ["down", "up", "down"]) byRule(home, name, "on");
+    await home.run(0);
+    expect(changes).toEqual(["up 0", "down 1"]);
+  });
+
+  it("refuses a command if the other output does not go off, and does not carry it out later", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    home.pins().failWrites(GPIOS.up, 3);
+    await expect(home.set("down", "on")).rejects.toThrow("interlocked with up, which did not go off");
+    expect(await closedAfter(home, 10_000)).toEqual([""]);
+  });
+
+  it("keeps the dead time after an output that was on is deleted", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    await home.call(deleteDevice, { name: "up" });
+    byRule(home, "down", "on");
+    expect(await closedAfter(home, 400, 100)).toEqual(["", "down"]);
+  });
+
+  it("switches off an output that joins it", async () => {
+    const home = await shutter();
+    await home.call(updateDevice, { name: "down", deadTimeMs: 100 });
+    await home.call(updateDevice, { name: "down", unset: ["interlock"] });
+    for (const name of ["up", "down"]) await home.set(name, "on");
+    await home.call(updateDevice, { name: "down", interlock: "shutter" });
+    expect(closed(home)).toBe("up");
+  });
+
+  it("keeps the dead time after a restart, and restores only one output", async () => {
+    const home = await shutter({ afterRestart: "last" });
+    await home.set("up", "on");
+    const before = JSON.parse(home.machine().statesFile.text ?? "") as Record<
+      string,
+      { output: { value: number } }
+    >;
+    for (const { output } of Object.values(before)) output.value = 1;
+    home.machine().statesFile.text = JSON.stringify(before);
+    await home.crash();
+    expect(await closedAfter(home, 0, 500)).toEqual(["", "up"]);
+  });
+
+  it("holds a thermostat's output off while a command has the other on", async () => {
+    const home = await shutter();
+    await home.add("air", { kind: "sensor", chip: "bme280" });
+    await home.addRule("heat", { thermostat: { sensor: "air", output: "up", target: 30, minOffSeconds: 0 } });
+    byRule(home, "down", "on", 10);
+    expect(await closedAfter(home, 500, 10_000, 500)).toEqual(["down", "", "up"]);
+  });
+
+  it("lets the first of two thermostats keep its output on", async () => {
+    const home = await shutter();
+    await home.add("air", { kind: "sensor", chip: "bme280" });
+    for (const output of ["down", "up"])
+      await home.addRule(output, { thermostat: { sensor: "air", output, target: 30 } });
+    expect(await closedAfter(home, 120_000)).toEqual(["down"]);
+    expect((await home.rule("up")).activity).toContain("up is held off: interlocked with down, which is on");
+  });
+
+  it("is stored in a form that earlier releases do not run", async () => {
+    const home = await shutter();
+    expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({
+      devices: ["up", "down"].map((name) => ({ interlocked: expect.objectContaining({ name }) })),
+    });
+  });
+
+  it.each<[string, number, DeviceSettings]>([
+    ["afterRestart", 0, { ...relay("down"), afterRestart: "on" }],
+    ["deadTimeMs", 0, { kind: "switch", gpio: 22, deadTimeMs: 100 }],
+    ["interlock", 0, { ...relay("down"), kind: "servo" }],
+    ["interlock", 1, relay("down")],
+  ])("refuses a wrong %s on node %i", async (field, node, settings) => {
+    const home = await Home.start(2);
+    await home.add("up", { ...relay("up"), afterRestart: "on" });
+    await home.run(1_000);
+    await expect(home.add("down", settings, node)).rejects.toMatchObject({
+      details: { fields: [{ field }] },
+    });
+  });
+});

@@ -125,6 +125,9 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await button("Add family member").click();
     await field("User name").fill(ANN.userName);
     await page.getByRole("checkbox", { name: "Garden pump" }).check();
+    const mayStop = page.getByRole("checkbox", { name: "Allow the emergency stop" });
+    expect(await mayStop.isChecked()).toBe(false);
+    await mayStop.check();
     await field("Initial password").fill(ANN.password);
     await field("Repeat initial password").fill(ANN.password);
     await field("Your password").fill(house.access.password);
@@ -180,7 +183,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     expect(await tile("<b>Air</b>").textContent()).not.toContain("°C");
     await expectUsable(page, "overview-with-failure");
 
-    // A family member may set the stop, but not clear it.
+    // A family member who was allowed to set the stop still may not clear it.
     await stopButton(annsPage).click();
     await annsPage.getByRole("dialog").getByRole("button", { name: "Stop all outputs" }).click();
     await annsPage.getByText("Outputs are in their safe state").waitFor();

@@ -7,6 +7,9 @@ export interface DeviceAccess {
   readonly names: readonly string[];
 }
 
+/** Allows seeing an emergency stop, which explains why devices do not respond. */
+export const SEEING_STOPS: Rule = { verbs: ["list"], resources: ["gpio-stops"] };
+
 /** Allows setting and seeing the emergency stop, but not clearing it. */
 export const STOPPING: Rule = { verbs: ["list", "create"], resources: ["gpio-stops"] };
 

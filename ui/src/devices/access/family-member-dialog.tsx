@@ -8,7 +8,14 @@ import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/for
 import { NameField } from "../../forms/name-field.tsx";
 import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { ownUrl } from "../../route/location.ts";
-import { type DeviceAccess, isIncomplete, roleNameFor, rulesFor, STOPPING } from "./device-access.ts";
+import {
+  type DeviceAccess,
+  isIncomplete,
+  roleNameFor,
+  rulesFor,
+  SEEING_STOPS,
+  STOPPING,
+} from "./device-access.ts";
 import { DeviceAccessField } from "./device-access-field.tsx";
 
 /** Creates a user with a role of their own, which allows operating devices and, if wanted, the emergency stop. */
@@ -16,7 +23,7 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [userName, setUserName] = useState("");
   const [access, setAccess] = useState<DeviceAccess>({ scope: "chosen", names: [] });
-  const [mayStop, setMayStop] = useState(true);
+  const [mayStop, setMayStop] = useState(false);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const [createdRole, setCreatedRole] = useState<string | null>(null);
   const name = userName.trim();
@@ -29,7 +36,7 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
     const creation = { name, roles: [role], newPassword: entry.password, password };
     const user = parseInput(userCreationSchema, creation, "user");
     const description = `The devices of ${name}`;
-    const rules = [...rulesFor(access), ...(mayStop ? [STOPPING] : [])];
+    const rules = [...rulesFor(access), mayStop ? STOPPING : SEEING_STOPS];
     await client.call(putRole, { name: role, description, rules, password }, CONFIRMED);
     try {
       await client.call(createUser, user, CONFIRMED);
@@ -69,7 +76,8 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
       />
       <DeviceAccessField value={access} onChange={setAccess} required />
       <Checkbox value={mayStop} onChange={setMayStop}>
-        Allow the emergency stop. It stops all outputs until an admin or operator clears it.
+        Allow the emergency stop. It switches off all outputs of all nodes, not only these devices, until an
+        admin or operator clears it.
       </Checkbox>
       <NewPassword label="Initial password" entry={entry} onChange={setEntry} context={[name]} />
     </PasswordDialog>

@@ -221,9 +221,8 @@ describe("a node that is told that it lost something of its own document", () =>
     await Rogue.start(cleanup, card, [{ node: victimNode, address: victim.meshAddress }]);
   });
 
-  it("takes it, but has its pins do nothing that it did not write itself", async () => {
-    await waitFor("what was forged is undone", () => victim.log.includes("is undone"));
-    expect(victim.log).toContain("goes on from what others hold");
+  it("replaces the forged copy, and drives nothing that it did not write itself", async () => {
+    await waitFor("the forged copy is replaced", () => victim.log.includes("had a newer copy"));
     const client = clientOf(victim);
     const { items } = await client.gpio.list();
     expect(items.map(({ resource }) => resource)).toEqual(["GPIO4"]);

@@ -23,7 +23,11 @@ export function createMachine(
 ): { readonly machine: Machine; readonly services: readonly Service[] } {
   const [, board] = SIMULATED_BOARD.exec(config.board) ?? [];
   if (board === undefined) return { machine: linuxMachine(components), services: [] };
-  const machine = simulatedMachine(components, { board: board as SimulatedBoard, hostname: config.name });
+  const machine = simulatedMachine(components, {
+    board: board as SimulatedBoard,
+    hostname: config.name,
+    serialSeed: `${config.name} ${config.dataDir}`,
+  });
   const faults = faultFile(
     { ...components, control: machine.control },
     { file: join(config.dataDir, FAULT_FILE) },

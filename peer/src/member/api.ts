@@ -27,8 +27,16 @@ export interface MemberApiComponents {
 export function createMemberApi(config: Config, components: MemberApiComponents): Api {
   const { core, disk, eventLog, gateway, host, peerProtocols, phase } = components;
   const { component, env, log, memory, version } = components.context;
-  const { documents, features, security, trust } = core;
-  const health = { documents, trust, host, disk, features };
+  const { documents, features, roster, security, trust } = core;
+  const health = {
+    documents,
+    self: () => security.useCases.status(undefined).node,
+    roster,
+    trust,
+    host,
+    disk,
+    features,
+  };
   const shared = {
     gateway,
     procedures: core.procedures,

@@ -1,6 +1,7 @@
 import type { Documents } from "@pi-controller/document";
 import type { Feature } from "@pi-controller/feature";
-import type { Health, StorageProblem } from "@pi-controller/schema";
+import type { Roster } from "@pi-controller/roster";
+import type { Health, NodeId, StorageProblem } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import type { OwnHost } from "../machine/host.ts";
 import type { DiskRefusal } from "./storage.ts";
@@ -8,7 +9,9 @@ import type { DiskRefusal } from "./storage.ts";
 export type Phase = "starting" | "serving" | "stopping";
 
 export interface HealthComponents {
-  readonly documents: Pick<Documents, "status">;
+  readonly documents: Pick<Documents, "forkedPeers" | "status">;
+  readonly self: () => NodeId;
+  readonly roster: Pick<Roster, "nameOf">;
   readonly trust: Pick<Trust, "clockStatus">;
   readonly host: Pick<OwnHost, "describe">;
   readonly features: readonly Pick<Feature, "healthChecks">[];
@@ -23,7 +26,8 @@ export function storageProblem({ disk, documents }: HealthComponents): StoragePr
 }
 
 /** Liveness and readiness, for supervisors and load balancers. */
-export function healthOf({ disk, documents, features, host, trust }: HealthComponents, phase: Phase): Health {
+export function healthOf(components: HealthComponents, phase: Phase): Health {
+  const { disk, documents, features, host, trust } = components;
   const refusal = disk?.refusal.message ?? documents.status().refusal;
   const behind = trust.clockStatus();
   return {
@@ -41,9 +45,19 @@ export function healthOf({ disk, documents, features, host, trust }: HealthCompo
       },
       // Always ok: a peer works without the root helper.
       { name: "machine", ok: true, detail: host.describe() },
+      ...forkChecks(components),
       ...features.flatMap(({ healthChecks }) => healthChecks?.() ?? []),
     ],
   };
+}
+
+/** A fork does not affect readiness: most records are still right, and only an operator can repair it. */
+function forkChecks({ documents: { forkedPeers }, roster, self }: HealthComponents): Health["checks"] {
+  if (forkedPeers.length === 0) return [];
+  const nameOf = (node: NodeId) => roster.nameOf(node) ?? node;
+  const others = forkedPeers.map(nameOf).join(", ");
+  const detail = `the mesh document on ${nameOf(self())} conflicts with that on ${others}: stop the nodes of one side, and move their documents directories away`;
+  return [{ name: "documents", ok: false, detail }];
 }
 
 function clockDetail(behindByMs: number): string {

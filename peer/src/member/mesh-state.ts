@@ -21,7 +21,7 @@ import {
   type NodeUseCases,
   type Roster,
 } from "@pi-controller/roster";
-import type { Service, UnsyncedPage } from "@pi-controller/runtime";
+import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import {
   type EventLog,
@@ -57,7 +57,6 @@ export interface MeshStateComponents
   readonly trust: Trust;
   readonly secrets: MeshSecrets;
   readonly documentStore: Store;
-  readonly documentClockPage: UnsyncedPage;
   readonly eventLog: EventLog;
 }
 
@@ -175,7 +174,7 @@ function createReplication(
       network,
       gossip,
       store: components.documentStore,
-      clockPage: components.documentClockPage,
+      isAlone: () => [...trust.view.members.keys()].every((id) => id === network.self),
       reachablePeers: () => network.status().connections.map(({ peer }) => peer),
       isNeeded,
     },

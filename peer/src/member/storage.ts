@@ -1,11 +1,10 @@
 import { join } from "node:path";
 import { levelStore, type Store } from "@pi-controller/document";
-import { type UnsyncedPage, unsyncedPageFile } from "@pi-controller/runtime";
 import type { MeshError, StorageProblem } from "@pi-controller/schema";
 import { defaultRetention, EventLog } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
-import { DOCUMENT_CLOCKS, DOCUMENTS } from "../storage/data-directory.ts";
+import { DOCUMENTS } from "../storage/data-directory.ts";
 import { refusingWrites } from "../storage/disk-problem.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -20,7 +19,6 @@ export interface DiskRefusal {
 /** Where a member keeps its documents and events. */
 export interface MemberStorage {
   readonly documentStore: Store;
-  readonly documentClockPage: UnsyncedPage;
   readonly eventLog: EventLog;
 }
 
@@ -28,7 +26,6 @@ export interface MemberStorage {
 export function createStorage(config: Config, component: Component, disk?: DiskRefusal): MemberStorage {
   return {
     documentStore: refusingWrites(levelStore({ directory: join(config.dataDir, DOCUMENTS) }), disk?.refusal),
-    documentClockPage: unsyncedPageFile({ path: join(config.dataDir, DOCUMENT_CLOCKS) }),
     eventLog: new EventLog(component("events"), {
       ...defaultRetention,
       file: join(config.dataDir, "events.db"),

@@ -17,7 +17,7 @@ export const AUTHORITY_KEY = "node-authority.key";
 const LEAF = "tls-leaf.pem";
 /** Files with private keys. */
 export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
-/** This node's write counters for the documents. */
+/** Older releases keep their write counters for the documents here. It stays, so that a node can go back to them. */
 export const DOCUMENT_CLOCKS = "document-clocks";
 /** The expiry times of the leases on this node's pins. */
 export const GPIO_LEASES = "gpio-leases";

@@ -34,7 +34,7 @@ import { IDENTITY } from "./data-place.ts";
 /** Files that a peer can do without, and what their loss means for users. */
 const REPLACED: Readonly<Record<string, string>> = {
   [BOOT_EPOCH]: "starts are counted on from a higher number",
-  [DOCUMENT_CLOCKS]: "what this node wrote last is compared with what other nodes have",
+  [DOCUMENT_CLOCKS]: "nothing changes, because only older releases use it",
   [GPIO_LEASES]: "leases end as if they had not been renewed",
   [HISTORY]: "the history of this node and its devices starts again",
   [AUTHORITY_KEY]: "browsers warn of this node's page until an admin logs in there",

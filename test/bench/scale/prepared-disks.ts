@@ -1,5 +1,5 @@
 import { Documents } from "@pi-controller/document";
-import { type DiskSnapshot, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import { type DiskSnapshot, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
 import { OperationStore } from "@pi-controller/operations";
 import { ObeyedSettings } from "@pi-controller/pins/testing";
@@ -17,8 +17,6 @@ type Content = DiskSnapshot["content"];
 /** The log of the mesh document, and that of what a store knows of itself. */
 const MESH = "mesh";
 const STORAGE = "storage";
-/** The file that simulated machines have beside their store. */
-const CLOCKS = "document-clocks";
 
 /** What the trust of one of them says is what that of all others says. */
 interface Common {
@@ -91,8 +89,14 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
   const common = { clock, random, logger: silentLogger };
   const { network, gossip } = world.hub.createPeer(machine.id, { ...common, addressBook: new AddressBook() });
   const store = new SimulatedStore({ disk: machine.disk });
-  const clockPage = new SimulatedFile({ disk: machine.disk }, { name: CLOCKS });
-  const documents = new Documents({ ...common, network, gossip, store, clockPage, reachablePeers: () => [] });
+  const documents = new Documents({
+    ...common,
+    network,
+    gossip,
+    store,
+    isAlone: () => true,
+    reachablePeers: () => [],
+  });
   const done = Promise.withResolvers<void>();
   const registration = selfRegistration(
     {

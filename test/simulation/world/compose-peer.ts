@@ -96,7 +96,6 @@ export function composePeer<Machine extends MemberMachine>(
       network,
       gossip,
       documentStore: new SimulatedStore({ disk }),
-      documentClockPage: new SimulatedFile({ disk }, { name: "document-clocks" }),
       eventLog: new EventLog(common, { ...EVENTS, file: ":memory:" }),
       board: board.detect,
       security: (parts) => composeSecurity(machine, context, { ...common, ...identity, ...parts, network }),

@@ -3,6 +3,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { RecordReader } from "./collection.ts";
 import { Replica } from "./commit/replica.ts";
 import type { SharedDocument, Touched } from "./content/shared-document.ts";
+import { supersedes } from "./generations.ts";
 import { type AnnouncedDocument, announcedDocuments, MESH_LOG, nodeClient, nodeLog } from "./names.ts";
 import type { LogChange } from "./store/store.ts";
 import type { DocumentName } from "./sync/messages.ts";
@@ -69,6 +70,17 @@ export class DocumentSet {
   /** Whether a node has announced a document, even if this version cannot parse the announcement. */
   isAnnounced(node: NodeId): boolean {
     return this.#mesh.document.record(announcedDocuments.name, node) !== undefined;
+  }
+
+  /** The nodes that have announced a document. */
+  announcedNodes(): readonly NodeId[] {
+    return this.#mesh.document.ids(announcedDocuments.name).filter((node) => this.isAnnounced(node));
+  }
+
+  /** Whether this peer should switch to that generation of another node's document. */
+  wantsGeneration(node: NodeId, guid: string): boolean {
+    const entry = this.announced(node);
+    return entry !== undefined && supersedes(guid, this.#nodes.get(node)?.guid, entry);
   }
 
   document(scope: Scope): SharedDocument | undefined {

@@ -2,11 +2,15 @@ import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineCollection } from "./collection.ts";
-import { Fixture, type Peer, type Thing, things, thingsOf } from "./testing/documents-fixture.ts";
-
-const put = (peer: Peer, id: string, n: number) => peer.documents.mesh.collection(things).put(id, { id, n });
-const putOwn = (peer: Peer, id: string, n: number) =>
-  peer.documents.own.collection(things).put(id, { id, n });
+import {
+  Fixture,
+  type Peer,
+  put,
+  putOwn,
+  type Thing,
+  things,
+  thingsOf,
+} from "./testing/documents-fixture.ts";
 
 describe("a collection", () => {
   test("shows a record once it is on the disk, frozen, and not the object that was put", async () => {
@@ -134,7 +138,7 @@ describe("peers", () => {
 
   test("fetch what was there before they met", async () => {
     const fixture = new Fixture();
-    const one = await fixture.add("a");
+    const one = await fixture.add("a", {}, { isAlone: () => true });
     await put(one, "x", 1);
     await putOwn(one, "mine", 2);
     const other = await fixture.add("b");

@@ -1,30 +1,26 @@
 import type { Gossip, GossipMessage, Network } from "@pi-controller/mesh";
 import {
+  abortable,
   Emitter,
   randomInteger,
   type Service,
   Subscriptions,
   sleep,
   type Unsubscribe,
-  type UnsyncedPage,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { Author, newlyUnchecked, noteWritten } from "./author.ts";
-import { ClockWitness, type OwnClocks } from "./clock-witness.ts";
+import { Author } from "./author.ts";
 import type { Transaction } from "./collection.ts";
-import type { Applied, Local } from "./commit/batch.ts";
+import type { Applied } from "./commit/batch.ts";
 import { Committer } from "./commit/committer.ts";
 import type { Replica } from "./commit/replica.ts";
+import type { Draft } from "./content/draft.ts";
+import type { SharedDocument } from "./content/shared-document.ts";
 import { DocumentSet, type Scope } from "./document-set.ts";
 import { updateIntake } from "./intake.ts";
-import {
-  epochChange,
-  type LoadedDocuments,
-  loadDocuments,
-  takeNodes,
-  uncheckedChange,
-} from "./load-documents.ts";
+import { type LoadedDocuments, loadDocuments, takeNodes } from "./load-documents.ts";
 import { announcedDocuments } from "./names.ts";
+import { NewerCopies, type NewerCopyListener } from "./newer-copies.ts";
 import { OwnDocument, type ReplacementOptions } from "./own-document.ts";
 import {
   type ReadonlyDocument,
@@ -33,12 +29,11 @@ import {
   type WritableDocument,
   writableDocument,
 } from "./scope-view.ts";
-import { setBackRecovery } from "./set-back.ts";
 import type { Store } from "./store/store.ts";
 import { type Broadcast, broadcaster, broadcastReceiver } from "./sync/broadcaster.ts";
 import { Buckets } from "./sync/buckets.ts";
 import { SYNC_METHOD, UPDATE_TOPIC } from "./sync/messages.ts";
-import { pullFrom } from "./sync/puller.ts";
+import { type PullResult, pullFrom } from "./sync/puller.ts";
 import { answerSync } from "./sync/responder.ts";
 import { type SchedulerComponents, SyncScheduler } from "./sync/scheduler.ts";
 
@@ -51,8 +46,8 @@ const CONNECTED_WITHIN_MS = 250;
 /** Delay for updates that a broadcast will probably still deliver. */
 const SOON_WITHIN_MS = 2000;
 /**
- * How long a peer that has synced before waits for its first exchange before it writes. Others may hold writes that its disk
- * has lost.
+ * How long a peer that knows others waits for its first exchange before it writes. A write to an outdated record is
+ * concurrent with the change that the peer has missed, and either of them may win.
  */
 const FIRST_EXCHANGE_MS = 3000;
 
@@ -60,8 +55,8 @@ export interface DocumentsComponents extends Omit<SchedulerComponents, "exchange
   readonly network: Network;
   readonly gossip: Gossip;
   readonly store: Store;
-  /** Keeps this peer's write counters even if the store loses data. Not shared with anything else. */
-  readonly clockPage: UnsyncedPage;
+  /** Whether the mesh is known to have no other member, so that nobody has a copy of a lost store. Defaults to false. */
+  readonly isAlone?: () => boolean;
   /**
    * Whether the connection to a peer is long-lived; defaults to always. An exchange over a short-lived one, such as a
    * liveness probe in a large mesh, can wait.
@@ -118,16 +113,19 @@ export class Documents implements Service {
   readonly #set: DocumentSet;
   readonly #author: Author;
   readonly #committer: Committer;
-  readonly #witness: ClockWitness;
   /** Replicas whose snapshot is being written. */
   readonly #compacting = new Set<Replica>();
   readonly #own: OwnDocument;
+  readonly #copies: NewerCopies;
   readonly #buckets: Buckets;
   readonly #broadcast: Broadcast;
   readonly #receive: (message: GossipMessage) => Promise<void>;
   readonly #scheduler: SyncScheduler;
   readonly #firstExchange = Promise.withResolvers<void>();
   readonly #syncedPeers = new Set<NodeId>();
+  readonly #forkedPeers = new Set<NodeId>();
+  /** The peers that have asked this one before its first exchange. */
+  readonly #earlyCallers = new Set<NodeId>();
   readonly #newlySynced: Emitter<void>;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
@@ -146,30 +144,16 @@ export class Documents implements Service {
     this.#newlySynced = new Emitter((error) => logger.error({ error }, "A sync listener failed"));
     const set = new DocumentSet({ logger });
     const author = new Author(network.self);
-    const witness = new ClockWitness({ page: components.clockPage, author, set, logger });
-    const committer = new Committer({
-      store,
-      logger,
-      accompany: (locals, changes) => {
-        const unchecked = newlyUnchecked(author, set, locals);
-        return unchecked === undefined ? [] : [uncheckedChange(author, unchecked, changes)];
-      },
-      onStored: async (applied) => {
-        noteWritten(author, set, applied);
-        await witness.save();
-      },
-      onApplied: (applied) => this.#onApplied(applied),
-    });
-    const newEpoch = () => this.#newEpoch();
+    const committer = new Committer({ store, logger, onApplied: (applied) => this.#onApplied(applied) });
     const broadcast = broadcaster(components);
-    const own = new OwnDocument({ set, committer, author, broadcast }, this.#options);
-    const intake = updateIntake(committer, set, author);
-    const recovery = setBackRecovery({ set, committer, author, own, logger, newEpoch, broadcast });
+    const copies = new NewerCopies({ author, logger });
+    const own = new OwnDocument({ set, committer, author, copies, broadcast, logger }, this.#options);
+    const intake = updateIntake(committer, set, network.self);
     const buckets = new Buckets({ set });
     this.#set = set;
     this.#author = author;
     this.#committer = committer;
-    this.#witness = witness;
+    this.#copies = copies;
     this.#own = own;
     this.#buckets = buckets;
     this.#broadcast = broadcast;
@@ -179,12 +163,8 @@ export class Documents implements Service {
     this.#scheduler = new SyncScheduler({
       ...components,
       exchange: async (peer, signal) => {
-        await pullFrom({ network, set, buckets, author, intake, logger, recovery }, peer, signal);
-        this.#isSynced = true;
-        this.#firstExchange.resolve();
-        if (this.#syncedPeers.has(peer)) return;
-        this.#syncedPeers.add(peer);
-        this.#newlySynced.emit();
+        const result = await pullFrom({ network, set, buckets, intake, logger, copies }, peer, signal);
+        await this.#finishExchange(peer, result);
       },
     });
     this.mesh = writableDocument(set, MESH, (change) => this.#transactMesh(change));
@@ -210,9 +190,7 @@ export class Documents implements Service {
     await this.mesh.collection(announcedDocuments).delete(id);
   }
 
-  /**
-   * Whether the store was missing, damaged or incomplete at the start, so that only other peers may have this node's writes.
-   */
+  /** Whether the store was missing or damaged at the start, so that only other peers may have this node's writes. */
   get wasLost(): boolean {
     return this.#wasLost;
   }
@@ -225,6 +203,23 @@ export class Documents implements Service {
   /** Calls back whenever `syncedPeers` grows. */
   observeSyncedPeers(listener: () => void): Unsubscribe {
     return this.#newlySynced.on(listener);
+  }
+
+  /**
+   * Calls back when another node has a newer copy of this node's own document than its card had at the start. A later
+   * call may bring a still newer copy, but never an older one. There is no call if the store was empty.
+   *
+   * @param listener gets a snapshot of the copy. It is awaited before the copy is replaced and before its sender is added
+   *   to `syncedPeers`. If it rejects, the exchange fails, and the next one calls all listeners again. A document write
+   *   that it waits for can take 3 s, because writes wait for the first exchange
+   */
+  observeNewerCopy(listener: NewerCopyListener): Unsubscribe {
+    return this.#copies.observe(listener);
+  }
+
+  /** The peers whose mesh document had the same history as this one's but other records, when they were last compared. */
+  get forkedPeers(): readonly NodeId[] {
+    return [...this.#forkedPeers].filter((peer) => this.#set.isAnnounced(peer));
   }
 
   status(): DocumentsStatus {
@@ -243,31 +238,28 @@ export class Documents implements Service {
   async start(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const { network, gossip, store, logger, clock, isNeeded } = this.#components;
-    const seen = await this.#witness.load();
+    const isAlone = this.#components.isAlone?.() === true;
     const loaded = await loadDocuments(
       { store, logger },
       {
         recover: this.#options.recover,
-        newEpoch: () => this.#newEpoch(),
-        ordinal: (seen?.ordinal ?? 0) + 1,
+        newState: () => ({
+          epoch: this.#newEpoch(),
+          ordinal: 1,
+          unchecked: isAlone ? undefined : { wasEmpty: true },
+        }),
         suffix: () => `damaged-${new Date(clock.now()).toISOString().replaceAll(/[:.]/g, "-")}`,
       },
     );
-    this.#author.begin(loaded);
-    if (loaded.unchecked !== undefined) this.#author.resume(loaded.unchecked);
+    this.#author.begin(this.#newEpoch());
     this.#set.setMesh(loaded.mesh);
     await takeNodes({ set: this.#set, store }, network.self, loaded);
-    const hasLost = seen !== undefined && this.#witness.hasLost(seen);
-    if (hasLost) await this.#beginAnew(seen, loaded);
-    this.#wasLost = loaded.origin !== "existing" || hasLost;
-    await this.#witness.save();
-    // If this peer has never met another, no other peer can hold its writes.
-    this.#author.isChecked = loaded.unchecked === undefined && !this.#hasMetOthers();
+    this.#wasLost = loaded.origin !== "existing";
+    this.#own.open(loaded, this.#wasLost && isAlone);
     this.#writable = this.#waitBeforeWriting(loaded);
-    const held = { set: this.#set, author: this.#author, buckets: this.#buckets };
     this.#subscriptions.add(
       this.#set.observe(MESH, announcedDocuments.name, (ids) => this.#onAnnounced(ids)),
-      network.handle(SYNC_METHOD, async ({ payload }) => answerSync(held, payload)),
+      network.handle(SYNC_METHOD, async ({ from, payload }) => this.#answer(from, payload)),
       gossip.subscribe(UPDATE_TOPIC, (message) => void this.#receive(message)),
       network.observe((event) => {
         if (event.kind !== "connected") return;
@@ -277,7 +269,7 @@ export class Documents implements Service {
     );
     this.#scheduler.start();
     for (const { peer } of network.status().connections) this.#scheduler.request(peer, CONNECTED_WITHIN_MS);
-    this.#onAnnounced(new Set([this.#author.self]));
+    this.#announce();
   }
 
   async stop(): Promise<void> {
@@ -285,54 +277,97 @@ export class Documents implements Service {
     this.#subscriptions.end();
     await this.#scheduler.stop();
     await this.#committer.stop();
-    await this.#witness.close();
     await this.#components.store.close();
+  }
+
+  #answer(peer: NodeId, payload: Uint8Array): Uint8Array {
+    // The exchange at connection time may have failed, and this node's document may be hidden until one succeeds.
+    if (!this.#isSynced && !this.#earlyCallers.has(peer)) {
+      this.#earlyCallers.add(peer);
+      this.#scheduler.request(peer, CONNECTED_WITHIN_MS);
+    }
+    const isHidden = (node: NodeId) => node === this.#author.self && this.#own.isHidden;
+    const onOwnGuid = (guid: string) => {
+      if (this.#copies.mayBeNewer(guid)) this.#scheduler.request(peer, CONNECTED_WITHIN_MS);
+    };
+    return answerSync({ set: this.#set, buckets: this.#buckets, isHidden, onOwnGuid }, payload);
+  }
+
+  async #finishExchange(peer: NodeId, { follows, isForked, contested }: PullResult): Promise<void> {
+    if (isForked !== undefined) this.#noteFork(peer, isForked);
+    for (const owner of contested) {
+      const isReachable = owner !== peer && this.#components.reachablePeers().includes(owner);
+      if (isReachable) this.#scheduler.request(owner, SOON_WITHIN_MS);
+    }
+    await abortable(this.#own.finishExchange(peer, follows), this.#stopped.signal);
+    this.#announce();
+    this.#isSynced = true;
+    this.#firstExchange.resolve();
+    if (this.#syncedPeers.has(peer)) return;
+    this.#syncedPeers.add(peer);
+    this.#newlySynced.emit();
+  }
+
+  #noteFork(peer: NodeId, isForked: boolean): void {
+    if (isForked && !this.#forkedPeers.has(peer)) {
+      this.#components.logger.error(
+        { node: this.#author.self, peer },
+        "Two nodes have conflicting copies of the mesh document: stop one of them, and move its documents directory away",
+      );
+    }
+    if (isForked) this.#forkedPeers.add(peer);
+    else this.#forkedPeers.delete(peer);
   }
 
   async #transactMesh<R>(change: (transaction: Transaction) => R): Promise<R> {
     await this.#writable;
-    return this.#transact(() => ({ replica: this.#set.mesh, client: this.#author.meshClient }), change);
+    const results: R[] = [];
+    await this.#committer.commit((batch) => {
+      const { mesh } = this.#set;
+      const draft = batch.draft(mesh, this.#author.meshClient);
+      if (draft !== undefined)
+        results.push(this.#run(change, { draft, document: mesh.document, bytes: mesh.bytes }));
+      return draft !== undefined;
+    });
+    return results[0] as R;
   }
 
   async #transactOwn<R>(change: (transaction: Transaction) => R): Promise<R> {
     await this.#writable;
-    await this.#own.ensure();
-    return this.#transact(() => {
-      const { held } = this.#own;
-      if (held === undefined) throw new MeshError("INTERNAL", "This node has no document to write to");
-      return held;
-    }, change);
-  }
-
-  /**
-   * @param target evaluated when the transaction runs, because the document may be replaced while it waits
-   */
-  async #transact<R>(
-    target: () => { readonly replica: Replica; readonly client: number },
-    change: (transaction: Transaction) => R,
-  ): Promise<R> {
     const results: R[] = [];
-    await this.#committer.commit((batch) => {
-      const { replica, client } = target();
-      const draft = batch.draft(replica, client)?.fork();
-      if (draft === undefined) return false;
-      const result = change(transactionOn(draft, replica.document, this.#set));
-      const adds = draft.changes().some(({ record }) => record !== undefined);
-      if (adds && replica.bytes > MAX_DOCUMENT_BYTES) {
-        throw new MeshError("RESOURCE_EXHAUSTED", `The document is full: ${replica.bytes} bytes`);
-      }
-      draft.merge();
-      results.push(result);
-      return true;
+    await this.#own.write((draft, document) => {
+      results.push(this.#run(change, { draft, document, bytes: this.#own.held?.replica.bytes ?? 0 }));
     });
     return results[0] as R;
+  }
+
+  /** Adds a transaction's writes to a draft: all of them, or none if it throws. */
+  #run<R>(
+    change: (transaction: Transaction) => R,
+    target: { readonly draft: Draft; readonly document: SharedDocument; readonly bytes: number },
+  ): R {
+    const draft = target.draft.fork();
+    const result = change(transactionOn(draft, target.document, this.#set));
+    const adds = draft.changes().some(({ record }) => record !== undefined);
+    if (adds && target.bytes > MAX_DOCUMENT_BYTES) {
+      throw new MeshError("RESOURCE_EXHAUSTED", `The document is full: ${target.bytes} bytes`);
+    }
+    draft.merge();
+    return result;
   }
 
   #onApplied(applied: readonly Applied[]): void {
     for (const { replica, touched, local } of applied) {
       const scope = this.#set.scopeOf(replica);
       if (scope === undefined) continue;
-      if (local !== undefined) this.#onWritten(scope, local);
+      if (local !== undefined && scope.kind === "mesh") {
+        this.#broadcast({ kind: "mesh", epoch: this.#author.epoch }, local.update);
+      } else if (local !== undefined) {
+        this.#inBackground(
+          this.#own.noteWrites(local.update, local.writes),
+          "Could not replace this node's document",
+        );
+      }
       this.#set.notify(scope, touched);
       void this.#compact(replica);
     }
@@ -358,29 +393,27 @@ export class Documents implements Service {
     }
   }
 
-  #onWritten(scope: Scope, { update, writes }: Local): void {
-    const { isUncertain, meshEpoch } = this.#author;
-    if (scope.kind === "mesh") {
-      if (!isUncertain) this.#broadcast({ kind: "mesh", epoch: meshEpoch }, update);
-      return;
-    }
-    const { held } = this.#own;
-    if (held !== undefined && !isUncertain) this.#broadcast({ kind: "node", guid: held.guid }, update);
-    this.#inBackground(this.#own.noteWrites(writes.length), "Could not replace this node's document");
-  }
-
-  /** Handles changes to the node document generations announced in the mesh document. */
+  /** Handles changes to the nodes' entries in the mesh document. */
   #onAnnounced(ids: ReadonlySet<string>): void {
+    this.#announce();
     for (const id of ids) {
-      const isAnnounced = this.#set.isAnnounced(id);
-      if (!isAnnounced && id === this.#author.self) {
-        this.#inBackground(this.#own.announce(), "Could not announce this node's document");
-      } else if (!isAnnounced) {
+      if (id === this.#author.self) continue;
+      const guid = this.#set.announced(id)?.guid;
+      if (!this.#set.isAnnounced(id)) {
         this.#inBackground(this.#dropNode(id), "Could not drop a removed node's document");
-      } else if (this.#set.announced(id)?.guid !== this.#set.nodes.get(id)?.guid) {
+      } else if (guid !== undefined && (!this.#set.nodes.has(id) || this.#set.wantsGeneration(id, guid))) {
         this.#scheduler.requestAny(SOON_WITHIN_MS);
       }
     }
+  }
+
+  #announce(): void {
+    this.#own.announce().catch((error: unknown) => {
+      this.#components.logger.debug(
+        { error },
+        "Could not announce this node's document; it will be tried again",
+      );
+    });
   }
 
   async #dropNode(node: NodeId): Promise<void> {
@@ -393,25 +426,10 @@ export class Documents implements Service {
     });
   }
 
-  /** Lost writes may have used higher clocks than those that are stored, so later writes get a new epoch. */
-  async #beginAnew(seen: OwnClocks, { unchecked }: LoadedDocuments): Promise<void> {
-    const { logger, store } = this.#components;
-    const next = { epoch: this.#newEpoch(), ordinal: Math.max(seen.ordinal, this.#author.ordinal) + 1 };
-    await store.write([epochChange({ ...next, unchecked })]);
-    this.#author.begin(next);
-    logger.warn(
-      next,
-      "The disk has lost saved changes: this node restores them from other nodes, as far as they have them",
-    );
-  }
-
-  #hasMetOthers(): boolean {
-    return this.#set.mesh.document.hasOtherAuthors(this.#author.meshClient);
-  }
-
   #waitBeforeWriting({ origin }: LoadedDocuments): Promise<void> {
     const { recoveryMs } = this.#options;
-    const waitMs = origin === "recovered" ? recoveryMs : this.#hasMetOthers() ? FIRST_EXCHANGE_MS : 0;
+    const hasMetOthers = this.#set.announcedNodes().some((node) => node !== this.#author.self);
+    const waitMs = origin === "recovered" ? recoveryMs : hasMetOthers ? FIRST_EXCHANGE_MS : 0;
     if (waitMs === 0) return Promise.resolve();
     const timeUp = sleep(this.#components.clock, waitMs, this.#stopped.signal);
     const writable = Promise.race([this.synced, timeUp]);

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { decodePage, randomInteger, seededRandom } from "@pi-controller/runtime";
+import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { canMountDisks, mountSmallDisk } from "@pi-controller/runtime/testing";
 import { build } from "esbuild";
 import { afterEach, beforeAll, describe, expect, test } from "vitest";
@@ -64,11 +64,6 @@ async function nextLine(lines: AsyncIterator<string>): Promise<string> {
   return line.done === true ? "" : line.value;
 }
 
-/** How many epochs the documents there have had. */
-async function epochsOf(directory: string): Promise<unknown> {
-  return (decodePage(await readFile(`${directory}-clocks`)) as { ordinal: unknown }).ordinal;
-}
-
 /** The counters of the mesh document and of the own one. */
 type State = readonly (readonly { readonly id: string; readonly n: number }[])[];
 
@@ -97,22 +92,20 @@ describe("documents on a real disk", () => {
       await gone;
     }
     expect(acknowledged.size).toBe(16);
-    expect(await epochsOf(directory), `with SEED=${seed}`).toBe(1);
   });
 
-  test("see at the next start that LevelDB has lost the end of its log, and go on in a new epoch", async () => {
+  test("open and accept writes after LevelDB has lost the end of its log", async () => {
     const directory = await newDirectory();
     const first = startChild(directory);
     for (let line = 0; line < 200; line++) expect(await nextLine(first.lines)).not.toBe("");
     first.child.kill("SIGKILL");
     await first.gone;
-    expect(await epochsOf(directory)).toBe(1);
     const log = await levelFile(directory, /\.log$/);
     await truncate(log, Math.floor((await stat(log)).size / 2));
     for (let start = 0; start < 2; start++) {
       const { child, lines, gone } = startChild(directory);
       expect(await nextLine(lines)).toContain("state");
-      expect(await epochsOf(directory)).toBe(2);
+      expect(await nextLine(lines)).toMatch(/^[01] c\d \d+$/);
       child.kill("SIGKILL");
       await gone;
     }

@@ -1,9 +1,9 @@
 import type { NodeId } from "@pi-controller/schema";
-import type { Author } from "./author.ts";
 import type { Batch } from "./commit/batch.ts";
 import type { Committer } from "./commit/committer.ts";
 import { type Inspection, inspectUpdate } from "./content/inspect-update.ts";
 import { type DocumentSet, generationChanges, nodeReplica } from "./document-set.ts";
+import { nodeLog } from "./names.ts";
 
 const NO_CLOCKS: ReadonlyMap<number, number> = new Map();
 
@@ -20,10 +20,8 @@ export type RemoteUpdate =
 export type Outcome =
   | Exclude<Inspection, { verdict: "fit" }>
   | { readonly verdict: "applied" }
-  /** The generation is neither held nor known to be announced. */
-  | { readonly verdict: "unannounced" }
-  /** Other peers hold writes by this peer that it lacks, so its store was rolled back. */
-  | { readonly verdict: "set-back" };
+  /** The generation is not held, and not known to replace the one that is. */
+  | { readonly verdict: "unannounced" };
 
 /**
  * Validates, stores and applies a remote update, in that order.
@@ -32,7 +30,7 @@ export type Outcome =
  */
 export type Intake = (remote: RemoteUpdate) => Promise<Outcome>;
 
-export function updateIntake(committer: Committer, set: DocumentSet, author: Author): Intake {
+export function updateIntake(committer: Committer, set: DocumentSet, self: NodeId): Intake {
   return async (remote) => {
     let outcome: Outcome = { verdict: "known" };
     await committer.commit((batch) => {
@@ -50,17 +48,14 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     const staged = batch.stagedClocks(mesh);
     const inspection = inspectUpdate(remote.update, { document: mesh.document, staged, isAuthor });
     if (inspection.verdict !== "fit") return inspection;
-    const ownClock = inspection.clocks.get(author.meshClient) ?? 0;
-    const isAhead = ownClock > mesh.document.clockOf(author.meshClient);
-    // If nothing was written since the start, the lost writes are simply restored and writing continues after
-    // them.
-    if (isAhead && (author.meshWritten.size > 0 || !batch.isEmpty)) return { verdict: "set-back" };
     batch.update(mesh, inspection.update, inspection.clocks);
     return { verdict: "applied" };
   }
 
   function stageNode(batch: Batch, remote: RemoteUpdate & { kind: "node" }): Outcome | "later" {
     const { node, guid, update } = remote;
+    // Other nodes' copies of this node's document may describe files and rules that this card does not have.
+    if (node === self) return { verdict: "known" };
     const held = set.nodes.get(node);
     if (held?.guid !== guid) return stageGeneration(batch, remote);
     const { replica } = held;
@@ -69,10 +64,6 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
     const { document, isAuthor } = replica;
     const inspection = inspectUpdate(update, { document, staged, isAuthor });
     if (inspection.verdict !== "fit") return inspection;
-    // Only this peer writes its document, so anything new in the update is a write that it lost.
-    if (node === author.self && (author.ownWritten.size > 0 || !batch.isEmpty)) {
-      return { verdict: "set-back" };
-    }
     batch.update(replica, inspection.update, inspection.clocks);
     return { verdict: "applied" };
   }
@@ -81,14 +72,14 @@ export function updateIntake(committer: Committer, set: DocumentSet, author: Aut
   function stageGeneration(batch: Batch, remote: RemoteUpdate & { kind: "node" }): Outcome | "later" {
     const { node, guid, update } = remote;
     const old = set.nodes.get(node);
-    if (node === author.self) return { verdict: "set-back" };
-    if (set.announced(node)?.guid !== guid) return { verdict: "unannounced" };
+    if (!set.wantsGeneration(node, guid)) return { verdict: "unannounced" };
     const next = nodeReplica(node, guid);
     const { document, isAuthor, log } = next.replica;
     const inspection = inspectUpdate(update, { document, staged: NO_CLOCKS, isAuthor });
     // An empty generation counts as "known" to an empty document, but must still be switched to.
     if (inspection.verdict !== "fit" && inspection.verdict !== "known") return inspection;
-    if (!batch.claim(old === undefined ? [log] : [log, old.replica.log])) return "later";
+    // The placeholder keeps two generations of a new document out of one batch.
+    if (!batch.claim([log, old?.replica.log ?? nodeLog(node, "none")])) return "later";
     batch.change(generationChanges(next, update, old), () => {
       // A copy, because the update is a view of a message that may hold hundreds of documents.
       next.replica.loadResting([new Uint8Array(update)]);

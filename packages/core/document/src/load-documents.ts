@@ -2,67 +2,56 @@ import { encodeJson } from "@pi-controller/mesh";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { joined, type Unchecked, uncheckedSchema } from "./author.ts";
 import type { Replica } from "./commit/replica.ts";
 import { type DocumentSet, meshReplica, type NodeReplica, nodeReplica } from "./document-set.ts";
+import { versionSchema } from "./generations.ts";
 import { epochSchema, generationOf, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
 import type { LogChange, Store } from "./store/store.ts";
 
 const storageSchema = z.object({
+  /** Older releases write under this epoch, and count their epochs in `ordinal`. Both are kept only for them. */
   epoch: epochSchema,
-  /** The number of epochs this peer has had. Older versions do not store it. */
   ordinal: z.int().nonnegative().default(0),
-  /** Cumulative: adds to the values in earlier entries. */
-  unchecked: uncheckedSchema.optional(),
+  /** Set while this node's document has not been compared with another node's copy since it was last written. */
+  unchecked: z
+    .object({
+      /** The last version that other nodes may have been given. */
+      own: versionSchema.optional(),
+      /** Whether the store began empty, although other nodes may have this node's document. */
+      wasEmpty: z.boolean().optional(),
+    })
+    .optional(),
 });
 
-type StoreEpoch = z.infer<typeof storageSchema>;
+/** The store's metadata. */
+export type StorageState = z.infer<typeof storageSchema>;
 
-export interface LoadedDocuments extends StoreEpoch {
+export interface LoadedDocuments extends StorageState {
   /** `new`: the store was empty. `recovered`: it was damaged and has been moved aside. */
   readonly origin: "existing" | "new" | "recovered";
   readonly mesh: Replica;
   readonly nodes: readonly { readonly node: NodeId; readonly held: NodeReplica }[];
 }
 
-export function epochChange(epoch: StoreEpoch): LogChange {
-  return { kind: "replace", log: STORAGE_LOG, entry: encodeJson(epoch) };
+export function storageChange(state: StorageState): LogChange {
+  return { kind: "replace", log: STORAGE_LOG, entry: encodeJson(state) };
 }
 
 /**
- * The store change that records more unchecked writes.
+ * Opens the store and reads all documents.
  *
- * @param epoch the store's epoch, unless the accompanying `changes` set a new one
- */
-export function uncheckedChange(
-  epoch: StoreEpoch,
-  unchecked: Unchecked,
-  changes: readonly LogChange[],
-): LogChange {
-  const changed = changes.findLast((change) => change.log === STORAGE_LOG && change.kind !== "drop");
-  const { epoch: name, ordinal } =
-    changed === undefined || changed.kind === "drop" ? epoch : readEpoch([changed.entry]);
-  return { kind: "append", log: STORAGE_LOG, entry: encodeJson({ epoch: name, ordinal, unchecked }) };
-}
-
-/**
- * Opens the store and reads all documents. A new store is assigned an epoch.
- *
- * @param options `recover`: move a damaged store aside and start empty; `newEpoch` and `ordinal`: the epoch
- * for a new store; `suffix`: names the moved store
+ * @param options `recover`: move a damaged store aside and start empty; `newState`: the metadata for an empty store;
+ * `suffix`: names the moved store
  * @throws MeshError DATA_LOSS if the store is damaged and `recover` is off, and any error from the store
  */
 export async function loadDocuments(
   { store, logger }: { store: Store; logger: Logger },
-  options: { recover: boolean; newEpoch: () => string; ordinal: number; suffix: () => string },
+  options: { recover: boolean; newState: () => StorageState; suffix: () => string },
 ): Promise<LoadedDocuments> {
-  const { ordinal } = options;
   const begin = async (origin: "new" | "recovered"): Promise<LoadedDocuments> => {
-    // If this peer had an earlier epoch, others may still hold its writes.
-    const unchecked = origin === "new" && ordinal <= 1 ? undefined : { meshKeys: [], ownKeys: [] };
-    const epoch = { epoch: options.newEpoch(), ordinal, unchecked };
-    await store.write([epochChange(epoch)]);
-    return { ...epoch, origin, mesh: meshReplica(), nodes: [] };
+    const state = options.newState();
+    await store.write([storageChange(state)]);
+    return { ...state, origin, mesh: meshReplica(), nodes: [] };
   };
   try {
     await store.open();
@@ -117,12 +106,12 @@ export async function takeNodes(
 async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
   const mesh = meshReplica();
   const nodes: { node: NodeId; held: NodeReplica }[] = [];
-  let epoch: StoreEpoch | undefined;
+  let state: StorageState | undefined;
   let isEmpty = true;
   for await (const { log, entries } of store.read()) {
     isEmpty = false;
     if (log === STORAGE_LOG) {
-      epoch = readEpoch(entries);
+      state = readState(entries);
     } else if (log === MESH_LOG) {
       loadChecked(mesh, () => mesh.load(entries));
     } else {
@@ -135,15 +124,18 @@ async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
     }
   }
   if (isEmpty) return undefined;
-  if (epoch === undefined) throw new MeshError("DATA_LOSS", "The store has lost its epoch");
-  return { ...epoch, origin: "existing", mesh, nodes };
+  if (state === undefined) throw new MeshError("DATA_LOSS", "The store has lost its epoch");
+  return { ...state, origin: "existing", mesh, nodes };
 }
 
-function readEpoch(entries: readonly Uint8Array[]): StoreEpoch {
+function readState(entries: readonly Uint8Array[]): StorageState {
   try {
     const read = entries.map((entry) => storageSchema.parse(JSON.parse(new TextDecoder().decode(entry))));
     const { epoch, ordinal } = storageSchema.parse(read.at(-1));
-    return { epoch, ordinal, unchecked: joined(read.map(({ unchecked }) => unchecked)) };
+    // Older releases append entries, of which the first with `own` counts.
+    const marks = read.flatMap(({ unchecked }) => unchecked ?? []);
+    const unchecked = marks.find(({ own, wasEmpty }) => own !== undefined || wasEmpty === true) ?? marks[0];
+    return { epoch, ordinal, unchecked };
   } catch (error) {
     throw new MeshError("DATA_LOSS", "The store's epoch cannot be read", { cause: error });
   }

@@ -3,9 +3,7 @@ import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { defineCollection } from "./collection.ts";
 
-/**
- * Identifies one lifetime of a store. Generated when it is new or was rolled back, so that no history forks.
- */
+/** Identifies one run of a peer. It is drawn at each start. */
 export const epochSchema = z.string().regex(/^[0-9a-f]{16}$/, "must be 16 hexadecimal digits");
 
 /** Identifies one generation of a node document: the epoch that created it, and its number. */
@@ -13,13 +11,16 @@ export const guidSchema = z
   .string()
   .regex(/^[0-9a-f]{16}-[1-9][0-9]{0,14}$/, "must be an epoch, a hyphen and a generation");
 
-/**
- * The generation that a node currently writes: key `documents/<id>` in the mesh document, written by that
- * node.
- */
+/** A node's entry: key `documents/<id>` in the mesh document, written by that node. */
 const announcedDocumentSchema = z.object({
   id: nodeIdSchema,
+  /** Its generation when it wrote the entry. */
   guid: guidSchema,
+  /**
+   * Set if the node switches to higher generations by itself, and expects that of others. Older releases announce each
+   * generation, and drop this field when they do.
+   */
+  follows: z.boolean().optional(),
 });
 export type AnnouncedDocument = z.infer<typeof announcedDocumentSchema>;
 
@@ -60,14 +61,13 @@ export function nodeClient(node: NodeId, guid: string): number {
 }
 
 /**
- * The Yjs client id under which one author writes one document. It is derived rather than random: a new id at
- * every start would grow the state vector forever, and reusing an id without its clock causes silent
- * divergence.
+ * The Yjs client id under which one author writes one document. It is derived rather than random, so that the receiver
+ * of a broadcast can check that it has only its sender's writes.
  *
  * It has 53 bits, the most that Yjs encodes exactly. Among 10,000 authors, the chance of a collision, which
  * would corrupt both, is 1 in 10^8. With Yjs's own 32-bit ids it would be 1 in 100.
  *
- * @param author identifies the author and its write history, such as node id and storage epoch
+ * @param author identifies the author and its run, such as node id and epoch
  */
 export function clientIdOf(...author: readonly string[]): number {
   const digest = hash("sha256", author.join("\0"), "buffer");

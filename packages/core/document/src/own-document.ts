@@ -1,14 +1,17 @@
+import type { Logger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { Author, Unchecked } from "./author.ts";
+import type { Author } from "./author.ts";
 import { toRecord } from "./collection.ts";
 import type { Batch } from "./commit/batch.ts";
 import type { Committer } from "./commit/committer.ts";
-import { encodeWrites, type Write } from "./content/draft.ts";
+import { Draft, encodeWrites, keyOf, type Write, writesOf } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
 import { type DocumentSet, generationChanges, type NodeReplica, nodeReplica } from "./document-set.ts";
-import { epochChange, uncheckedChange } from "./load-documents.ts";
-import { announcedDocuments, epochOf, generationOf } from "./names.ts";
-import type { LogChange } from "./store/store.ts";
+import { needsAnnouncement } from "./generations.ts";
+import { type StorageState, storageChange } from "./load-documents.ts";
+import { LostRecords } from "./lost-records.ts";
+import { announcedDocuments, generationOf } from "./names.ts";
+import { type NewerCopies, versionOf } from "./newer-copies.ts";
 import type { Broadcast } from "./sync/broadcaster.ts";
 
 interface DocumentSize {
@@ -38,34 +41,42 @@ const MIN_WRITES_TO_CHECK = 16;
 const RECORDS_A_CHECK = 4;
 
 interface NextGeneration {
-  readonly generation: number;
-  readonly writes: readonly Write[];
-  /** Set if the old epoch must not be continued. */
-  readonly epoch?: string | undefined;
-  /** Set when continuing a generation from an earlier epoch, for which other peers may hold more writes. */
-  readonly continued?: NodeReplica;
+  /** Applied to the records of the current generation. */
+  readonly changes: readonly Write[];
+  /** Another generation, whose number the new one must exceed. */
+  readonly above?: string | undefined;
+  /** Whether other nodes may have the new generation. */
+  readonly isChecked: boolean;
 }
 
 export interface OwnDocumentComponents {
   readonly set: DocumentSet;
   readonly committer: Committer;
   readonly author: Author;
+  readonly copies: NewerCopies;
   readonly broadcast: Broadcast;
+  readonly logger: Logger;
 }
 
 /**
- * Manages the generations of this node's document. Each has its own client id and is written only by this
- * peer. Creating the next generation, announcing it in the mesh document and dropping the old one are a
- * single disk write, so a crash leaves either the old or the new one.
+ * Manages the generations of this node's document. Each has its own client id, and is written only by the run that began
+ * it. Storing the next generation and dropping the old one are a single disk write, so a crash leaves one of them.
  */
 export class OwnDocument {
   readonly #components: OwnDocumentComponents;
   readonly #set: DocumentSet;
   readonly #author: Author;
   readonly #options: ReplacementOptions;
+  /** Peers whose last answer came from an older release, whatever their entries say: it may not have rewritten them. */
+  readonly #olderPeers = new Set<NodeId>();
+  #storage: StorageState = { epoch: "", ordinal: 0 };
+  /** Set for the whole run if the store began empty. */
+  #lostRecords: LostRecords | undefined;
+  /** Whether this run has compared the document with another node's copy. */
+  #isChecked = false;
+  /** Whether this run began the current generation. */
+  #isWritable = false;
   #writesSinceCheck = 0;
-  /** The generation from an earlier epoch that this process continued. */
-  #continued: string | undefined;
 
   constructor(components: OwnDocumentComponents, options: ReplacementOptions) {
     this.#components = components;
@@ -78,167 +89,192 @@ export class OwnDocument {
     return this.#set.nodes.get(this.#author.self);
   }
 
+  /** Whether the document is withheld from other nodes, which would replace a copy that may be newer. */
+  get isHidden(): boolean {
+    return this.#storage.unchecked !== undefined;
+  }
+
   /**
-   * Starts a generation if the current epoch has none. An epoch ends on data loss, which may have affected
-   * this document too.
+   * Call once the stored documents are loaded.
+   *
+   * @param isFirst whether no other node can have a copy, because the mesh has just been founded
    */
-  async ensure(): Promise<void> {
-    if (this.#isOfThisEpoch) return;
-    await this.#begin(() => {
-      if (this.#isOfThisEpoch) return undefined;
-      const { held } = this;
-      const generation = this.#nextGeneration();
-      if (held === undefined) return { generation, writes: [] };
-      return { generation, writes: writesOf(held.replica.document), continued: held };
-    });
-  }
-
-  /** Announces the document again after its entry was deleted, which made other peers drop it. */
-  async announce(): Promise<void> {
-    const { self } = this.#author;
-    await this.#components.committer.commit((batch) => {
-      if (this.held === undefined || this.#set.isAnnounced(self)) return true;
-      const draft = batch.draft(this.#set.mesh, this.#author.meshClient);
-      draft?.write(announcedDocuments.name, self, announcement(self, this.held.guid));
-      return draft !== undefined;
-    });
-  }
-
-  /** Begins a new generation when the tombstones of the old one outweigh its content. */
-  async noteWrites(count: number): Promise<void> {
-    this.#writesSinceCheck += count;
+  open({ epoch, ordinal, unchecked }: StorageState, isFirst: boolean): void {
     const { held } = this;
-    if (held === undefined || this.#writesSinceCheck < MIN_WRITES_TO_CHECK) return;
+    this.#storage = { epoch, ordinal, unchecked };
+    this.#isChecked = isFirst;
+    if (unchecked?.wasEmpty === true) this.#lostRecords = new LostRecords();
+    else this.#components.copies.open(unchecked?.own ?? (held && versionOf(held)));
+  }
+
+  /**
+   * Commits a change. The first one of a run that changes a record begins a new generation.
+   *
+   * @param change runs once, on a draft of `document`; if it throws, it must leave the draft unchanged
+   */
+  write(change: (draft: Draft, document: SharedDocument) => void): Promise<void> {
+    return this.#commit((batch) => {
+      const { held } = this;
+      if (held !== undefined && this.#isWritable) {
+        const draft = batch.draft(held.replica, held.client);
+        if (draft !== undefined) change(draft, held.replica.document);
+        return draft !== undefined;
+      }
+      if (!batch.isEmpty) return false;
+      const document = this.#document();
+      const draft = new Draft(document, 0);
+      change(draft, document);
+      const changes = draft.changes();
+      if (changes.length === 0) return true;
+      this.#stageGeneration(batch, { changes, isChecked: this.#isChecked });
+      batch.change([], () => this.#noteUnchecked(changes));
+      return true;
+    });
+  }
+
+  /** Broadcasts stored writes, and begins a new generation when the tombstones of the old one outweigh its content. */
+  async noteWrites(update: Uint8Array, written: readonly Write[]): Promise<void> {
+    const { held } = this;
+    if (held === undefined) return;
+    this.#noteUnchecked(written);
+    if (!this.isHidden) this.#components.broadcast({ kind: "node", guid: held.guid }, update);
+    this.#writesSinceCheck += written.length;
+    if (this.#writesSinceCheck < MIN_WRITES_TO_CHECK) return;
     const writes = writesOf(held.replica.document);
     if (this.#writesSinceCheck < writes.length / RECORDS_A_CHECK) return;
     this.#writesSinceCheck = 0;
     const encodedBytes = held.replica.document.encode().length;
     const freshBytes = encodeWrites(new SharedDocument(), held.client, writes).length;
     if (!wantsReplacement({ encodedBytes, freshBytes }, this.#options)) return;
-    await this.#begin(() => {
-      const current = this.held;
-      if (current?.guid !== held.guid) return undefined;
-      return { generation: this.#nextGeneration(), writes: writesOf(current.replica.document) };
-    });
-  }
-
-  /**
-   * Recovers this node's document from other peers after its disk was lost or rolled back. Their content
-   * wins, except for records that this peer has written since.
-   *
-   * @param theirs their copy of generation `guid`; undefined if the peer that was asked does not have it
-   * @param newEpoch the epoch to switch to if the loss happened within the current one
-   */
-  async recover(theirs: SharedDocument | undefined, guid: string, newEpoch: string): Promise<void> {
-    await this.#begin(() => {
-      const { held } = this;
-      const records = new Map<string, Write>();
-      const take = (write: Write) => records.set(`${write.collection}\0${write.id}`, write);
-      if (theirs !== undefined) writesOf(theirs).forEach(take);
-      if (held !== undefined) {
-        const { document } = held.replica;
-        if (theirs === undefined || !this.#isNewer(guid, held.guid)) writesOf(document).forEach(take);
-        // This includes deletions, which the content alone does not show.
-        for (const { collection, id } of this.#author.ownWritten) {
-          take({ collection, id, record: document.record(collection, id) });
-        }
-      }
-      const writes = [...records.values()].filter(({ record }) => record !== undefined);
-      const generation = Math.max(this.#nextGeneration(), generationOf(guid) + 1);
-      // An unknown generation from the current epoch means that its numbers would be reused.
-      const isSetBack = guid.startsWith(this.#author.epoch);
-      return { generation, writes, epoch: isSetBack ? newEpoch : undefined };
-    }, true);
-  }
-
-  /** Whether the other peers' generation is newer than the local one, ignoring writes made since the loss. */
-  #isNewer(guid: string, held: string): boolean {
-    const { isChecked, ownBeginning } = this.#author;
-    if (isChecked || ownBeginning === undefined) return isSameOrLater(guid, this.#continued ?? held);
-    // No other peer can have a generation started here since then, so theirs date from the lost period.
-    return generationOf(guid) >= generationOf(ownBeginning.guid);
-  }
-
-  get #isOfThisEpoch(): boolean {
-    return this.held !== undefined && epochOf(this.held.guid) === this.#author.epoch;
-  }
-
-  #nextGeneration(): number {
-    const guids = [this.held?.guid, this.#set.announced(this.#author.self)?.guid];
-    return 1 + Math.max(0, ...guids.map((guid) => (guid === undefined ? 0 : generationOf(guid))));
-  }
-
-  /**
-   * @param isRecovered whether it includes the other peers' data, and so may be broadcast even while this
-   * peer is uncertain
-   */
-  async #begin(plan: () => NextGeneration | undefined, isRecovered = false): Promise<void> {
-    let begun: { readonly guid: string; readonly update: Uint8Array } | undefined;
-    await this.#components.committer.commit((batch) => {
+    await this.#commit((batch) => {
       if (!batch.isEmpty) return false;
-      const next = plan();
-      if (next !== undefined) begun = this.#stage(batch, next);
+      if (this.held === held) this.#stageGeneration(batch, { changes: [], isChecked: this.#isChecked });
       return true;
     });
-    const isForNobody = this.#author.isUncertain && !isRecovered;
-    if (begun === undefined || isForNobody) return;
-    this.#components.broadcast({ kind: "node", guid: begun.guid }, begun.update);
   }
 
-  #stage(batch: Batch, next: NextGeneration): { readonly guid: string; readonly update: Uint8Array } {
-    const { self } = this.#author;
-    const guid = `${next.epoch ?? this.#author.epoch}-${next.generation}`;
-    const held = nodeReplica(self, guid);
-    const update = encodeWrites(held.replica.document, held.client, next.writes);
-    // The mesh document keeps its client id, because the rollback was only detected in this document.
-    const draft = batch.draft(this.#set.mesh, this.#author.meshClient);
-    draft?.write(announcedDocuments.name, self, announcement(self, guid));
-    const { unchecked } = this.#author;
-    const ordinal = this.#author.ordinal + 1;
-    batch.change(
-      [
-        ...generationChanges(held, update, this.held),
-        ...(next.epoch === undefined ? [] : [epochChange({ epoch: next.epoch, ordinal, unchecked })]),
-        ...this.#uncheckedOf(next),
-      ],
-      () => {
-        held.replica.load([update]);
-        this.#set.setNode(self, held);
-        if (next.epoch !== undefined) this.#author.renew(next.epoch);
-        if (next.continued !== undefined) this.#noteContinued(next.continued);
-      },
+  /**
+   * Handles a newer copy if the exchange has brought one, and lets other nodes have the document from now on.
+   *
+   * @param follows whether that peer switches to higher generations by itself
+   * @throws the error of a listener or of the store; the next exchange tries again
+   */
+  async finishExchange(peer: NodeId, follows: boolean): Promise<void> {
+    const { copies, logger } = this.#components;
+    if (follows) this.#olderPeers.delete(peer);
+    else this.#olderPeers.add(peer);
+    const copy = copies.pending;
+    if (copy === undefined && this.#isChecked) return;
+    if (copy !== undefined && this.#lostRecords === undefined) await copies.report(copy);
+    await this.#commit((batch) => {
+      if (!batch.isEmpty) return false;
+      this.#stageCheck(batch, copy);
+      return true;
+    });
+    if (copy === undefined) return;
+    copies.noteHandled();
+    this.#lostRecords?.noteTaken(copy.replica.document);
+    logger.warn(
+      { guid: copy.guid },
+      this.#lostRecords === undefined
+        ? "Another node had a newer copy of this node's document: the card is an old copy, or has lost changes"
+        : "Restored this node's document from another node's copy",
     );
+  }
+
+  /** Rewrites this node's entry in the mesh document, if other nodes need that to find the current generation. */
+  async announce(): Promise<void> {
+    const dueGuid = () => {
+      const guid = this.held?.guid;
+      return guid !== undefined && this.#isEntryDue(guid, this.#isChecked) ? guid : undefined;
+    };
+    if (dueGuid() === undefined) return;
+    await this.#components.committer.commit((batch) => {
+      const guid = dueGuid();
+      return guid === undefined || this.#stageEntry(batch, guid);
+    });
+  }
+
+  /** Commits a job, and broadcasts the whole document if the job has replaced or revealed it. */
+  async #commit(stage: (batch: Batch) => boolean): Promise<void> {
+    const { broadcast, committer } = this.#components;
+    let shown: NodeReplica | undefined;
+    await committer.commit((batch) => {
+      const [before, wasHidden] = [this.held, this.isHidden];
+      if (!stage(batch)) return false;
+      if (!batch.isClosed) return true;
+      batch.change([], () => {
+        if (!this.isHidden && (wasHidden || this.held !== before)) shown = this.held;
+      });
+      return true;
+    });
+    if (shown !== undefined) broadcast({ kind: "node", guid: shown.guid }, shown.replica.document.encode());
+  }
+
+  #stageCheck(batch: Batch, copy: NodeReplica | undefined): void {
+    const { held, isHidden } = this;
+    // A hidden generation of an earlier run is replaced too. Once others had it, it would look like a lost one.
+    if (copy !== undefined || (isHidden && held !== undefined && !this.#isWritable)) {
+      const changes = copy && this.#lostRecords?.changesFrom(copy.replica.document, this.#document());
+      this.#stageGeneration(batch, { changes: changes ?? [], above: copy?.guid, isChecked: true });
+      return;
+    }
+    if (isHidden && held !== undefined && this.#isEntryDue(held.guid, true))
+      this.#stageEntry(batch, held.guid);
+    this.#stageStorage(batch, true);
     batch.close();
-    return { guid, update };
   }
 
-  #noteContinued(held: NodeReplica): void {
-    this.#continued ??= held.guid;
-    this.#author.ownBeginning ??= endOf(held);
+  /** The batch must be empty, and is closed. */
+  #stageGeneration(batch: Batch, { changes, above, isChecked }: NextGeneration): void {
+    const { self, epoch } = this.#author;
+    const numbers = [this.held?.guid, above].map((guid) => (guid === undefined ? 0 : generationOf(guid)));
+    const next = nodeReplica(self, `${epoch}-${Math.max(...numbers) + 1}`);
+    const writes = [...writesOf(this.#document()), ...changes];
+    const latest = new Map(writes.map((write) => [keyOf(write.collection, write.id), write]));
+    const update = encodeWrites(next.replica.document, next.client, [...latest.values()]);
+    if (this.#isEntryDue(next.guid, isChecked)) this.#stageEntry(batch, next.guid);
+    this.#stageStorage(batch, isChecked);
+    batch.change(generationChanges(next, update, this.held), () => {
+      next.replica.load([update]);
+      this.#isWritable = true;
+      this.#set.setNode(self, next);
+    });
+    batch.close();
   }
 
-  #uncheckedOf({ continued }: NextGeneration): readonly LogChange[] {
-    const { isChecked, ownBeginning } = this.#author;
-    if (continued === undefined || isChecked || ownBeginning !== undefined) return [];
-    return [uncheckedChange(this.#author, { own: endOf(continued), meshKeys: [], ownKeys: [] }, [])];
+  /** Keeps the base on the disk while the document is hidden, so that a later run compares with it too. */
+  #stageStorage(batch: Batch, isChecked: boolean): void {
+    const own = this.#components.copies.base;
+    const hidden = this.#lostRecords === undefined ? { own } : { wasEmpty: true };
+    const storage = { ...this.#storage, unchecked: isChecked ? undefined : hidden };
+    batch.change(isChecked && !this.isHidden ? [] : [storageChange(storage)], () => {
+      this.#storage = storage;
+      this.#isChecked = isChecked;
+    });
   }
-}
 
-/** The local end of a continued generation. A peer that is past it holds the lost writes. */
-function endOf({ guid, client, replica }: NodeReplica): NonNullable<Unchecked["own"]> {
-  return { guid, client, clock: replica.document.clockOf(client) };
-}
+  /** @returns false if the entry has to wait for the next batch */
+  #stageEntry(batch: Batch, guid: string): boolean {
+    const { self: id, meshClient } = this.#author;
+    const draft = batch.draft(this.#set.mesh, meshClient);
+    draft?.write(announcedDocuments.name, id, toRecord(announcedDocuments, id, { id, guid, follows: true }));
+    return draft !== undefined;
+  }
 
-/** Whether `guid` is the same as `other`, or a later generation of the same epoch. */
-function isSameOrLater(guid: string, other: string): boolean {
-  return epochOf(guid) === epochOf(other) && generationOf(guid) >= generationOf(other);
-}
+  #isEntryDue(guid: string, isChecked: boolean): boolean {
+    const { self } = this.#author;
+    if (!isChecked) return !this.#set.isAnnounced(self);
+    const isOlder = (node: NodeId) =>
+      this.#olderPeers.has(node) || this.#set.announced(node)?.follows !== true;
+    return needsAnnouncement(guid, this.#set.announced(self), () => this.#set.announcedNodes().some(isOlder));
+  }
 
-function announcement(id: NodeId, guid: string): string {
-  return toRecord(announcedDocuments, id, { id, guid });
-}
+  #noteUnchecked(writes: readonly Write[]): void {
+    if (!this.#isChecked) this.#lostRecords?.noteWrites(writes);
+  }
 
-/** The writes that recreate a document's content. */
-function writesOf(document: SharedDocument): readonly Write[] {
-  return [...document.records()].map(([collection, id, record]) => ({ collection, id, record }));
+  #document(): SharedDocument {
+    return this.held?.replica.document ?? new SharedDocument();
+  }
 }

@@ -5,13 +5,9 @@ import * as Y from "yjs";
 import { meshClient } from "./names.ts";
 import type { LogChange } from "./store/store.ts";
 import { encodeFrame, UPDATE_TOPIC } from "./sync/messages.ts";
-import { authorsOf, Fixture, type Peer, things, thingsOf } from "./testing/documents-fixture.ts";
+import { authorsOf, Fixture, type Peer, put, putOwn, things, thingsOf } from "./testing/documents-fixture.ts";
 import type { SimulatedDisk } from "./testing/simulated-disk.ts";
 import { SimulatedStore } from "./testing/simulated-store.ts";
-
-const put = (peer: Peer, id: string, n: number) => peer.documents.mesh.collection(things).put(id, { id, n });
-const putOwn = (peer: Peer, id: string, n: number) =>
-  peer.documents.own.collection(things).put(id, { id, n });
 
 /** What something else than a peer does to a disk. */
 async function interfere(disk: SimulatedDisk, changes: readonly LogChange[]): Promise<void> {
@@ -71,23 +67,19 @@ describe("restarts", () => {
     }
   });
 
-  test("1,000 times do not add authors, nor bytes", async () => {
+  test("of a lone node add no author to the mesh document, and no bytes to its own", async () => {
     const fixture = new Fixture();
     const peer = await fixture.add("a");
-    await put(peer, "x", -1);
     let bytes = 0;
     for (let round = 0; round < 1000; round++) {
       await fixture.end(peer);
       await fixture.begin(peer);
-      await put(peer, "x", round);
       await putOwn(peer, "mine", round);
       if (round === 500) bytes = peer.documents.status().nodeBytes;
     }
-    // The last writes have made the log long enough to be compacted.
-    await fixture.run(10);
     expect(authorsOf(peer)).toBe(1);
-    expect(peer.documents.status().nodeBytes).toBeLessThan(bytes + 5000);
-    expect(thingsOf(peer)).toEqual([{ id: "x", n: 999 }]);
+    expect(peer.documents.status().nodeBytes).toBe(bytes);
+    expect(thingsOf(peer, peer)).toEqual([{ id: "mine", n: 999 }]);
   });
 });
 
@@ -159,98 +151,6 @@ describe("a lost disk", () => {
     await fixture.finish(put(peer, "y", 1));
     expect(thingsOf(peer)).toEqual([{ id: "y", n: 1 }]);
   });
-});
-
-describe("a disk that was set back", () => {
-  async function twoPeers() {
-    const fixture = new Fixture();
-    const [one, other] = [await fixture.add("a"), await fixture.add("b")];
-    await fixture.connectAll();
-    await fixture.finish(Promise.all([put(one, "x", 1), putOwn(one, "mine", 1)]));
-    await fixture.finish(putOwn(other, "theirs", 1));
-    await fixture.run(1000);
-    const copy = one.disk.snapshot();
-    for (let n = 2; n < 8; n++) {
-      await fixture.finish(Promise.all([put(one, "x", n), putOwn(one, "mine", n)]));
-    }
-    await fixture.finish(putOwn(one, "later", 1));
-    await fixture.run(1000);
-    fixture.kill(one);
-    one.disk.restore(copy);
-    return { fixture, one, other };
-  }
-
-  async function expectEqual(
-    fixture: Fixture,
-    one: Peer,
-    other: Peer,
-    x: number,
-    mine: number,
-  ): Promise<void> {
-    await fixture.run(40_000);
-    expect(thingsOf(one)).toEqual([{ id: "x", n: x }]);
-    expect(thingsOf(one, one)).toEqual([
-      { id: "later", n: 1 },
-      { id: "mine", n: mine },
-    ]);
-    expect(thingsOf(other)).toEqual(thingsOf(one));
-    expect(thingsOf(other, one)).toEqual(thingsOf(one, one));
-    // And both go on.
-    await fixture.finish(Promise.all([put(one, "x", 50), putOwn(one, "mine", 50)]));
-    await fixture.run(1000);
-    expect(thingsOf(other)).toEqual([{ id: "x", n: 50 }]);
-    expect(thingsOf(other, one)).toEqual([
-      { id: "later", n: 1 },
-      { id: "mine", n: 50 },
-    ]);
-  }
-
-  test("gets its own writing back when it has not written since", async () => {
-    const { fixture, one, other } = await twoPeers();
-    await fixture.begin(one);
-    await fixture.connectAll();
-    await expectEqual(fixture, one, other, 7, 7);
-  });
-
-  test("waits for the others before it writes, when there are others", async () => {
-    const { fixture, one, other } = await twoPeers();
-    await fixture.begin(one);
-    const writing = Promise.all([put(one, "x", 20), putOwn(one, "mine", 20)]);
-    await fixture.connectAll();
-    await fixture.finish(writing);
-    // In time: there was nothing to set right.
-    expect(one.log).toEqual([]);
-    await expectEqual(fixture, one, other, 20, 20);
-  });
-
-  test("goes on in a new epoch when it has written alone", async () => {
-    const { fixture, one, other } = await twoPeers();
-    await fixture.begin(one);
-    await fixture.finish(Promise.all([put(one, "x", 20), putOwn(one, "mine", 20)]));
-    await fixture.connectAll();
-    await fixture.run(20_000);
-    expect(one.log.map(({ message }) => message)).toContainEqual(
-      expect.stringContaining("is older than that of the mesh"),
-    );
-    await expectEqual(fixture, one, other, 20, 20);
-  });
-
-  test.each([6, 7, 12])(
-    "finds out also when it has written %i times alone, as often as was lost or more",
-    async (times) => {
-      const { fixture, one, other } = await twoPeers();
-      await fixture.begin(one);
-      for (let n = 21 - times; n <= 20; n++) {
-        await fixture.finish(Promise.all([put(one, "x", n), putOwn(one, "mine", n)]));
-      }
-      await fixture.connectAll();
-      await fixture.run(20_000);
-      expect(one.log.map(({ message }) => message)).toContainEqual(
-        expect.stringContaining("is older than that of the mesh"),
-      );
-      await expectEqual(fixture, one, other, 20, 20);
-    },
-  );
 });
 
 describe("a node's own document", () => {

@@ -106,7 +106,10 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly apiUrlsOf: (node: NodeId) => readonly string[];
   readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
   /** How far the documents have caught up with other peers since the start. */
-  readonly documentSync: Pick<Documents, "observeSyncedPeers" | "syncedPeers" | "wasLost">;
+  readonly documentSync: Pick<
+    Documents,
+    "observeNewerCopy" | "observeSyncedPeers" | "syncedPeers" | "wasLost"
+  >;
   /**
    * Resolves once this node has what the mesh decided while it was off, or has waited 15 s for it; at once in a mesh of one.
    * Wait for it before acting on stored orders, but never in a service's `start`. It stays pending if the peer stops first.

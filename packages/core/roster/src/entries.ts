@@ -39,6 +39,11 @@ export interface DisplayNames {
   readonly labels?: Labels | undefined;
 }
 
+/** A node's revision, which covers its display names too. */
+export function nodeRevision(record: NodeRecord, display: DisplayNames | undefined): string {
+  return revisionOf(display === undefined ? record : { ...record, display });
+}
+
 /** Replaces a node's display names, or deletes the record if there are none. */
 export function putDisplayNames(
   transaction: Transaction,

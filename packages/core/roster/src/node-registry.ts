@@ -15,9 +15,9 @@ import {
 import { announcementsCollection, displayNamesCollection, nodesCollection } from "./collections.ts";
 import {
   handOver,
+  nodeRevision,
   putDisplayNames,
   registeredAt,
-  revisionOf,
   splitLabels,
   uniqueNodeName,
 } from "./entries.ts";
@@ -113,7 +113,7 @@ export class NodeRegistry {
     const { documents, events } = this.#components;
     const { record, changed } = await documents.mesh.transact((transaction) => {
       const before = this.#requireListed(transaction.get(nodesCollection, id), id);
-      requireRevision(before, ifMatch);
+      requireRevision(transaction, before, ifMatch);
       requireFreeName(transaction.all(nodesCollection), change.name, id);
       const display = transaction.get(displayNamesCollection, id);
       const typed = change.labels ?? { ...before.labels, ...display?.labels };
@@ -126,9 +126,10 @@ export class NodeRegistry {
         ...(isDeepStrictEqual([labels, texts], [before.labels, display?.labels ?? {}]) ? [] : ["labels"]),
       ];
       if (fields.length === 0) return { record: before, changed: fields };
-      const after: NodeRecord = { ...before, name, labels, updatedAt: this.#now() };
-      // Written even if only the display name changed, so that the revision changes.
-      transaction.put(nodesCollection, id, after);
+      // A needless write could win over a concurrent change of the name or the labels.
+      const isSame = name === before.name && isDeepStrictEqual(labels, before.labels);
+      const after: NodeRecord = isSame ? before : { ...before, name, labels, updatedAt: this.#now() };
+      if (!isSame) transaction.put(nodesCollection, id, after);
       putDisplayNames(transaction, id, { text, labels: texts });
       return { record: after, changed: fields };
     });
@@ -143,7 +144,7 @@ export class NodeRegistry {
     const { documents } = this.#components;
     const record = await documents.mesh.transact((transaction) => {
       const before = this.#requireListed(transaction.get(nodesCollection, id), id);
-      requireRevision(before, ifMatch);
+      requireRevision(transaction, before, ifMatch);
       if (before.kind === "peer") {
         throw new MeshError(
           "FAILED_PRECONDITION",
@@ -335,8 +336,13 @@ function requireFreeName(all: readonly NodeRecord[], name: string | undefined, e
   });
 }
 
-function requireRevision(record: NodeRecord, ifMatch: readonly string[] | undefined): void {
-  if (ifMatch !== undefined && !ifMatch.includes(revisionOf(record))) {
+function requireRevision(
+  transaction: Transaction,
+  record: NodeRecord,
+  ifMatch: readonly string[] | undefined,
+): void {
+  const revision = nodeRevision(record, transaction.get(displayNamesCollection, record.id));
+  if (ifMatch !== undefined && !ifMatch.includes(revision)) {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${record.name} was changed in the meantime: reload it and try again`,

@@ -1,6 +1,6 @@
 import { nodeQuerySchema } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
-import { nodesCollection } from "./collections.ts";
+import { announcementsCollection, nodesCollection } from "./collections.ts";
 import { Fixture, type FixturePeer, PENDING_ADDRESS } from "./testing/nodes.fixture.ts";
 
 /** After this time, a new peer that finds no others has added itself to the roster. */
@@ -32,6 +32,17 @@ describe("a node", () => {
     expect(await shownWith("192.168.1.7", "127.0.0.1")).toEqual(["/ip4/192.168.1.7/tcp/4101"]);
     expect(await shownWith("127.0.0.1")).toEqual(["/ip4/192.168.1.7/tcp/4101"]);
     expect(await shownWith("192.168.1.8", "127.0.0.1")).toEqual(["/ip4/192.168.1.8/tcp/4101"]);
+  });
+
+  it("writes its announcement again when another value has won", async () => {
+    const { fixture, one, two } = await mesh(2);
+    const announcements = two.documents.mesh.collection(announcementsCollection);
+    const current = announcements.get(one.id);
+    await fixture.finish(
+      announcements.put(one.id, { id: one.id, addresses: [], apiUrls: [], version: "0.9.0" }),
+    );
+    await fixture.run(1_000);
+    expect(announcements.get(one.id)).toEqual(current);
   });
 
   it("enters itself in the roster, with its board and where it answers", async () => {
@@ -288,6 +299,22 @@ describe("changing a node", () => {
     expect(writes.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
     expect(one.names()).toEqual(["attic"]);
     expect(one.nodes.get(IDS[0]).revision).not.toBe(revision);
+  });
+
+  it.each([0, 1])("keeps a label that was set while node %i changed only the display name", async (index) => {
+    const { fixture, one, two } = await mesh(2);
+    const [naming, labelling] = index === 0 ? [one, two] : [two, one];
+    await fixture.finish(
+      Promise.all([
+        naming.nodes.update(one.id, { displayName: "Garden shed" }, undefined, context),
+        labelling.nodes.update(one.id, { labels: { room: "shed" } }, undefined, context),
+      ]),
+    );
+    await fixture.run(1_000);
+    expect(one.nodes.get(one.id).value).toMatchObject({
+      displayName: "Garden shed",
+      labels: { room: "shed" },
+    });
   });
 
   it("keeps what people call it beside the name, in their own writing", async () => {

@@ -14,7 +14,8 @@ import {
   type NodeView,
 } from "@pi-controller/schema";
 import type { MetricsExchange } from "@pi-controller/telemetry";
-import { revisionOf } from "./entries.ts";
+import { displayNamesCollection } from "./collections.ts";
+import { nodeRevision } from "./entries.ts";
 import type { Partition } from "./mesh-watch.ts";
 import { listNodes } from "./node-list.ts";
 import { NodeRegistry, type NodeRegistryComponents, type RequestContext } from "./node-registry.ts";
@@ -84,7 +85,10 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
   const registry = new NodeRegistry(components);
   const revised = (record: NodeRecord): Revised<NodeView> => ({
     value: views.view(record),
-    revision: revisionOf(record),
+    revision: nodeRevision(
+      record,
+      components.documents.mesh.collection(displayNamesCollection).get(record.id),
+    ),
   });
   const watch = (id: NodeId) => {
     if (id !== components.network.self) components.metrics.watch();

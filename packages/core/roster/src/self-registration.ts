@@ -79,6 +79,10 @@ class SelfRegistration implements Service {
     const { documents, network } = this.#components;
     this.#subscriptions.add(
       documents.mesh.collection(nodesCollection).observe(() => this.#schedule()),
+      // After a start from an old copy of the card, a lost announcement can win over this run's.
+      documents.mesh.collection(announcementsCollection).observe((changes) => {
+        if (changes.some(({ id }) => id === network.self)) this.#schedule();
+      }),
       network.observe((event) => {
         if (event.kind === "addresses-changed") this.#schedule();
       }),

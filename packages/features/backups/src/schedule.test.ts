@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
-import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
 import { FilesMesh } from "@pi-controller/files/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -34,7 +34,6 @@ async function startMesh(members: readonly string[] = ["a", "b"]) {
     gossip: peer.gossip,
     ...common,
     store: new SimulatedStore({ disk }),
-    clockPage: new SimulatedFile({ disk }, { name: "clocks" }),
     reachablePeers: () => [],
   });
   await documents.start(new AbortController().signal);

@@ -12,7 +12,7 @@ import {
   patiently,
 } from "@pi-controller/files/testing";
 import type { CallContext } from "@pi-controller/procedures";
-import { seededRandom, silentLogger, systemClock, unsyncedPageFile } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { DeletedBackups } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
@@ -54,7 +54,6 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
   const documents = new Documents({
     ...common,
     store: levelStore({ directory: join(folder, self) }),
-    clockPage: unsyncedPageFile({ path: join(folder, `${self}-clocks`) }),
     reachablePeers: () => network.status().connections.map(({ peer }) => peer),
   });
   await documents.start(new AbortController().signal);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
-import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { CallContext } from "@pi-controller/procedures";
@@ -75,7 +75,6 @@ describe("two machines with one identity that only see each other", () => {
       random,
       logger: silentLogger,
       store: new SimulatedStore({ disk }),
-      clockPage: new SimulatedFile({ disk }, { name: "document-clocks" }),
       reachablePeers: () => [],
     });
     const told: string[] = [];

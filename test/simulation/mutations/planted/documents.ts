@@ -65,20 +65,11 @@ export const documentMutations: readonly Mutation[] = [
     hunt: lastBroadcastsLost,
   },
   {
-    name: "documents-set-back-is-not-recovered-from",
-    file: `${folder}/set-back.ts`,
-    find: "if (!fill(next, update)) return;",
-    replace: "if (fill(next, update)) return;",
-    why: "Who lost writes and has used their clocks twice takes what others hold, and goes on as another author.",
-    invariant: "documents",
-    hunt: { ...rollbacks, peers: 2, faultsPerPeerMinute: 4 },
-  },
-  {
-    name: "documents-forks-are-not-merged",
-    file: `${folder}/sync/puller.ts`,
-    find: "if (copy !== undefined) await recovery.mergeMesh(copy);",
-    replace: "",
-    why: "Copies of the mesh document with the same clocks but different records are merged.",
+    name: "documents-stored-client-id-is-reused",
+    file: `${folder}/documents.ts`,
+    find: "this.#author.begin(this.#newEpoch());",
+    replace: "this.#author.begin(loaded.epoch);",
+    why: "A node on an old copy of its disk would give the clocks of its lost writes to other records.",
     invariant: "documents",
     hunt: rollbacks,
   },
@@ -139,8 +130,8 @@ export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-next-generation-of-old-content",
     file: `${folder}/own-document.ts`,
-    find: "return { generation: this.#nextGeneration(), writes: writesOf(current.replica.document) };",
-    replace: "return { generation: this.#nextGeneration(), writes };",
+    find: "if (this.held === held) this.#stageGeneration(batch, { changes: [],",
+    replace: "if (this.held === held) this.#stageGeneration(batch, { changes: writes,",
     why: "The next generation has what stands when it begins, not what stood when it was found to be needed.",
     invariant: "documents",
     hunt: {
@@ -155,9 +146,8 @@ export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-old-generation-stays",
     file: `${folder}/intake.ts`,
-    find: 'if (set.announced(node)?.guid !== guid) return { verdict: "unannounced" };',
-    replace:
-      'if (old !== undefined || set.announced(node)?.guid !== guid) return { verdict: "unannounced" };',
+    find: "if (!set.wantsGeneration(node, guid))",
+    replace: "if (old !== undefined || !set.wantsGeneration(node, guid))",
     why: "A node's next generation takes the place of the one that is held.",
     invariant: "documents",
     hunt: { peers: 4, minutes: 2, faultsPerPeerMinute: 0.2, weights: { kill: 1 } },

@@ -12,8 +12,7 @@ export interface Applied {
 }
 
 /** This peer's writes to one document. */
-export interface Local {
-  readonly replica: Replica;
+interface Local {
   readonly update: Uint8Array;
   readonly writes: readonly Write[];
 }
@@ -104,18 +103,13 @@ export class Batch {
     this.#encoded = [...this.#staged].map(([replica, { draft, remote }]) => {
       const writes = draft?.changes() ?? [];
       const update = writes.length > 0 ? draft?.encode() : undefined;
-      const local = update === undefined ? undefined : { replica, update, writes };
+      const local = update === undefined ? undefined : { update, writes };
       return { replica, updates: local === undefined ? remote : [local.update, ...remote], local };
     });
     const appends = this.#encoded.flatMap(({ replica, updates }) =>
       updates.map((entry): LogChange => ({ kind: "append", log: replica.log, entry })),
     );
     return [...this.#changes, ...appends];
-  }
-
-  /** The local writes in the result of `encode`. */
-  locals(): readonly Local[] {
-    return this.#encoded.flatMap(({ local }) => local ?? []);
   }
 
   /** Makes the changes visible. Call after they are stored. */

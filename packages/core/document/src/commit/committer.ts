@@ -1,7 +1,7 @@
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { LogChange, Store } from "../store/store.ts";
-import { type Applied, Batch, type Local } from "./batch.ts";
+import type { Store } from "../store/store.ts";
+import { type Applied, Batch } from "./batch.ts";
 
 /** Jobs beyond this limit are rejected, because writers are outpacing the disk. */
 const MAX_QUEUE = 20_000;
@@ -21,10 +21,6 @@ interface Job {
 export interface CommitterComponents {
   readonly store: Store;
   readonly logger: Logger;
-  /** Returns extra changes to store atomically with a batch, given its local writes. */
-  readonly accompany: (locals: readonly Local[], changes: readonly LogChange[]) => readonly LogChange[];
-  /** Awaited after a batch is stored and before it is announced. */
-  readonly onStored: (applied: readonly Applied[]) => Promise<void>;
   readonly onApplied: (applied: readonly Applied[]) => void;
 }
 
@@ -74,20 +70,17 @@ export class Committer {
   }
 
   async #commitBatch(): Promise<void> {
-    const { accompany, logger, onApplied, onStored, store } = this.#components;
+    const { logger, onApplied, store } = this.#components;
     const batch = new Batch();
     const jobs = this.#stage(batch);
     try {
-      const staged = batch.encode();
-      const changes = [...staged, ...accompany(batch.locals(), staged)];
+      const changes = batch.encode();
       if (changes.length > 0) {
         await store.write(changes);
         if (this.#lastError !== undefined) logger.info({}, "Changes can be saved again");
         this.#lastError = undefined;
       }
-      const applied = batch.apply();
-      if (changes.length > 0) await onStored(applied);
-      onApplied(applied);
+      onApplied(batch.apply());
     } catch (error) {
       if (this.#lastError === undefined) {
         logger.error({ error }, "Cannot save changes: reading still works, but all changes are refused");

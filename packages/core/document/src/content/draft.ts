@@ -75,8 +75,14 @@ export class Draft {
   }
 }
 
-function keyOf(collection: string, id: string): string {
+/** Identifies a record within a document. */
+export function keyOf(collection: string, id: string): string {
   return `${collection}\0${id}`;
+}
+
+/** The writes that recreate a document's content. */
+export function writesOf(document: SharedDocument): readonly Write[] {
+  return [...document.records()].map(([collection, id, record]) => ({ collection, id, record }));
 }
 
 /**

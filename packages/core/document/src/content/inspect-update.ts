@@ -1,6 +1,6 @@
 import * as Y from "yjs";
 import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./limits.ts";
-import type { SharedDocument } from "./shared-document.ts";
+import type { SharedDocument, StructId } from "./shared-document.ts";
 
 /** Far above any legitimate clock. Keeps sums of clocks and lengths exact. */
 const MAX_CLOCK = 2 ** 48;
@@ -71,16 +71,6 @@ export function inspectUpdate(bytes: Uint8Array, context: InspectionContext): In
   return { verdict: "fit", update: Y.diffUpdate(bytes, Y.encodeStateVector(held)), clocks };
 }
 
-/** A client's clock range in an update; undefined if the update has no structs from that client. */
-export function clocksIn(update: Uint8Array, client: number): { from: number; to: number } | undefined {
-  const decoded = decode(update);
-  if (typeof decoded === "string") return undefined;
-  const structs = decoded.structs.filter(({ id }) => id.client === client);
-  const [first, last] = [structs[0], structs.at(-1)];
-  if (first === undefined || last === undefined) return undefined;
-  return { from: first.id.clock, to: last.id.clock + last.length };
-}
-
 type Decoded = ReturnType<typeof Y.decodeUpdate>;
 
 function decode(bytes: Uint8Array): Decoded | string {
@@ -92,28 +82,40 @@ function decode(bytes: Uint8Array): Decoded | string {
 }
 
 /**
- * Whether the structs can be ordered so that each follows its dependency. Otherwise Yjs would wait forever.
+ * Whether the structs can be ordered so that each follows its dependency. Otherwise Yjs would wait forever. A depth-first
+ * search keeps this linear: the mesh document has a client id for every run that has written to it.
  */
 function canIntegrate(structs: Decoded["structs"], known: (client: number) => number): boolean {
-  const queues = Map.groupBy(structs, ({ id }) => id.client);
+  // Reversed, so that each client's next struct is the last.
+  const queues = Map.groupBy(structs.toReversed(), ({ id }) => id.client);
   const done = new Map<number, number>();
   const reached = (client: number) => Math.max(known(client), done.get(client) ?? 0);
-  const next = new Map<number, number>();
-  for (let hasMoved = true; hasMoved; ) {
-    hasMoved = false;
-    for (const [client, queue] of queues) {
-      let index = next.get(client) ?? 0;
-      for (let struct = queue[index]; struct !== undefined; struct = queue[++index]) {
-        const origin = struct instanceof Y.Item ? struct.origin : null;
-        if (origin !== null && origin.clock >= reached(origin.client)) break;
-        done.set(client, struct.id.clock + struct.length);
-        hasMoved = true;
+  /** The structs that are waited for. Each one is needed by the one before it. */
+  const stack: StructId[] = [];
+  const waiting = new Set<number>();
+  for (const { id, length } of structs) {
+    stack.push({ client: id.client, clock: id.clock + length - 1 });
+    for (let goal = stack.at(-1); goal !== undefined; goal = stack.at(-1)) {
+      waiting.delete(goal.client);
+      if (goal.clock < reached(goal.client)) {
+        stack.pop();
+        continue;
       }
-      next.set(client, index);
-      if (index === queue.length) queues.delete(client);
+      const queue = queues.get(goal.client) ?? [];
+      const struct = queue.at(-1);
+      if (struct === undefined) return false;
+      const origin = struct instanceof Y.Item ? struct.origin : null;
+      if (origin === null || origin.clock < reached(origin.client)) {
+        done.set(goal.client, struct.id.clock + struct.length);
+        queue.pop();
+        continue;
+      }
+      waiting.add(goal.client);
+      if (waiting.has(origin.client)) return false;
+      stack.push(origin);
     }
   }
-  return queues.size === 0;
+  return true;
 }
 
 function structProblem(struct: Decoded["structs"][number], context: InspectionContext): string | undefined {

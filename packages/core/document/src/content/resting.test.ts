@@ -24,7 +24,6 @@ function detailsOf(document: SharedDocument): unknown {
     clocks: AUTHORS.map((author) => document.clockOf(author)),
     last: COLLECTIONS.flatMap((collection) => IDS.map((id) => document.lastStruct(collection, id))),
     deleted: [0, 3, 9].map((clock) => document.isDeleted(AUTHORS[0] as number, clock, 2)),
-    others: document.hasOtherAuthors(AUTHORS[0] as number),
   };
 }
 

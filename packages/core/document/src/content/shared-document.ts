@@ -9,7 +9,7 @@ export interface StructId {
 }
 
 /** The last write under a key, which the next write to that key refers to. */
-export interface Head {
+interface Head {
   readonly collection: string;
   readonly id: string;
   /** The struct's id, as `<client>:<clock>`. */
@@ -144,7 +144,7 @@ export class SharedDocument {
   }
 
   /** The heads of all ids that were ever written in a collection, sorted by id. */
-  heads(collection: string): Head[] {
+  #heads(collection: string): Head[] {
     this.#opened();
     const ids = this.ids(collection).toSorted();
     return ids.flatMap((id) => {
@@ -157,11 +157,6 @@ export class SharedDocument {
   /** The number of known structs from this author. */
   clockOf(client: number): number {
     return Y.getState(this.#opened().store, client);
-  }
-
-  /** Whether any other client has written to this document. */
-  hasOtherAuthors(client: number): boolean {
-    return [...this.#opened().store.clients.keys()].some((author) => author !== client);
   }
 
   /** Whether all structs of a range are known and deleted. */
@@ -209,7 +204,7 @@ export class SharedDocument {
     this.#checksums ??= new Map();
     let all = "";
     for (const collection of this.collections().toSorted()) {
-      const checksum = this.#checksums.get(collection) ?? checksumOf(this.heads(collection));
+      const checksum = this.#checksums.get(collection) ?? checksumOf(this.#heads(collection));
       this.#checksums.set(collection, checksum);
       all += checksum;
     }

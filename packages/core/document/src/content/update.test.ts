@@ -1,5 +1,5 @@
 import { randomInteger, seededRandom } from "@pi-controller/runtime";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import * as Y from "yjs";
 import { Draft } from "./draft.ts";
 import { inspectUpdate } from "./inspect-update.ts";
@@ -219,5 +219,17 @@ describe("the inspection of an update", () => {
     } catch (error) {
       throw new Error(`with SEED=${seed}`, { cause: error });
     }
+  });
+});
+
+describe("an update with many authors", () => {
+  test.each([1, -1])("is checked in linear time when each builds on the one before (order %i)", (step) => {
+    const source = new SharedDocument();
+    const authors = 500;
+    for (let n = 0; n < authors; n++) write(source, 10_000 + step * n, { a: { n } });
+    const document = new SharedDocument();
+    const lookups = vi.spyOn(document, "clockOf");
+    expect(inspect(source.encode(), document).verdict).toBe("fit");
+    expect(lookups.mock.calls.length).toBeLessThan(20 * authors);
   });
 });

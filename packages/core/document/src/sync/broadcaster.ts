@@ -24,16 +24,13 @@ interface BroadcastComponents {
   readonly reachablePeers: () => readonly NodeId[];
 }
 
-/** @param update contains only this peer's writes, and is already on its disk; undefined makes others fetch instead */
-export type Broadcast = (header: UpdateHeader, update: Uint8Array | undefined) => void;
+/** @param update contains only this peer's writes, and is already on its disk */
+export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
 export function broadcaster({ gossip, clock, logger, reachablePeers }: BroadcastComponents): Broadcast {
   return (header, update) => {
-    const frame = encodeFrame(
-      header,
-      update === undefined || update.length > MAX_BROADCAST_BYTES ? [] : [update],
-    );
+    const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
     tell(frame, 0).catch((error: unknown) => {
       logger.warn({ error }, "Could not broadcast an update; others will fetch it");
     });

@@ -1,7 +1,6 @@
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, test } from "vitest";
-import { Author } from "../author.ts";
 import { Committer } from "../commit/committer.ts";
 import { encodeWrites } from "../content/draft.ts";
 import { DocumentSet, nodeReplica } from "../document-set.ts";
@@ -10,21 +9,17 @@ import { announcedDocuments, meshClient, nodeClient } from "../names.ts";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
 import { SimulatedStore } from "../testing/simulated-store.ts";
 import { Buckets } from "./buckets.ts";
-import { type DocumentName, decodeFrame, encodeFrame, fetchAnswerSchema } from "./messages.ts";
-import { pullFrom, type Recovery } from "./puller.ts";
+import { decodeFrame, encodeFrame, fetchAnswerSchema } from "./messages.ts";
+import { pullFrom } from "./puller.ts";
 import { answerSync } from "./responder.ts";
 
 const EPOCH = "0123456789abcdef";
 const GUID = `${EPOCH}-1`;
 const NODES = Array.from({ length: 1000 }, (_, index) => `node-number-${index}`);
-const noRecovery: Recovery = {
-  noteChecked: () => Promise.reject(new Error("not expected")),
-  announcedIn: () => undefined,
-  recoverMesh: () => Promise.reject(new Error("not expected")),
-  verifyOwn: async () => true,
-  mergeMesh: () => Promise.reject(new Error("not expected")),
-  recoverOwn: () => Promise.reject(new Error("not expected")),
-};
+
+function responderOf(set: DocumentSet) {
+  return { set, buckets: new Buckets({ set }), isHidden: () => false, onOwnGuid: () => undefined };
+}
 
 /** A set in which 1,000 nodes have announced a document; those of `nodes` are there. */
 function setOf(nodes: readonly string[], padding = ""): DocumentSet {
@@ -48,11 +43,7 @@ function setOf(nodes: readonly string[], padding = ""): DocumentSet {
 
 /** Lets one set pull from another one, and says what went over the wire. */
 async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: number; bytes: number }> {
-  const responder = {
-    set: there,
-    buckets: new Buckets({ set: there }),
-    author: new Author("node-other"),
-  };
+  const responder = responderOf(there);
   const traffic = { requests: 0, bytes: 0 };
   const network = {
     self: "node-puller",
@@ -70,15 +61,13 @@ async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: 
   const committer = new Committer({
     store,
     logger: silentLogger,
-    accompany: () => [],
-    onStored: async () => undefined,
     onApplied: () => undefined,
   });
-  const author = new Author("node-puller");
-  const intake = updateIntake(committer, here, author);
+  const intake = updateIntake(committer, here, network.self);
+  const copies = { mayBeNewer: () => false, offer: () => undefined };
   const buckets = new Buckets({ set: here });
   const logger = silentLogger;
-  const components = { network, set: here, buckets, author, intake, logger, recovery: noRecovery };
+  const components = { network, set: here, buckets, intake, logger, copies };
   await pullFrom(components, "node-other", new AbortController().signal);
   return traffic;
 }
@@ -119,10 +108,7 @@ describe("an exchange", () => {
       { kind: "fetch", documents },
       nodes.map(() => new Uint8Array()),
     );
-    const answer = answerSync(
-      { set, buckets: new Buckets({ set }), author: new Author("node-other") },
-      request,
-    );
+    const answer = answerSync(responderOf(set), request);
     expect(decodeFrame(fetchAnswerSchema, answer).parts).toHaveLength(50);
   });
 
@@ -134,26 +120,4 @@ describe("an exchange", () => {
     await pull(here, there);
     expect(here.nodes.size).toBe(0);
   });
-});
-
-test("a peer that is uncertain of what it has written is looked at, and nothing of its writing is taken", () => {
-  const set = setOf(["node-other"]);
-  const author = new Author("node-other");
-  const responder = { set, buckets: new Buckets({ set }), author };
-  const fetch = (name: DocumentName, stateVector: Uint8Array) =>
-    answerSync(responder, encodeFrame({ kind: "fetch", documents: [name] }, [stateVector]));
-  const everything = new Uint8Array();
-  const asker = new DocumentSet({ logger: silentLogger }).mesh.document.stateVector();
-  const takings = [
-    () => fetch({ kind: "mesh" }, asker),
-    () => fetch({ kind: "node", node: "node-other", guid: GUID }, asker),
-    () => fetch({ kind: "node", node: "node-other", guid: GUID }, everything),
-  ];
-  for (const take of takings) expect(take).not.toThrow();
-  author.isChecked = false;
-  for (const take of takings) expect(take).not.toThrow();
-  author.meshBeginning = { client: 1, clock: 1 };
-  for (const take of takings) expect(take).toThrow(expect.objectContaining({ code: "UNAVAILABLE" }));
-  expect(() => fetch({ kind: "mesh" }, everything)).not.toThrow();
-  expect(() => fetch({ kind: "node", node: "node-asker", guid: GUID }, everything)).not.toThrow();
 });

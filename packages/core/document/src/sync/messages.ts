@@ -33,6 +33,8 @@ export const syncRequestSchema = z.discriminatedUnion("kind", [
     kind: z.literal("compare"),
     mesh: digestSchema,
     buckets: z.array(digestSchema).length(BUCKETS),
+    /** The sender's generation of the receiver's document, so that the receiver learns of one that it has lost. */
+    yourGuid: guidSchema.optional(),
   }),
   /**
    * Requests missing updates. Each document has one part: its state vector, or empty for the whole document.
@@ -49,6 +51,8 @@ export const compareAnswerSchema = z.object({
   meshDiffers: z.boolean(),
   /** The mesh document's checksum, if the digests match. Older versions do not send it. */
   meshChecksum: digestSchema.optional(),
+  /** Set by peers that switch to higher generations without an announcement. Older versions do not send it. */
+  follows: z.boolean().optional(),
   /** The holdings in the buckets that differ. */
   holdings: z.array(holdingSchema).max(100_000),
 });

@@ -1,6 +1,5 @@
 import { MAX_REQUEST_BYTES } from "@pi-controller/mesh";
-import { MeshError } from "@pi-controller/schema";
-import type { Author } from "../author.ts";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { SharedDocument } from "../content/shared-document.ts";
 import type { DocumentSet } from "../document-set.ts";
 import type { Buckets } from "./buckets.ts";
@@ -16,41 +15,38 @@ import {
 
 interface Components {
   readonly set: DocumentSet;
-  readonly author: Author;
   readonly buckets: Buckets;
+  /** Whether a node's document is left out of comparisons. */
+  readonly isHidden: (node: NodeId) => boolean;
+  /** Called with the generation of this node's document that the asking peer has. */
+  readonly onOwnGuid: (guid: string) => void;
 }
 
 /**
  * Answers another peer's sync request from the stored documents.
  *
- * @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED, UNAVAILABLE
+ * @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED
  */
 export function answerSync(components: Components, payload: Uint8Array): Uint8Array {
-  const { set, author, buckets } = components;
+  const { set, buckets, isHidden, onOwnGuid } = components;
   const { header, parts } = decodeFrame(syncRequestSchema, payload);
   if (header.kind === "fetch") {
     const answer = answerFetch(components, header.documents, parts);
     return header.gzip === true ? compressFrame(answer) : answer;
   }
-  refuseWhileUncertain(author);
-  const holdings = buckets.differing(header.buckets);
+  if (header.yourGuid !== undefined) onOwnGuid(header.yourGuid);
+  const holdings = buckets.differing(header.buckets).filter(({ node }) => !isHidden(node));
   const meshDiffers = set.mesh.document.digest() !== header.mesh;
   const meshChecksum = meshDiffers ? undefined : set.mesh.document.checksum();
-  return encodeFrame({ meshDiffers, meshChecksum, holdings }, []);
+  return encodeFrame({ meshDiffers, meshChecksum, follows: true, holdings }, []);
 }
 
 function answerFetch(
-  { set, author }: Components,
+  { set }: Components,
   names: readonly DocumentName[],
   stateVectors: readonly Uint8Array[],
 ): Uint8Array {
   if (names.length !== stateVectors.length) throw invalidMessage("expected one state vector a document");
-  // A peer that is only checking asks for the whole mesh document or for its own. Any other peer stores the
-  // result.
-  const isToBeKept = (name: DocumentName, index: number) =>
-    name.kind === "mesh" ? stateVectors[index]?.length !== 0 : name.node === author.self;
-  // This peer may have started writing since the comparison.
-  if (names.some(isToBeKept)) refuseWhileUncertain(author);
   const held: boolean[] = [];
   const updates: Uint8Array[] = [];
   let bytes = 0;
@@ -69,12 +65,6 @@ function answerFetch(
     throw new MeshError("RESOURCE_EXHAUSTED", "The document is too large for one answer");
   }
   return answer;
-}
-
-/** While this peer's writes are uncertain, others may inspect them but not store them. */
-function refuseWhileUncertain({ isUncertain }: Author): void {
-  if (!isUncertain) return;
-  throw new MeshError("UNAVAILABLE", "This peer has yet to see whether its disk has lost anything");
 }
 
 function encodeDifference(document: SharedDocument, stateVector: Uint8Array): Uint8Array {

@@ -6,22 +6,21 @@ import * as Y from "yjs";
 import * as z from "zod";
 import { defineCollection } from "../collection.ts";
 import { Documents, type DocumentsComponents, type DocumentsOptions } from "../documents.ts";
+import { parseNodeLog } from "../names.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
-import { SimulatedFile } from "./simulated-file.ts";
 import { SimulatedStore } from "./simulated-store.ts";
 
 export const thingSchema = z.object({ id: z.string(), n: z.number(), note: z.string().optional() });
 export const things = defineCollection({ name: "things", schema: thingSchema });
 export type Thing = z.infer<typeof thingSchema>;
 
-/** The file of clocks on a peer's disk. */
-export const CLOCKS = "document-clocks";
-
 export interface LogLine {
   readonly level: "warn" | "error";
   readonly fields: object;
   readonly message: string;
 }
+
+type Overrides = Partial<Pick<DocumentsComponents, "store" | "isAlone" | "isNeeded">>;
 
 /** One peer of a fixture: its disk outlives its processes. */
 export interface Peer {
@@ -44,7 +43,7 @@ export class Fixture {
   }
 
   /** A new peer, started, connected to nobody. */
-  async add(name: string, options: Partial<DocumentsOptions> = {}): Promise<Peer> {
+  async add(name: string, options: Partial<DocumentsOptions> = {}, instead: Overrides = {}): Promise<Peer> {
     const peer: Peer = {
       id: `node-${name}-0000`,
       disk: new SimulatedDisk({ clock: this.clock, random: this.#random }),
@@ -53,16 +52,12 @@ export class Fixture {
       documents: undefined as unknown as Documents,
     };
     this.peers.push(peer);
-    await this.begin(peer, options);
+    await this.begin(peer, options, instead);
     return peer;
   }
 
   /** A new process for a peer. */
-  async begin(
-    peer: Peer,
-    options: Partial<DocumentsOptions> = {},
-    instead: Partial<Pick<DocumentsComponents, "store" | "clockPage" | "isNeeded">> = {},
-  ): Promise<void> {
+  async begin(peer: Peer, options: Partial<DocumentsOptions> = {}, instead: Overrides = {}): Promise<void> {
     const logger = recordingLogger(peer.log);
     const process = this.network.createPeer(peer.id, { addressBook: new AddressBook(), logger });
     await process.network.start(new AbortController().signal);
@@ -70,7 +65,6 @@ export class Fixture {
       {
         ...process,
         store: new SimulatedStore(peer),
-        clockPage: new SimulatedFile(peer, { name: CLOCKS }),
         ...instead,
         random: this.#random,
         logger,
@@ -134,6 +128,21 @@ export class Fixture {
 export function thingsOf(peer: Peer, node?: Peer): readonly Thing[] {
   const { documents } = peer;
   return (node === undefined ? documents.mesh : documents.node(node.id)).collection(things).all();
+}
+
+/** Writes a thing to the mesh document. */
+export function put(peer: Peer, id: string, n: number): Promise<void> {
+  return peer.documents.mesh.collection(things).put(id, { id, n });
+}
+
+/** Writes a thing to the peer's own document. */
+export function putOwn(peer: Peer, id: string, n: number): Promise<void> {
+  return peer.documents.own.collection(things).put(id, { id, n });
+}
+
+/** The generation of a node's document that a peer has stored. */
+export function guidOf(peer: Peer, node: Peer = peer): string | undefined {
+  return [...peer.disk.logs.keys()].map(parseNodeLog).find((name) => name?.id === node.id)?.guid;
 }
 
 /** Authors that the stored mesh document knows. */

@@ -4,7 +4,7 @@
  */
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
+import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
 import * as z from "zod";
 import { defineCollection } from "../collection.ts";
 import { Documents } from "../documents.ts";
@@ -32,7 +32,6 @@ const documents = new Documents(
     network,
     gossip,
     store: levelStore({ directory }),
-    clockPage: unsyncedPageFile({ path: `${directory}-clocks` }),
     reachablePeers: () => [],
   },
   { overheadBytes: 500 },

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { arch } from "node:os";
 import { type Clock, type Random, randomInteger } from "@pi-controller/runtime";
 import type { Board, MetricsSample, Throttling } from "@pi-controller/schema";
@@ -13,6 +14,8 @@ export interface SimulatedMachineComponents {
 export interface SimulatedMachineOptions {
   readonly board: SimulatedBoardName;
   readonly hostname: string;
+  /** Any text that identifies the machine, so that it keeps its serial number. Without it, the number is random. */
+  readonly serialSeed?: string;
 }
 
 /** Injects faults into a simulated board. They take effect gradually, as real ones do. */
@@ -74,11 +77,12 @@ class SimulatedMachine implements Machine {
 
   constructor(components: SimulatedMachineComponents, options: SimulatedMachineOptions) {
     const { random } = components;
+    const { serialSeed } = options;
     const digits = Array.from({ length: 8 }, () => randomInteger(random, 16).toString(16));
     this.#components = components;
     this.#model = simulatedBoards[options.board];
     this.#hostname = options.hostname;
-    this.#serial = `10000000${digits.join("")}`;
+    this.#serial = `10000000${serialSeed === undefined ? digits.join("") : hash("sha256", serialSeed).slice(0, 8)}`;
     this.#state = initialState(this.#model.thermal, random);
     this.#uptimeAtStartMs = this.#state.uptimeMs;
   }

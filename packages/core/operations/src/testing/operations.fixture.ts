@@ -1,5 +1,5 @@
 import { Documents } from "@pi-controller/document";
-import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook, type Network } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import type { CallContext } from "@pi-controller/procedures";
@@ -92,7 +92,6 @@ export class OperationsWorld {
     const documents = new Documents({
       ...common,
       store: new SimulatedStore({ disk }),
-      clockPage: new SimulatedFile({ disk }, { name: "clocks" }),
       reachablePeers: () => network.status().connections.map(({ peer }) => peer),
     });
     const members = this.machines.map(({ id }) => id);

@@ -1,5 +1,5 @@
 import { Documents } from "@pi-controller/document";
-import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook, Membership, openGater } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import { Emitter, seededRandom, silentLogger, type Unsubscribe } from "@pi-controller/runtime";
@@ -91,7 +91,6 @@ async function startPeer(
   const documents = new Documents({
     ...components,
     store: new SimulatedStore({ disk }),
-    clockPage: new SimulatedFile({ disk }, { name: "document-clocks" }),
     reachablePeers: () => network.status().connections.map(({ peer }) => peer),
   });
   const log = new EventLog(components, {

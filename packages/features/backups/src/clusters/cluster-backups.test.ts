@@ -7,7 +7,7 @@ import { Documents, levelStore } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
-import { seededRandom, silentLogger, systemClock, unsyncedPageFile } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { newAgeKey } from "../format/age.ts";
 import type { ClusterSource } from "../ports.ts";
@@ -47,7 +47,6 @@ async function startServer() {
   documents = new Documents({
     ...common,
     store: levelStore({ directory: join(folder, "documents") }),
-    clockPage: unsyncedPageFile({ path: join(folder, "clocks") }),
     reachablePeers: () => [],
   });
   await documents.start(signal);

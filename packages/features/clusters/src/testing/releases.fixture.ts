@@ -7,14 +7,7 @@ import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { Documents, levelStore } from "@pi-controller/document";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
-import {
-  seededRandom,
-  silentLogger,
-  startAll,
-  stopAll,
-  systemClock,
-  unsyncedPageFile,
-} from "@pi-controller/runtime";
+import { seededRandom, silentLogger, startAll, stopAll, systemClock } from "@pi-controller/runtime";
 import { type Releases, releasesFeature } from "../releases/feature.ts";
 import type { ReleaseAuthor } from "../releases/release-catalogue.ts";
 
@@ -137,7 +130,6 @@ export class ReleaseMesh {
       random: seededRandom(1),
       logger: silentLogger,
       store: levelStore({ directory: join(directory, "documents") }),
-      clockPage: unsyncedPageFile({ path: join(directory, "clocks") }),
       reachablePeers: () => network.status().connections.map(({ peer }) => peer),
     });
     await documents.start(new AbortController().signal);

@@ -6,7 +6,7 @@ import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
 import { readPackage } from "@pi-controller/hosts/package";
 import { writePeerPackage } from "@pi-controller/hosts/testing";
 import type { CallContext } from "@pi-controller/procedures";
-import { seededRandom, silentLogger, systemClock, unsyncedPageFile } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { PackageCatalogue } from "./package-catalogue.ts";
@@ -43,7 +43,6 @@ describe("packages of Pi-Controller in a mesh", () => {
     const documents = new Documents({
       ...common,
       store: levelStore({ directory: join(folder, id) }),
-      clockPage: unsyncedPageFile({ path: join(folder, `${id}-clocks`) }),
       reachablePeers: () => network.status().connections.map(({ peer }) => peer),
     });
     await documents.start(new AbortController().signal);

@@ -1,0 +1,204 @@
+import { encodeJson } from "@pi-controller/mesh";
+import { describe, expect, test, vi } from "vitest";
+import { encodeWrites } from "./content/draft.ts";
+import { SharedDocument } from "./content/shared-document.ts";
+import { needsAnnouncement, supersedes } from "./generations.ts";
+import { announcedDocuments, nodeClient } from "./names.ts";
+import type { LogChange } from "./store/store.ts";
+import {
+  authorsOf,
+  Fixture,
+  guidOf,
+  type Peer,
+  put,
+  putOwn,
+  things,
+  thingsOf,
+} from "./testing/documents-fixture.ts";
+import { SimulatedStore } from "./testing/simulated-store.ts";
+
+const EPOCH = "0123456789abcdef";
+const guid = (generation: number, epoch = EPOCH) => `${epoch}-${generation}`;
+const HIGHEST = guid(999_999_999_999_999);
+const entries = (peer: Peer) => peer.documents.mesh.collection(announcedDocuments);
+
+async function twoPeers() {
+  const fixture = new Fixture();
+  const [one, other] = [await fixture.add("a"), await fixture.add("b")];
+  await fixture.connectAll();
+  await fixture.finish(Promise.all([putOwn(one, "mine", 1), putOwn(other, "mine", 1)]));
+  await fixture.run(15_000);
+  const restart = async () => {
+    await fixture.end(one);
+    await fixture.begin(one);
+    await fixture.connectAll();
+    await fixture.finish(one.documents.synced);
+  };
+  return { fixture, one, other, restart };
+}
+
+/** Changes the store of a stopped peer. */
+async function tamper(peer: Peer, changes: readonly LogChange[]): Promise<void> {
+  const store = new SimulatedStore(peer);
+  await store.open();
+  await store.write(changes);
+  await store.close();
+}
+
+describe("a run", () => {
+  test("that changes nothing writes nothing to the disk", async () => {
+    const { fixture, one, restart } = await twoPeers();
+    const before = structuredClone([...one.disk.logs]);
+    await restart();
+    await fixture.finish(putOwn(one, "mine", 1));
+    await fixture.run(30_000);
+    expect(structuredClone([...one.disk.logs])).toEqual(before);
+  });
+
+  test("begins a new generation with its first change, which runs once", async () => {
+    const { fixture, one, other, restart } = await twoPeers();
+    const stored = guidOf(one);
+    await restart();
+    const change = vi.fn<Parameters<typeof one.documents.own.transact>[0]>((transaction) => {
+      transaction.put(things, "new", { id: "new", n: transaction.all(things).length });
+    });
+    await fixture.finish(one.documents.own.transact(change));
+    await fixture.run(50);
+    expect(change).toHaveBeenCalledOnce();
+    expect(guidOf(one)).not.toBe(stored);
+    expect(thingsOf(other, one)).toEqual([
+      { id: "mine", n: 1 },
+      { id: "new", n: 1 },
+    ]);
+  });
+
+  test("keeps the stored generation if its first change cannot be saved", async () => {
+    const { fixture, one, restart } = await twoPeers();
+    const stored = guidOf(one);
+    await restart();
+    one.disk.isFull = true;
+    await expect(fixture.finish(putOwn(one, "mine", 2))).rejects.toMatchObject({
+      code: "RESOURCE_EXHAUSTED",
+    });
+    expect([guidOf(one), thingsOf(one, one)]).toEqual([stored, [{ id: "mine", n: 1 }]]);
+    one.disk.isFull = false;
+    await fixture.finish(putOwn(one, "mine", 3));
+    expect(guidOf(one)).not.toBe(stored);
+  });
+
+  test("of a lone node does not wait for others before it writes", async () => {
+    const fixture = new Fixture();
+    const peer = await fixture.add("a");
+    for (let run = 0; run < 3; run++) {
+      // The clock stands still, so a wait would never end.
+      await Promise.all([put(peer, "x", run), putOwn(peer, "x", run)]);
+      await fixture.end(peer);
+      await fixture.begin(peer);
+    }
+    expect(authorsOf(peer)).toBe(3);
+  });
+});
+
+describe("new generations", () => {
+  test("add no author to the mesh document while all members follow them", async () => {
+    const { fixture, one, other, restart } = await twoPeers();
+    const authors = authorsOf(other);
+    for (let n = 2; n < 6; n++) {
+      await restart();
+      await fixture.finish(putOwn(one, "mine", n));
+      await fixture.run(1000);
+      expect(thingsOf(other, one)).toEqual([{ id: "mine", n }]);
+    }
+    expect(authorsOf(other)).toBe(authors);
+  });
+
+  test("are announced exactly while the mesh has a member of an older release", async () => {
+    const { fixture, one, other, restart } = await twoPeers();
+    const isAnnouncedAfterRun = async (n: number) => {
+      await restart();
+      await fixture.finish(putOwn(one, "mine", n));
+      await fixture.run(1000);
+      return entries(other).get(one.id)?.guid === guidOf(one);
+    };
+    expect(await isAnnouncedAfterRun(2)).toBe(false);
+    await fixture.finish(entries(other).put("node-older", { id: "node-older", guid: guid(1) }));
+    await fixture.run(1000);
+    expect(entries(other).get(one.id)?.guid).toBe(guidOf(one));
+    expect(await isAnnouncedAfterRun(3)).toBe(true);
+    await fixture.finish(other.documents.forgetNode("node-older"));
+    expect(await isAnnouncedAfterRun(4)).toBe(false);
+  });
+});
+
+describe("a peer", () => {
+  const older = { id: "node-a", guid: guid(3) };
+  const entry = { ...older, follows: true };
+
+  test.each([
+    ["takes any generation if it has none", guid(2), undefined, entry, true],
+    ["takes a higher generation", guid(5), guid(4), entry, true],
+    ["refuses a lower generation, even if it is announced", guid(3), guid(4), entry, false],
+    ["keeps its generation if the numbers are equal", guid(4, "f".repeat(16)), guid(4), entry, false],
+    ["takes the lower generation that an older release announces", guid(3), guid(4), older, true],
+    ["refuses a generation that an older release has not announced", guid(5), guid(3), older, false],
+    ["refuses a generation that its owner could not replace", HIGHEST, guid(4), entry, false],
+    ["leaves such a generation for the announced one", guid(3), HIGHEST, entry, true],
+  ])("%s", (_, offered, held, announced, expected) => {
+    expect(supersedes(offered, held, announced)).toBe(expected);
+  });
+
+  test("rewrites an entry that names a generation above its own", () => {
+    expect(needsAnnouncement(guid(4), { ...entry, guid: HIGHEST }, () => false)).toBe(true);
+  });
+});
+
+test("unchecked writes of an older release are compared from where they began", async () => {
+  const { fixture, one, other } = await twoPeers();
+  await fixture.end(one);
+  const held = guidOf(one) ?? "";
+  const own = { guid: held, client: nodeClient(one.id, held), clock: 0 };
+  const append = (unchecked: object): LogChange => ({
+    kind: "append",
+    log: "storage",
+    entry: encodeJson({ epoch: EPOCH, ordinal: 1, unchecked: { meshKeys: [], ownKeys: [], ...unchecked } }),
+  });
+  const document = new SharedDocument();
+  const log = `node/${one.id}/${held}`;
+  // The older release has reused the clock of a lost write.
+  const writes = ["a", "b"].map((id) => ({ collection: "things", id, record: JSON.stringify({ id, n: 1 }) }));
+  await tamper(one, [
+    append({ mesh: { client: 1, clock: 0 } }),
+    append({ own }),
+    { kind: "replace", log, entry: encodeWrites(document, own.client, writes) },
+  ]);
+  await fixture.begin(one);
+  const listener = vi.fn<() => Promise<void>>(async () => undefined);
+  one.documents.observeNewerCopy(listener);
+  await fixture.connectAll();
+  await fixture.run(15_000);
+  expect(listener).toHaveBeenCalledOnce();
+  expect(thingsOf(other, one).map(({ id }) => id)).toEqual(["a", "b"]);
+});
+
+test("a forked mesh document is reported once, until one side has been replaced", async () => {
+  const { fixture, one, other } = await twoPeers();
+  for (const [n, peer] of [one, other].entries()) {
+    await fixture.end(peer);
+    const write = { collection: "things", id: "x", record: JSON.stringify({ id: "x", n }) };
+    await tamper(peer, [
+      { kind: "append", log: "mesh", entry: encodeWrites(new SharedDocument(), 7, [write]) },
+    ]);
+    await fixture.begin(peer);
+  }
+  await fixture.connectAll();
+  await fixture.run(40_000);
+  expect(one.documents.forkedPeers).toEqual([other.id]);
+  expect(one.log).toMatchObject([{ level: "error", fields: { node: one.id, peer: other.id } }]);
+  fixture.kill(other);
+  other.disk.wipe();
+  await fixture.begin(other);
+  await fixture.connectAll();
+  await fixture.run(40_000);
+  expect(one.documents.forkedPeers).toEqual([]);
+  expect(thingsOf(other)).toEqual([{ id: "x", n: 0 }]);
+});

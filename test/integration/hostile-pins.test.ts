@@ -60,7 +60,7 @@ beforeAll(async () => {
       random: systemRandom(),
       logger: silentLogger,
     },
-    { bootEpoch: 1_000_000 },
+    { bootEpoch: 9_000_000_000 },
   );
   await membership.start();
   cleanup.add(() => membership.stop());

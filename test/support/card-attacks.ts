@@ -185,7 +185,7 @@ export async function sayItLeft(card: StolenCard, { stranger }: Rogue, node: Nod
       random: systemRandom(),
       logger: silentLogger,
     },
-    { bootEpoch: 1_000_000 },
+    { bootEpoch: 9_000_000_000 },
   );
   await posing.start();
   await posing.leave();

@@ -16,6 +16,7 @@ import type { Component, PeerContext } from "../context.ts";
 import { createMachine } from "../machine/board.ts";
 import { createHost, type OwnHost } from "../machine/host.ts";
 import { machineTime } from "../machine/machine-time.ts";
+import { saveBootEpoch } from "../storage/boot-epoch.ts";
 import { GPIO_LEASES } from "../storage/data-directory.ts";
 import type { MemberCore } from "./core.ts";
 
@@ -55,6 +56,7 @@ function createPinMachine(config: Config, machine: Machine, { component, env }: 
         simulationFile: join(config.dataDir, SIMULATION_FILE),
       }),
     leasePage: unsyncedPageFile({ path: join(config.dataDir, GPIO_LEASES) }),
+    saveBootEpoch: (epoch) => saveBootEpoch(config.dataDir, epoch),
     time: machineTime(),
     measure: () => machine.sample(),
   };

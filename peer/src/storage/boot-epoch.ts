@@ -16,8 +16,13 @@ export async function nextBootEpoch(dataDirectory: string, nowMs: number): Promi
   await mkdir(dataDirectory, { recursive: true, mode: 0o700 });
   const isFirst = !existsSync(join(dataDirectory, DOCUMENTS));
   const epoch = (await readEpoch(path)) ?? (isFirst ? 1 : Math.floor(nowMs / 1_000));
-  await writePrivateFile(path, `${epoch}\n`);
+  await saveBootEpoch(dataDirectory, epoch);
   return epoch;
+}
+
+/** Stores the epoch above which the next start continues. Pins raise it to the first part of their tokens. */
+export function saveBootEpoch(dataDirectory: string, epoch: number): Promise<void> {
+  return writePrivateFile(join(dataDirectory, BOOT_EPOCH), `${epoch}\n`);
 }
 
 /** @returns the epoch of the next start; undefined when that is not known */

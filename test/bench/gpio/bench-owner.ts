@@ -77,6 +77,7 @@ export async function benchOwner(
       knowsUser: () => undefined,
       machineTime: time,
       alarms: async () => [],
+      saveBootEpoch: async () => {},
       leasePage: unsyncedPageFile({ path: join(directory, "gpio-leases") }),
       trustedNow: () => clock.now(),
     },

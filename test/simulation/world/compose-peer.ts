@@ -47,6 +47,7 @@ interface MemberMachine extends MachineParts {
   readonly boardSeed: number | undefined;
   readonly moreFeatures: PeerFeatures;
   nextBootEpoch(): number;
+  saveBootEpoch(epoch: number): void;
   worldMs(): number;
   wipe(): void;
   onGone(reason: "left" | "revoked"): void;
@@ -187,11 +188,8 @@ export function simulatedPi(common: Common, seed: number | undefined) {
 }
 
 /** A simulated Pi 4 whose pin drivers report every call. */
-function simulatedBoard(
-  common: Common,
-  { boardSeed, clock, disk }: MemberMachine,
-  onPinCall: (call: PinCall) => void,
-) {
+function simulatedBoard(common: Common, member: MemberMachine, onPinCall: (call: PinCall) => void) {
+  const { boardSeed, clock, disk } = member;
   const machine = simulatedPi(common, boardSeed);
   let hardware: ReturnType<typeof openPinHardware> | undefined;
   const pinMachine: PinMachine = {
@@ -200,6 +198,7 @@ function simulatedBoard(
       return watchedPins(hardware, onPinCall);
     },
     leasePage: new SimulatedFile({ disk }, { name: "gpio-leases" }),
+    saveBootEpoch: async (epoch) => member.saveBootEpoch(epoch),
     time: { bootId: clock.bootId, uptimeMs: () => clock.uptimeMs() },
     measure: () => machine.sample(),
   };

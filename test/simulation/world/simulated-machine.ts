@@ -149,6 +149,10 @@ export class SimulatedMachine {
     return this.#bootEpoch;
   }
 
+  saveBootEpoch(epoch: number): void {
+    this.#bootEpoch = epoch;
+  }
+
   /**
    * Begins the process that the disk says: of a member, or of a peer that belongs to no mesh. That of a member is
    * `running` once all of its services are; one whose start fails is over at once, and `failure` says why.

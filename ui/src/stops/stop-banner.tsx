@@ -17,6 +17,7 @@ import {
   stopCause,
   useStops,
 } from "./active-stops.ts";
+import { UnprotectedDevices } from "./unprotected-devices.tsx";
 
 /** Shown while any emergency stop is active: which outputs are off, who stopped them, when and why. */
 export function StopBanner() {
@@ -61,6 +62,7 @@ export function StopBanner() {
             soon as they reconnect.
           </p>
         )}
+        {list !== null && <UnprotectedDevices list={list} />}
         {lost.value && <p>This is the last known state: the node is not responding.</p>}
       </div>
       {clearing !== null && <ClearStopDialog stop={clearing} onClose={() => setClearing(null)} />}

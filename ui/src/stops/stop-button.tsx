@@ -54,7 +54,8 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
     >
       <p>
         All outputs and PWM of {node?.name ?? "every node"} go to their safe state, and cannot be changed
-        until the stop is cleared. Nothing is shut down, and inputs keep working.
+        until the stop is cleared. Nothing is shut down, and inputs keep working. Devices on I2C and SPI are
+        switched off only if their reservation has a safe transaction.
       </p>
       {node === null && <p class="muted">Unreachable nodes stop their outputs as soon as they reconnect.</p>}
       {lost.value && pass !== null && others.length > 0 && (

@@ -5,6 +5,7 @@ import { Problem } from "../components/loaded-content.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { ownUrl } from "../route/location.ts";
 import { clientWith, readStopLink, stopOutputs } from "./stop-elsewhere.ts";
+import { UnprotectedDevices } from "./unprotected-devices.tsx";
 
 type Outcome = { readonly stopped: StopList } | { readonly problem: string };
 
@@ -38,6 +39,7 @@ export function StopPage({ fragment }: { readonly fragment: string }) {
         They stay in their safe state until the stop is cleared. Unreachable nodes stop their outputs as soon
         as they reconnect.
       </p>
+      <UnprotectedDevices list={outcome.stopped} />
       <p>
         <a class="button" href="./">
           Open Pi-Controller

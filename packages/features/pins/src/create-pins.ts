@@ -31,6 +31,7 @@ export interface PinMachine {
   readonly openHardware: (board: Board) => PinHardware;
   /** Stores renewed lease deadlines and emergency stops. */
   readonly leasePage: UnsyncedPage;
+  readonly saveBootEpoch: PinOwnerComponents["saveBootEpoch"];
   /** As `Machine.sample`. */
   readonly measure: Machine["sample"];
   readonly time: MachineTime;
@@ -102,6 +103,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
           catchUp: (withinMs, signal) =>
             catchUpWithMesh({ clock, documents: documentSync, otherMembers: others }, withinMs, signal),
           leasePage: machine.leasePage,
+          saveBootEpoch: machine.saveBootEpoch,
           trustedNow: () => components.now(),
         },
         { node: self, bootEpoch: options.bootEpoch },

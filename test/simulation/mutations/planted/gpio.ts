@@ -42,11 +42,30 @@ export const gpioMutations: readonly Mutation[] = [
   {
     name: "gpio-tokens-start-again",
     file: `${folder}/owner/create-pin-owner.ts`,
-    find: "const tokens = new Tokens(options);",
-    replace: "const tokens = new Tokens({ bootEpoch: 1 });",
+    find: "const tokens = new Tokens(components, options);",
+    replace:
+      "const tokens = new Tokens({ ...components, saveBootEpoch: async () => {}, trustedNow: () => 1_000 }, { bootEpoch: 1 });",
     why: "Tokens only rise, over restarts too: else a holder from before one passes for the one after it.",
     invariant: "gpio",
     hunt: { peers: 2, strangers: 0, minutes: 5, faultsPerPeerMinute: 2, weights: { kill: 1 } },
+  },
+  {
+    name: "gpio-tokens-only-count-starts",
+    file: `${folder}/owner/granting/tokens.ts`,
+    find: "const nowMs = Math.floor(Math.min(trustedNow(), LATEST_MS));",
+    replace: "const nowMs = 0;",
+    why: "An old copy of a card has an old count of starts, so tokens have to follow the time.",
+    invariant: "gpio",
+    hunt: { peers: 2, strangers: 0, minutes: 8, faultsPerPeerMinute: 2, weights: { "old-disk": 2, kill: 1 } },
+  },
+  {
+    name: "gpio-clearing-drives-waiting-requests",
+    file: `${folder}/owner/granting/bring-up.ts`,
+    find: "const isStopped = isHalted || (stopped && desired === null);",
+    replace: "const isStopped = stops.current !== undefined;",
+    why: "A request from before a stop is granted in its safe state, so that clearing the stop drives no pin.",
+    invariant: "gpio",
+    hunt: { peers: 2, strangers: 0, minutes: 10, faultsPerPeerMinute: 0 },
   },
   {
     name: "gpio-anybody-releases",

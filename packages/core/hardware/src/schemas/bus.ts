@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { fencingTokenSchema } from "./reservation.ts";
+import { fencingTokenSchema } from "./token.ts";
 
 /**
  * The range of I2C device addresses. Lower ones are for general call, CBUS and other formats, and higher ones for 10-bit
@@ -28,6 +28,11 @@ export const i2cOperationSchema = z.discriminatedUnion("op", [
 ]);
 export type I2cOperation = z.infer<typeof i2cOperationSchema>;
 
+/** Whether the operation can change the state of the device. */
+export function isI2cWrite({ op }: I2cOperation): boolean {
+  return op === "write" || op === "write-register";
+}
+
 /** Body of `POST /api/v1/gpio/{id}/i2c`. The operations run in order, with exclusive use of the bus. */
 export const i2cTransactionSchema = z.strictObject({
   token: fencingTokenSchema,
@@ -55,3 +60,73 @@ export const spiTransactionSchema = z.strictObject({
     .describe("The bytes to send in each transfer"),
 });
 export type SpiTransaction = z.infer<typeof spiTransactionSchema>;
+
+/** Limits of a safe transaction, which is stored on every node and must not hold up an emergency stop. */
+export const SAFE_TRANSACTION_LIMITS = { steps: 16, bytes: 256 } as const;
+
+const spi = spiTransactionSchema.shape;
+
+/** What switches a device's outputs off: the body of an I2C or SPI transaction, without `token`. */
+export const safeTransactionSchema = z.strictObject({
+  operations: z
+    .array(i2cOperationSchema)
+    .min(1)
+    .max(SAFE_TRANSACTION_LIMITS.steps)
+    .optional()
+    .describe("I2C: the operations that make the device safe, such as write-register,register=1,bytes=0"),
+  transfers: z
+    .array(spi.transfers.element)
+    .min(1)
+    .max(SAFE_TRANSACTION_LIMITS.steps)
+    .optional()
+    .describe("SPI: the bytes that make the device safe, such as 0x40,0x12,0x00"),
+  mode: spi.mode.unwrap().optional().describe("SPI mode of the safe transaction (default: 0)"),
+  speedHz: spi.speedHz
+    .unwrap()
+    .optional()
+    .describe("SPI clock rate of the safe transaction (default: 500000)"),
+  bitsPerWord: spi.bitsPerWord
+    .unwrap()
+    .optional()
+    .describe("SPI word size of the safe transaction (default: 8)"),
+});
+export type SafeTransaction = z.infer<typeof safeTransactionSchema>;
+
+/**
+ * Checks a safe transaction against the kind of bus and the limit on its size.
+ *
+ * @returns the problems, with paths inside the transaction; empty if it is valid
+ */
+export function safeTransactionProblems(
+  bus: "i2c" | "spi",
+  transaction: SafeTransaction,
+): { readonly field: string; readonly message: string }[] {
+  const { operations, transfers, bitsPerWord } = transaction;
+  const field = bus === "i2c" ? "operations" : "transfers";
+  const problems = Object.entries(transaction)
+    .filter(([name, value]) => value !== undefined && (name === "operations") !== (bus === "i2c"))
+    .map(([name]) => ({ field: name, message: `must be left out for a device on ${bus.toUpperCase()}` }));
+  const steps = bus === "i2c" ? operations : transfers;
+  if (steps === undefined) return [...problems, { field, message: "is required" }];
+  const sizes = steps.map((step) => ("bytes" in step ? step.bytes.length : step.length));
+  if (sizes.reduce((sum, size) => sum + size, 0) > SAFE_TRANSACTION_LIMITS.bytes) {
+    problems.push({ field, message: `must have at most ${SAFE_TRANSACTION_LIMITS.bytes} bytes in all` });
+  }
+  if (bus === "i2c" && !operations?.some(isI2cWrite))
+    problems.push({ field, message: "must include a write" });
+  if (bus === "spi" && bitsPerWord === 16 && sizes.some((size) => size % 2 !== 0)) {
+    problems.push({ field, message: "must each have an even number of bytes, because words have 16 bits" });
+  }
+  return problems;
+}
+
+/** Builds a safe transaction from plain bytes: one I2C write, or one SPI transfer, for each list. */
+export function safeTransactionOf(
+  bus: "i2c" | "spi",
+  writes: readonly (readonly number[])[],
+): SafeTransaction {
+  const steps = writes.map((each) => ({ bytes: [...each] }));
+  return bus === "spi"
+    ? { transfers: steps }
+    : { operations: steps.map((step) => ({ op: "write", ...step })) };
+}

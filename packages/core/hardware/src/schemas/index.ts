@@ -5,3 +5,4 @@ export * from "./holder.ts";
 export * from "./pin.ts";
 export * from "./reservation.ts";
 export * from "./safety.ts";
+export * from "./token.ts";

@@ -6,6 +6,7 @@ import {
   timestampSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { safeTransactionSchema } from "./bus.ts";
 import {
   gpioModeSchema,
   gpioResourceTextSchema,
@@ -13,20 +14,11 @@ import {
   levelSchema,
   observedSchema,
 } from "./pin.ts";
+import { fencingTokenSchema } from "./token.ts";
 
 /** The state that a pin takes when its lease ends. `hold` leaves it unchanged. */
 export const onExpireSchema = z.enum(["low", "high", "input", "hold"]);
 export type OnExpire = z.infer<typeof onExpireSchema>;
-
-/**
- * A fencing token, `<bootEpoch>.<seq>`, which increases with each grant of an owner. It is not a secret. A write must carry the
- * token of the current grant. See M. Kleppmann, "How to do distributed locking".
- */
-export const fencingTokenSchema = z
-  .string()
-  .regex(/^(0|[1-9]\d{0,14})\.(0|[1-9]\d{0,14})$/, "must be a fencing token such as 3.17")
-  .describe("Fencing token of the reservation");
-export type FencingToken = z.infer<typeof fencingTokenSchema>;
 
 /** `<first 8 hex digits of the SHA-256 of the owner's node id>-<ULID>`, so that any peer can find the owner. */
 export const reservationIdSchema = z
@@ -50,6 +42,9 @@ const terms = {
   /** Null: the reservation lasts until it is released. */
   ttlMs: ttlMsSchema.nullable().default(60_000).describe("Length of the lease"),
   onExpire: onExpireSchema.default("input").describe("What the pin does when the lease ends"),
+  safeTransaction: safeTransactionSchema
+    .optional()
+    .describe("For a device on a bus: what to send at an emergency stop, and when the lease ends"),
   watchdogMs: z
     .int()
     .min(50)
@@ -131,7 +126,7 @@ export const reservationRecordSchema = z.object({
   onlyInBoot: z.string().max(64).optional(),
   /** The last value written with `keep`; null if there was none since the grant or the last emergency stop. */
   desired: gpioValueSchema.nullable(),
-  /** There has been an emergency stop since the grant. Unless a value was kept after it, a restart leaves the pin safe. */
+  /** There has been an emergency stop since the request. Unless a value was kept after it, the pin is set up in its safe state. */
   stopped: z.literal(true).optional(),
   /**
    * When the kept value, or the last deferred value that the owner processed, was written. Older deferred values are ignored.

@@ -12,6 +12,7 @@ import {
   stopAllPins,
   stopPins,
   transferPin,
+  unprotectedDeviceText,
   writePin,
 } from "../contract/index.ts";
 
@@ -61,6 +62,10 @@ export const tables: readonly CommandEntry[] = [
       { title: "Age", of: ({ since }) => ageText(since) },
       { title: "Reason", of: ({ reason }) => reason },
     ],
+    note: ({ unprotected = [] }) =>
+      unprotected.length === 0
+        ? null
+        : `These devices have no safe transaction, so their outputs may still be on: ${unprotected.map(unprotectedDeviceText).join(", ")}`,
   }),
   command(showPins, {
     rows: ({ header }) => header,

@@ -38,7 +38,8 @@ export const stopAllPins = procedure({
   description:
     "Every output goes to its safe state, and stays there until the stop is cleared and the output is " +
     "written again. Unreachable nodes are listed in `unconfirmed`, and stop as soon as they are " +
-    "reachable. The body is optional.",
+    "reachable. I2C and SPI devices without a safe transaction stay as they are, and are listed in " +
+    "`unprotected`. The body is optional.",
   input: stopRequestSchema,
   output: stopListSchema,
   returns: "The active stops, and the nodes that have not confirmed them",

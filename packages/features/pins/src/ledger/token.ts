@@ -2,9 +2,9 @@ import { type FencingToken, fencingTokenSchema } from "@pi-controller/hardware/s
 import { fieldError } from "@pi-controller/schema";
 
 export interface TokenParts {
-  /** How many times this owner has started. */
+  /** Higher in each run of the owner: see `Tokens`. */
   readonly bootEpoch: number;
-  /** Counts the grants since that start. */
+  /** Increases with each grant of that epoch. */
   readonly seq: number;
 }
 

@@ -3,6 +3,7 @@ import {
   type GpioValue,
   isDriven,
   type ReservationRequest,
+  safeTransactionProblems,
 } from "@pi-controller/hardware/schemas";
 import { type FieldProblem, fieldError, MeshError, problemText } from "@pi-controller/schema";
 
@@ -17,7 +18,7 @@ export function keepOf(request: Pick<ReservationRequest, "keep" | "mode" | "ttlM
  * @throws MeshError INVALID_ARGUMENT naming every invalid field
  */
 export function validateRequest(request: Omit<ReservationRequest, "node">): void {
-  const fields = problemsOf(request);
+  const fields = [...problemsOf(request), ...safeTransactionProblemsOf(request)];
   if (fields.length === 0) return;
   throw new MeshError("INVALID_ARGUMENT", `Invalid reservation: ${problemText(fields)}`, { fields });
 }
@@ -34,17 +35,31 @@ export function validateModeChange(terms: Pick<Terms, "onExpire" | "watchdogMs">
   throw fieldError("Invalid mode", "mode.kind", message);
 }
 
-type Terms = Pick<ReservationRequest, "keep" | "mode" | "onExpire" | "watchdogMs">;
+type Terms = Pick<ReservationRequest, "keep" | "mode" | "onExpire" | "safeTransaction" | "watchdogMs">;
 
-function problemsOf({ mode, onExpire, watchdogMs, keep }: Terms): FieldProblem[] {
+function safeTransactionProblemsOf({ mode: { kind }, safeTransaction }: Terms): FieldProblem[] {
+  if (safeTransaction === undefined) return [];
+  if (kind !== "i2c" && kind !== "spi") {
+    return [{ field: "safeTransaction", message: "is only for devices on a bus: use onExpire for a pin" }];
+  }
+  return safeTransactionProblems(kind, safeTransaction).map(({ field, message }) => ({
+    field: `safeTransaction.${field}`,
+    message,
+  }));
+}
+
+function problemsOf({ mode, onExpire, safeTransaction, watchdogMs, keep }: Terms): FieldProblem[] {
   if (isDriven(mode)) return [];
   const problems: FieldProblem[] = [];
   const what = mode.kind === "input" ? "an input" : mode.kind;
   if (onExpire === "low" || onExpire === "high") {
     problems.push({ field: "onExpire", message: `must be input or hold: ${what} is not driven` });
   }
-  if (watchdogMs !== null) {
-    const message = `must be null: ${what} is never written, so the watchdog would always expire`;
+  if (watchdogMs !== null && safeTransaction === undefined) {
+    const message =
+      mode.kind === "input"
+        ? "must be null: an input is never written, so the watchdog would always expire"
+        : "must be null without a safeTransaction: the watchdog would have nothing to send";
     problems.push({ field: "watchdogMs", message });
   }
   if (keep === true) {

@@ -7,12 +7,12 @@ import {
 import type { CallContext } from "@pi-controller/procedures";
 import { RateLimiter } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { desiredCollection, desiredDigest, reservationsCollection } from "../collections.ts";
+import { desiredCollection, desiredDigest, reservationsCollection, stopsIn } from "../collections.ts";
 import type { GpioWrite } from "../contract/schemas/writes.ts";
 import { demandRight, isHolder } from "../owner/writing/guard.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 
-type Components = Pick<GpioUseCaseComponents, "documents" | "now" | "clock">;
+type Components = Pick<GpioUseCaseComponents, "documents" | "now" | "clock" | "settings">;
 
 /** Margin for an owner whose clock is ahead of ours. The actual deadline is `applyBefore`. */
 const SIGNED_LONGER_MS = 60_000;
@@ -59,7 +59,7 @@ export class DesiredValues {
    * final say; this only refuses what the owner would refuse according to its last record.
    *
    * @returns the owner's record of the reservation
-   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED (stale token), FAILED_PRECONDITION (nothing to drive),
+   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED (stale token), FAILED_PRECONDITION (nothing to drive, or a stop),
    *   RESOURCE_EXHAUSTED (rate limit), DEADLINE_EXCEEDED (it expired before it was stored), and as `CallContext.signIntent`
    */
   async leave(
@@ -69,7 +69,7 @@ export class DesiredValues {
     applyWithinMs: number,
     context: CallContext,
   ): Promise<ReservationRecord> {
-    const { documents, now, clock } = this.#components;
+    const { documents, now, clock, settings } = this.#components;
     const record = documents.node(node).collection(reservationsCollection).get(id);
     if (record === undefined) {
       throw new MeshError("NOT_FOUND", "The node is unreachable, and the reservation is not known here");
@@ -87,6 +87,10 @@ export class DesiredValues {
         "FAILED_PRECONDITION",
         `${record.resource} cannot be written: its mode is ${record.mode.kind}`,
       );
+    }
+    if (settings.stops().length > 0 || stopsIn(documents.node(node)).length > 0) {
+      // Otherwise the pin would be driven after the stop is cleared.
+      throw new MeshError("FAILED_PRECONDITION", "Outputs are stopped. Clear the emergency stop first");
     }
     const retryAfterMs = this.#rate.take(id, clock.monotonic());
     if (retryAfterMs > 0) {

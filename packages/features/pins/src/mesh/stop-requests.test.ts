@@ -1,4 +1,4 @@
-import { type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import { DEVICE_HOLDER, type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
@@ -36,7 +36,57 @@ const stopAll = (index = 0) =>
   mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "smoke" }, contextOf()));
 const clearAll = (index = 0) => mesh.finish(mesh.peer(index).gpio.clear(null, contextOf()));
 
+describe("the answer to a stop", () => {
+  const reserve = (index: number, terms: object, context = contextOf()) => {
+    const request = { node: nodeIdOf(index), mode: { kind: "i2c" }, ttlMs: null, ...terms };
+    return mesh.finish(mesh.peer(index).gpio.reserve(reservationRequestSchema.parse(request), context));
+  };
+
+  it("names the devices on a bus that have no safe transaction, except the mesh's sensors", async () => {
+    const { id } = await reserve(1, { resource: "i2c-1:0x20", name: "relays" });
+    await reserve(1, {
+      resource: "i2c-1:0x48",
+      safeTransaction: { operations: [{ op: "write", bytes: [1, 0] }] },
+    });
+    const requester = { userName: DEVICE_HOLDER, userId: null, refusal: () => undefined };
+    await reserve(1, { resource: "i2c-1:0x76" }, { ...contextOf(), requester });
+    await mesh.run(1_000);
+    expect((await stopAll()).unprotected).toMatchObject([
+      { reservation: id, node: nodeIdOf(1), resource: "i2c-1:0x20", name: "relays" },
+    ]);
+  });
+
+  it("names only the devices of stopped nodes", async () => {
+    for (const index of [1, 2]) await reserve(index, { resource: "i2c-1:0x20" });
+    await mesh.run(1_000);
+    const answer = await mesh.finish(mesh.peer(0).gpio.stop(nodeIdOf(2), { reason: "" }, contextOf()));
+    expect(answer.unprotected).toMatchObject([{ node: nodeIdOf(2) }]);
+  });
+
+  it("hides a reservation's name from a caller who may only stop outputs", async () => {
+    await reserve(0, { resource: "i2c-1:0x20", name: "relays" });
+    const { requester, ...context } = contextOf();
+    const refusal: typeof requester.refusal = ({ resource }) =>
+      resource === "gpio-stops" ? undefined : "Denied";
+    const stopping = mesh
+      .peer(0)
+      .gpio.stop(nodeIdOf(0), { reason: "" }, { ...context, requester: { ...requester, refusal } });
+    expect((await mesh.finish(stopping)).unprotected).toMatchObject([{ resource: "i2c-1:0x20", name: null }]);
+  });
+});
+
 describe("a stop of all nodes", () => {
+  it("refuses a deferred write for an unreachable node, which would be driven once the stop is cleared", async () => {
+    mesh.hub.partition([[nodeIdOf(0), nodeIdOf(1)], [nodeIdOf(2)]]);
+    await mesh.run(30_000);
+    await stopAll();
+    const { id = "", token } = pumps[2] ?? {};
+    const deferred = mesh
+      .peer(0)
+      .gpio.write(id, { token: token ?? "", value: high, applyWithinMs: 60_000 }, contextOf());
+    expect(await mesh.finish(refusalOf(deferred))).toContain("FAILED_PRECONDITION");
+  });
+
   it("makes every output safe, everywhere, before it is answered, and stands until it is cleared", async () => {
     const answer = await stopAll();
     expect(levels()).toEqual(["low", "low", "low"]);
@@ -49,7 +99,7 @@ describe("a stop of all nodes", () => {
     expect(levels()).toEqual(["low", "low", "low"]);
     expect(mesh.peer(2).gpio.stops(contextOf("mona")).mesh).toHaveLength(1);
     const cleared = await clearAll(1);
-    expect(cleared).toEqual({ mesh: [], nodes: [], unconfirmed: [] });
+    expect(cleared).toEqual({ mesh: [], nodes: [], unconfirmed: [], unprotected: [] });
     await clearAll(1);
     await mesh.run(2_000);
     const told = [...mesh.peers.values()].map(({ events }) =>

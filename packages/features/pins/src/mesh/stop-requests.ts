@@ -1,9 +1,9 @@
 import { hash, randomUUID } from "node:crypto";
-import type { EmergencyStop } from "@pi-controller/hardware/schemas";
+import { DEVICE_HOLDER, type EmergencyStop, type ReservationRecord } from "@pi-controller/hardware/schemas";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-import { stopsIn } from "../collections.ts";
-import type { StopList, StopRequest } from "../contract/schemas/safety.ts";
+import { reservationsIn, stopsIn } from "../collections.ts";
+import type { StopList, StopRequest, UnprotectedDevice } from "../contract/schemas/safety.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
 import { pinOwner } from "./owner-procedures.ts";
@@ -39,7 +39,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     // An active stop with the same id is set again, because it may just have been cleared elsewhere.
     const isKnown = standing.some(({ id }) => id === asked.id);
     const record = isKnown || standing.length < MAX_STOPS ? asked : standing[0];
-    if (record === undefined) return list();
+    if (record === undefined) return list(context);
     const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
     const others = nodes.all().filter((node) => node !== self);
     const told = [self, ...others];
@@ -60,7 +60,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     }
     // The stop is active on the nodes that confirmed it, but unreachable ones would never learn of it.
     if (recorded.status === "rejected") throw recorded.reason;
-    return { ...list(), unconfirmed };
+    return { ...list(context), unconfirmed };
   }
 
   function recordOf({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
@@ -73,28 +73,31 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
   }
 
   /** @param told a node's fresh answer, which may be ahead of its document */
-  function list(told?: { readonly node: NodeId; readonly stops: readonly EmergencyStop[] }): StopList {
+  function list(
+    context: CallContext,
+    told?: { readonly node: NodeId; readonly stops: readonly EmergencyStop[] },
+  ): StopList {
     const perNode = nodes.all().map((node) => {
       const stops = told?.node === node ? told.stops : stopsIn(documents.node(node));
       return { node, nodeName: nodes.nameOf(node), stops: [...stops] };
     });
-    return {
-      mesh: [...settings.stops()],
-      nodes: perNode.filter(({ stops }) => stops.length > 0),
-      unconfirmed: [],
-    };
+    const mesh = [...settings.stops()];
+    const withStops = perNode.filter(({ stops }) => stops.length > 0);
+    const stopped = mesh.length > 0 ? perNode : withStops;
+    const unprotected = stopped.flatMap(({ node }) => unprotectedAt(components, node, context));
+    return { mesh, nodes: withStops, unconfirmed: [], unprotected };
   }
 
   return {
-    stops({ requester }) {
-      demand(requester, { verb: "list", resource: "gpio-stops" });
-      return list();
+    stops(context) {
+      demand(context.requester, { verb: "list", resource: "gpio-stops" });
+      return list(context);
     },
 
     async stop(node, request, context) {
       if (node === null) return stopAll(request, context);
       const stops = await procedures.call(pinOwner.stop, { node, request, ofMesh: null }, context);
-      return list({ node, stops });
+      return list(context, { node, stops });
     },
 
     /** Clears only the stops known to this peer, so that none is cleared unseen. */
@@ -105,13 +108,33 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
         // Emitted once, here: the other nodes see the change in the document, but not who made it.
         const { userName: by } = context.requester;
         if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
-        return list();
+        return list(context);
       }
       const known = stopsIn(documents.node(node));
       // The node's document may not yet show a stop that the same user has just set.
       const ids = known.length === 0 ? null : known.map(({ id }) => id);
       const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
-      return list({ node, stops });
+      return list(context, { node, stops });
     },
   };
+}
+
+/** The mesh's own devices on a bus are sensors, which have no outputs. */
+function isUnprotected({ holder, mode, safeTransaction, state }: ReservationRecord): boolean {
+  const isOnBus = mode.kind === "i2c" || mode.kind === "spi";
+  return isOnBus && state === "granted" && safeTransaction === undefined && holder.userName !== DEVICE_HOLDER;
+}
+
+/** Whoever stops outputs has to learn what stays on, so only the name depends on their right to see the reservation. */
+function unprotectedAt(
+  { documents, nodes }: Components,
+  node: NodeId,
+  { requester }: CallContext,
+): UnprotectedDevice[] {
+  return reservationsIn(documents.node(node), node)
+    .filter(isUnprotected)
+    .map(({ id, name = null, namespace, resource }) => {
+      const maySee = requester.refusal({ verb: "list", resource: "gpio", namespace }) === undefined;
+      return { reservation: id, node, nodeName: nodes.nameOf(node), resource, name: maySee ? name : null };
+    });
 }

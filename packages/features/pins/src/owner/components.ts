@@ -52,6 +52,8 @@ export interface PinOwnerComponents {
   readonly catchUp?: (withinMs: number, signal: AbortSignal) => Promise<boolean>;
   /** Persists renewed lease deadlines and emergency stops. Exclusive to this owner. */
   readonly leasePage: UnsyncedPage;
+  /** Raises the stored count of starts, so that the next run has a higher boot epoch. It is on disk when this resolves. */
+  readonly saveBootEpoch: (epoch: number) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -61,7 +63,7 @@ export interface PinOwnerComponents {
 
 export interface PinOwnerOptions {
   readonly node: NodeId;
-  /** Grows with each start: the first part of every token. */
+  /** Grows with each start. No token of this run has a lower epoch. */
   readonly bootEpoch: number;
 }
 

@@ -45,7 +45,7 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   const calls = new HardwareCalls({ clock });
   const records = new Records(components);
   const stops = new StandingStops({ own, settings, stored, sealed: new Sealed(seal, stopsCollection) });
-  const tokens = new Tokens(options);
+  const tokens = new Tokens(components, options);
   const feed = new ChangeRing(String(options.bootEpoch));
   const changes = new PinChanges({ registry, ring: feed, clock }, options);
 
@@ -65,7 +65,7 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
 
   const leases = new LeaseFile({ snapshot: () => leaseSnapshot(parts), page: components.leasePage });
   const pins = new Pins({ hardware, calls, changes, clock, onFault });
-  const safety = new Safety({ hardware, calls, pins, changes, logger, onFault });
+  const safety = new Safety({ hardware, calls, pins, changes, clock, logger, onFault });
   const endings = new Endings({ registry, records, safety, events, logger, onUnfinished });
   const expiry = leaseExpiry({ registry, clock, machineTime, endings, enqueue, onFreed });
   const notes = leaseNotes({ leases, expiry, clock, onError });

@@ -47,7 +47,7 @@ export class OwnerRequests implements PinOwner {
   constructor(parts: RequestParts) {
     this.#parts = parts;
     this.#idempotency = new Idempotency({ clock: parts.clock });
-    this.#buses = busAccess(parts);
+    this.#buses = busAccess(parts, () => this.#demandReady());
   }
 
   async describe(): Promise<OwnGpio> {
@@ -68,11 +68,13 @@ export class OwnerRequests implements PinOwner {
     const { registry } = this.#parts;
     this.#demandReady();
     const asked = ids === undefined ? registry.all() : ids.flatMap((id) => registry.get(id) ?? []);
-    const shown = asked.filter(({ record: { id, namespace }, phase }) => {
+    const shown = asked.filter(({ record: { id, namespace, safeTransaction }, phase, pin }) => {
+      // A device that is still not safe stays visible by its id, so that somebody can release it by force.
+      const isStuck = ids !== undefined && safeTransaction !== undefined && pin.fault !== null;
       const may = (access: { verb: Verb; name?: string }) =>
         requester.refusal({ resource: "gpio", namespace, ...access }) === undefined;
       // This method serves both `list` and `get` requests.
-      return phase !== "ended" && (may({ verb: "get", name: id }) || may({ verb: "list" }));
+      return (phase !== "ended" || isStuck) && (may({ verb: "get", name: id }) || may({ verb: "list" }));
     });
     const reading = await this.#readLevels(shown);
     const at = this.#now();
@@ -82,12 +84,13 @@ export class OwnerRequests implements PinOwner {
   }
 
   async reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation> {
-    const { queue } = this.#parts;
+    const { queue, stops } = this.#parts;
+    const { halts } = stops;
     this.#demandReady();
     demandRight(context.requester, "create", request.namespace);
     const reservation = await this.#afterStopIsStored(
       this.#idempotency.once(context, { operation: "reserve", request }, () =>
-        queue.run(() => reserve(this.#parts, request, context)),
+        queue.run(() => reserve(this.#parts, request, context, halts)),
       ),
     );
     return this.#view(reservation);
@@ -101,11 +104,12 @@ export class OwnerRequests implements PinOwner {
   }
 
   async setMode(id: ReservationId, change: ModeChange, context: CallOrigin): Promise<OwnedReservation> {
-    const { queue } = this.#parts;
+    const { queue, stops } = this.#parts;
+    const { halts } = stops;
     this.#demandReady();
     const reservation = await this.#afterStopIsStored(
       this.#idempotency.once(context, { operation: "set-mode", id, change }, () =>
-        queue.run(() => changeMode(this.#parts, id, change, context)),
+        queue.run(() => changeMode(this.#parts, id, change, context, halts)),
       ),
     );
     const reading = await this.#readLevels([reservation]);

@@ -166,10 +166,11 @@ export class OwnerService implements Service {
    * @throws MeshError FAILED_PRECONDITION naming the pins that did not obey; the outputs are paused nevertheless
    */
   async pause(reason: string): Promise<void> {
-    const { registry, safety, stops } = this.#parts;
-    stops.pauseReason = reason;
+    const { onUnfinished, registry, safety, stops } = this.#parts;
+    stops.pause(reason);
     const unsafe = await safety.makeSafe(registry.driven(), "stopped");
     if (unsafe.length === 0) return;
+    onUnfinished();
     const pins = unsafe.map(({ record }) => record.resource).join(", ");
     throw new MeshError("FAILED_PRECONDITION", `These pins did not reach their safe state: ${pins}`);
   }
@@ -177,7 +178,7 @@ export class OwnerService implements Service {
   /** Ends a pause. Outputs stay in their safe states until they are written again. */
   resume(): void {
     const { enqueue, onFreed, stops } = this.#parts;
-    stops.pauseReason = undefined;
+    stops.resume();
     enqueue(onFreed);
   }
 

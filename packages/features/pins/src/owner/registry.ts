@@ -48,12 +48,17 @@ export class Registry implements Ledger {
     return [...this.entries.values()];
   }
 
-  /** The reservations whose pins this node drives, or drove until now. */
+  /** The reservations whose pins or devices this node drives, or drove until now. */
   driven(): readonly Reservation[] {
     return this.all().filter(
       ({ isDriven, ownsHardware, phase }) =>
         isDriven && ownsHardware && (phase === "held" || phase === "setting-up"),
     );
+  }
+
+  /** The queued requests that would drive a pin as soon as they are granted. */
+  waitingOutputs(): readonly Reservation[] {
+    return this.all().filter(({ isDriven, line, phase }) => isDriven && line !== null && phase === "waiting");
   }
 
   /** The reservations that have not ended. */

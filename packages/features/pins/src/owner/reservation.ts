@@ -42,6 +42,8 @@ export class Reservation implements Entry {
   isChangingMode = false;
   /** The mode is not the granted one any more, so it is noted in the lease file. */
   hasChangedMode = false;
+  /** `StandingStops.halts` when it was requested; 0 if that was in an earlier run. */
+  haltsBefore = 0;
   /** Set once it has ended. */
   end: { readonly reason: EndReason; readonly by: string } | null = null;
 
@@ -58,9 +60,9 @@ export class Reservation implements Entry {
     return this.record.id;
   }
 
-  /** Whether the pin is driven, and so needs a safe state. */
+  /** Whether it has a safe state: it is a driven pin, or a device with a safe transaction. */
   get isDriven(): boolean {
-    return isDriven(this.record.mode);
+    return isDriven(this.record.mode) || this.record.safeTransaction !== undefined;
   }
 
   /** Changes the mode in memory only. The caller has to set up the pin at once. */
@@ -95,6 +97,8 @@ export class PinState {
   frequencyHz: number | null = null;
   /** An emergency stop made it safe, and nobody has written since. */
   isStopped = false;
+  /** An emergency stop could not make it safe, and no call has followed. It is retried even once the stop is cleared. */
+  needsSafeState = false;
   /** A description of the hardware fault, for users. */
   fault: string | null = null;
   #last = 0;
@@ -102,6 +106,7 @@ export class PinState {
 
   /** @returns the sequence number for a new call */
   call(): number {
+    this.needsSafeState = false;
     return ++this.#last;
   }
 

@@ -62,3 +62,14 @@ export function unusable(message: string): MeshError {
 export function refusal(code: ErrorCode, field: string, message: string): MeshError {
   return new MeshError(code, message, { fields: [{ field, message }] });
 }
+
+/** @param resource canonical, such as `i2c-1:0x48` */
+export function i2cDeviceOf(resource: string): { readonly bus: number; readonly address: number } {
+  const [bus = "", address = ""] = resource.slice("i2c-".length).split(":");
+  return { bus: Number(bus), address: Number(address) };
+}
+
+/** @returns the driver's name for a canonical resource: `0.1` for `spi-0.1` */
+export function spiDeviceOf(resource: string): string {
+  return resource.slice("spi-".length);
+}

@@ -180,7 +180,8 @@ export class GpioMesh {
     this.peers.clear();
   }
 
-  async #process(id: NodeId, { disk, starts }: Machine): Promise<GpioPeer> {
+  async #process(id: NodeId, machine: Machine): Promise<GpioPeer> {
+    const { disk, starts } = machine;
     const logger = this.#logger;
     const random = this.#random;
     const process = this.hub.createPeer(id, { addressBook: new AddressBook(), logger });
@@ -234,6 +235,9 @@ export class GpioMesh {
         knowsUser: (name) => ({ userId: requesterOf(name).userId }),
         machineTime: { bootId: "boot-1", uptimeMs: () => clock.monotonic() },
         alarms: async () => [],
+        saveBootEpoch: async (epoch) => {
+          machine.starts = epoch;
+        },
         leasePage: new SimulatedFile({ disk }, { name: "gpio-leases" }),
         trustedNow: now,
       },

@@ -21,6 +21,8 @@ import { AgreedSettings, type Author } from "../settings/agreed-settings.ts";
 import { Wire } from "./wire.fixture.ts";
 
 export const NODE = "node-owner-0000";
+/** The first part of the tokens that a new fixture gives out: the Unix time in seconds at which its clock begins. */
+export const EPOCH = new VirtualClock().now() / 1_000;
 /** The name of the lease file. */
 export const LEASES = "gpio-leases";
 
@@ -225,6 +227,9 @@ export class OwnerFixture {
         random: this.#random,
         logger,
         leasePage: new SimulatedFile(this, { name: LEASES }),
+        saveBootEpoch: async (epoch) => {
+          this.bootEpoch = epoch;
+        },
         trustedNow: () => this.trustedNow(),
       },
       { node: NODE, bootEpoch: this.bootEpoch },

@@ -61,6 +61,12 @@ export class Wire {
       set: this.#through((...args: Parameters<typeof driver.set>) => driver.set(...args)),
       end: this.#through((...args: Parameters<typeof driver.end>) => driver.end(...args)),
     };
+    const i2c = this.#through((...args: Parameters<typeof hardware.i2c.transact>) =>
+      hardware.i2c.transact(...args),
+    );
+    const spi = this.#through((...args: Parameters<typeof hardware.spi.transact>) =>
+      hardware.spi.transact(...args),
+    );
     return {
       get kind() {
         return hardware.kind;
@@ -73,10 +79,10 @@ export class Wire {
       gpio,
       pwm,
       get i2c() {
-        return hardware.i2c;
+        return { ...hardware.i2c, transact: i2c };
       },
       get spi() {
-        return hardware.spi;
+        return { ...hardware.spi, transact: spi };
       },
       start: async () => {},
       stop: async () => {},

@@ -1,4 +1,4 @@
-import { emergencyStopSchema } from "@pi-controller/hardware/schemas";
+import { emergencyStopSchema, reservationIdSchema } from "@pi-controller/hardware/schemas";
 import { namespaceSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -47,12 +47,30 @@ export const stopRequestSchema = z.strictObject({
 });
 export type StopRequest = z.infer<typeof stopRequestSchema>;
 
+/** A reserved I2C or SPI device without a safe transaction. A stop refuses writes to it, but cannot switch its outputs off. */
+export const unprotectedDeviceSchema = z.object({
+  reservation: reservationIdSchema,
+  node: nodeIdSchema,
+  nodeName: z.string(),
+  resource: z.string(),
+  /** Null if the reservation has none, or the caller may not see it. */
+  name: z.string().nullable(),
+});
+export type UnprotectedDevice = z.infer<typeof unprotectedDeviceSchema>;
+
+/** Such as `i2c-1:0x20 (relays) on garden`. */
+export function unprotectedDeviceText({ name, nodeName, resource }: UnprotectedDevice): string {
+  return `${resource}${name === null ? "" : ` (${name})`} on ${nodeName}`;
+}
+
 /** Response of `GET /api/v1/gpio-stops`, and of setting or clearing a stop. */
 export const stopListSchema = z.object({
   mesh: z.array(emergencyStopSchema),
   nodes: z.array(z.object({ node: nodeIdSchema, nodeName: z.string(), stops: z.array(emergencyStopSchema) })),
   /** Nodes that have not confirmed a mesh-wide stop. They apply it as soon as they are reachable. */
   unconfirmed: z.array(nodeIdSchema),
+  /** The devices of stopped nodes whose outputs may still be on. Earlier releases leave it out. */
+  unprotected: z.array(unprotectedDeviceSchema).optional(),
 });
 export type StopList = z.infer<typeof stopListSchema>;
 

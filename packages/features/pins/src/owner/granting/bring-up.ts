@@ -2,7 +2,7 @@ import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 
 /**
- * Configures a granted pin as reserved, or leaves it safe during an emergency stop.
+ * Configures a granted pin as reserved, or leaves it safe if outputs have been stopped since it was requested.
  *
  * @returns whether the holder may write now; false if the grant has ended, is not safe, or belongs to another board
  * @throws MeshError from the drivers
@@ -16,7 +16,8 @@ export async function bringUp(
   // Nothing is awaited between here and the driver call, so no stop or release can intervene.
   if (reservation.phase !== "setting-up") return false;
   const { desired, keep, stopped = false } = reservation.record;
-  const isStopped = stops.current !== undefined || stops.wasMissed || (stopped && desired === null);
+  const isHalted = stops.refusal(reservation.haltsBefore) !== undefined || stops.wasMissed;
+  const isStopped = isHalted || (stopped && desired === null);
   if (reservation.isDriven && isStopped) {
     const unsafe = await safety.makeSafe([reservation], "stopped");
     if (unsafe.length > 0) return false;

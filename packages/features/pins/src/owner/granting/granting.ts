@@ -14,18 +14,24 @@ import { asHardwareError } from "../writing/hardware-calls.ts";
 import { bringUp } from "./bring-up.ts";
 import type { OwnRequest } from "./own-request.ts";
 
-/** Implements `PinOwner.reserve` for an authorised caller. Runs in the change queue. */
+/**
+ * Implements `PinOwner.reserve` for an authorised caller. Runs in the change queue.
+ *
+ * @param haltsBefore `StandingStops.halts` when the request arrived
+ */
 export async function reserve(
   parts: OwnerParts,
   request: OwnRequest,
   context: CallOrigin,
+  haltsBefore: number,
 ): Promise<Reservation> {
-  const { registry, stops, limits, machineTime, trustedNow } = parts;
+  const { registry, stops, limits, machineTime, tokens, trustedNow } = parts;
   const rules = parts.rules();
   validateRequest(request);
   const resource = rules.canonical(request.resource);
   const repeated = earlierGrant(parts, { ...request, resource }, context);
   if (repeated !== undefined) return repeated;
+  await tokens.prepare();
   const mode = settleMode(registry, rules, resource, request.mode);
   const claims = rules.claims(resource, mode);
   const refusal = isDriven(mode) ? stops.refusal() : undefined;
@@ -36,6 +42,7 @@ export async function reserve(
   const decision = decide(registry, { record, claims, preempt, mayWait: waitMs > 0 }, limits, at);
   if (decision.kind === "refuse") throw decision.error;
   const reservation = new Reservation(record, claims, "waiting");
+  reservation.haltsBefore = haltsBefore;
   if (decision.kind === "wait") await putInLine(parts, reservation, waitMs, context);
   else await takeFrom(parts, decision.preempted, reservation, context);
   return reservation;
@@ -48,7 +55,7 @@ export async function grantNext(parts: OwnerParts): Promise<void> {
   for (const id of nextInLine(registry, limits)) {
     const reservation = registry.get(id);
     if (reservation?.phase !== "waiting") continue;
-    if (reservation.isDriven && stops.refusal() !== undefined) continue;
+    if (isDriven(reservation.record.mode) && stops.refusal() !== undefined) continue;
     await grantWaiting(parts, reservation);
   }
 }
@@ -76,6 +83,7 @@ async function putInLine(
   await records.replace([], reservation.record);
   reservation.endsAtMs = machineTime.uptimeMs() + waitMs;
   registry.add(reservation);
+  markIfStopped(parts, reservation);
   events.emit("gpio.reservation.waiting", eventDataOf(reservation), correlationId);
   notes.soon();
 }
@@ -124,6 +132,20 @@ function beginLease(parts: OwnerParts, reservation: Reservation, record: Reserva
   reservation.endsAtMs = record.ttlMs === null ? null : nowMs + record.ttlMs;
   reservation.lastWriteMs = nowMs;
   registry.add(reservation);
+  markIfStopped(parts, reservation);
+}
+
+/** Whether the request is for a driven pin, and outputs have been stopped or paused since it arrived. */
+function wasStopped({ stops }: OwnerParts, { haltsBefore, record }: Reservation): boolean {
+  return isDriven(record.mode) && stops.halts !== haltsBefore;
+}
+
+/** Covers a stop that came while the record was being written, so that a restart does not drive the pin either. */
+function markIfStopped(parts: OwnerParts, reservation: Reservation): void {
+  if (reservation.record.stopped || !wasStopped(parts, reservation)) return;
+  parts.records
+    .change([reservation], (record) => ({ ...record, stopped: true }))
+    .catch((error: unknown) => parts.onError(error, "Could not record that a new reservation was stopped"));
 }
 
 /** Rolls back an unacknowledged grant whose pin cannot be set up. */
@@ -149,9 +171,11 @@ async function takeBack(parts: OwnerParts, reservation: Reservation, cause: unkn
 }
 
 async function grantWaiting(parts: OwnerParts, reservation: Reservation): Promise<void> {
-  const { records, events, notes, onUnfinished, onError } = parts;
-  const record = grantedRecord(parts, reservation);
+  const { records, events, notes, tokens, onUnfinished, onError } = parts;
+  let record: ReservationRecord;
   try {
+    await tokens.prepare();
+    record = grantedRecord(parts, reservation);
     await records.replace([], record);
   } catch (error) {
     onError(error, "Could not grant a pin to the next in line");
@@ -172,7 +196,8 @@ async function grantWaiting(parts: OwnerParts, reservation: Reservation): Promis
   notes.soon();
 }
 
-function grantedRecord(parts: OwnerParts, { record }: Reservation): ReservationRecord {
+function grantedRecord(parts: OwnerParts, reservation: Reservation): ReservationRecord {
+  const { record } = reservation;
   const { tokens, machineTime, trustedNow } = parts;
   const nowMs = trustedNow();
   const { uptimeEnd: _, ...asked } = record;
@@ -184,6 +209,7 @@ function grantedRecord(parts: OwnerParts, { record }: Reservation): ReservationR
     waitsUntil: null,
     expiresAt: record.ttlMs === null ? null : new Date(nowMs + record.ttlMs).toISOString(),
     ...uptimeEndIn(record.ttlMs, machineTime),
+    ...(wasStopped(parts, reservation) && { stopped: true }),
   };
 }
 
@@ -227,10 +253,12 @@ function earlierGrant(parts: OwnerParts, request: OwnRequest, context: CallOrigi
 function isOf(record: ReservationRecord, request: OwnRequest): boolean {
   const { waitMs: _, preempt: __, mode, keep: _keep, endsAtReboot: _endsAtReboot, ...terms } = request;
   const same = Object.entries(terms).every(
-    ([name, value]) => canonicalJson(value) === canonicalJson(record[name as keyof typeof terms]),
+    ([name, value]) =>
+      canonicalJson(value ?? null) === canonicalJson(record[name as keyof typeof terms] ?? null),
   );
   const recorded = record.mode;
   const isSettled = mode.kind === "pwm" && recorded.kind === "pwm" && mode.method === "auto";
   const asRecorded = isSettled ? { ...mode, method: recorded.method } : mode;
+  if (request.safeTransaction === undefined && record.safeTransaction !== undefined) return false;
   return same && keepOf(request) === record.keep && canonicalJson(asRecorded) === canonicalJson(recorded);
 }

@@ -11,28 +11,33 @@ interface Before extends ClaimedMode {
   readonly value: GpioValue | null;
   readonly kept: GpioValue | null;
   readonly wasStopped: boolean;
+  /** `StandingStops.halts` at that time. */
+  readonly halts: number;
 }
 
 /**
  * Implements `PinOwner.setMode` in the change queue. The hardware comes first, so that a mode which it refuses never reaches
  * the disk.
+ *
+ * @param haltsBefore `StandingStops.halts` when the request arrived
  */
 export async function changeMode(
   parts: OwnerParts,
   id: ReservationId,
   { mode: asked, token }: ModeChange,
   context: CallOrigin,
+  haltsBefore: number,
 ): Promise<Reservation> {
   const { changes, limits, machineTime, modes, registry, stops, trustedNow } = parts;
   const reservation = demandHeld(parts, id, token, context);
   const next = decideMode({ ledger: registry, rules: parts.rules(), limits }, reservation, asked);
-  const refusal = isDriven(next.mode) ? stops.refusal() : undefined;
+  const refusal = isDriven(next.mode) ? stops.refusal(haltsBefore) : undefined;
   if (refusal !== undefined) throw refusal;
-  const before = stateOf(reservation);
+  const before = stateOf(reservation, stops.halts);
   reservation.lastWriteMs = machineTime.uptimeMs();
   reservation.isChangingMode = true;
   try {
-    await switchTo(parts, reservation, next);
+    await switchTo(parts, reservation, next, haltsBefore);
     await modes.save(reservation);
   } catch (error) {
     await goBack(parts, reservation, before);
@@ -49,12 +54,17 @@ export async function changeMode(
   return reservation;
 }
 
-async function switchTo(parts: OwnerParts, reservation: Reservation, next: ClaimedMode): Promise<void> {
+async function switchTo(
+  parts: OwnerParts,
+  reservation: Reservation,
+  next: ClaimedMode,
+  haltsBefore: number,
+): Promise<void> {
   const { pins, stops } = parts;
   await pins.prepareFor(reservation, next.mode);
   // Nothing is awaited between these checks and the driver call, so no stop or expiry can intervene.
   if (reservation.phase === "ended") throw leaseExpired(reservation);
-  const refusal = isDriven(next.mode) ? stops.refusal() : undefined;
+  const refusal = isDriven(next.mode) ? stops.refusal(haltsBefore) : undefined;
   if (refusal !== undefined) throw refusal;
   reservation.setMode(next, null);
   await pins.setUp(reservation, null);
@@ -65,7 +75,8 @@ async function switchTo(parts: OwnerParts, reservation: Reservation, next: Claim
 async function goBack(parts: OwnerParts, reservation: Reservation, before: Before): Promise<void> {
   const { notes, onError, onUnfinished, pins, safety, stops } = parts;
   // A stop discards the kept value, and the pin must not spring back to its level from before.
-  const isStopped = () => before.wasStopped || reservation.pin.isStopped || stops.refusal() !== undefined;
+  const isStopped = () =>
+    before.wasStopped || reservation.pin.isStopped || stops.refusal(before.halts) !== undefined;
   const hasEnded = () => reservation.phase === "ended";
   if (hasEnded()) return;
   try {
@@ -84,9 +95,9 @@ async function goBack(parts: OwnerParts, reservation: Reservation, before: Befor
   await notes.now();
 }
 
-function stateOf({ claims, kept, pin, record: { mode } }: Reservation): Before {
+function stateOf({ claims, kept, pin, record: { mode } }: Reservation, halts: number): Before {
   const { asked, level } = pin;
   const signal = asked && { dutyCycle: asked.dutyCycle, frequencyHz: asked.frequencyHz };
   const value = mode.kind === "pwm" ? signal : level && { level };
-  return { mode, claims, value, kept, wasStopped: pin.isStopped };
+  return { mode, claims, value, kept, wasStopped: pin.isStopped || pin.needsSafeState, halts };
 }

@@ -1,56 +1,95 @@
 import type { FencingToken, ReservationRecord } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import { parseToken, tokenOf } from "../../ledger/token.ts";
+import type { PinOwnerComponents } from "../components.ts";
+
+/** A forward step of this size means that the clock has been set, as after a boot with the time of a card image. */
+const CLOCK_STEP_MS = 10_000;
+/** In the year 2223. A later time is wrong, and would overflow the counters that are derived from the boot epoch. */
+const LATEST_MS = 8e12;
+
+type Components = Pick<PinOwnerComponents, "clock" | "saveBootEpoch" | "trustedNow">;
 
 /** A run of consecutive tokens. */
 interface Range {
-  readonly bootEpoch: number;
+  readonly epoch: number;
   readonly from: number;
   to: number;
 }
 
-/** Issues fencing tokens that increase strictly, across restarts too. */
+/**
+ * Issues fencing tokens that increase strictly, across restarts too. Their epoch is at least the Unix time in seconds, because
+ * an old copy of the card has an old count of starts. The time is read at the first grant, since it is often wrong at the start.
+ */
 export class Tokens {
-  readonly #lifeEpoch: number;
-  #bootEpoch: number;
+  readonly #components: Components;
+  readonly #bootEpoch: number;
+  /** The lowest epoch that no earlier run is known to have used. */
+  #unusedEpoch: number;
+  #epoch: number;
   #seq = 0;
+  /** The wall clock minus the monotonic clock when the epoch was chosen. */
+  #clockOffsetMs = Number.NEGATIVE_INFINITY;
   readonly #issued: Range[] = [];
 
-  constructor(options: { readonly bootEpoch: number }) {
-    this.#lifeEpoch = options.bootEpoch;
+  constructor(components: Components, options: { readonly bootEpoch: number }) {
+    this.#components = components;
     this.#bootEpoch = options.bootEpoch;
+    this.#unusedEpoch = options.bootEpoch;
+    this.#epoch = options.bootEpoch;
   }
 
   /**
-   * A record from a later boot epoch means that the epoch was rolled back, so numbering continues from that record.
+   * Keeps later tokens above that of a record from an earlier run.
    *
    * @param record must be authenticated
    */
   observe({ token }: ReservationRecord): void {
-    if (token === null) return;
-    const { bootEpoch, seq } = parseToken(token);
-    if (bootEpoch < this.#bootEpoch) return;
-    this.#seq = bootEpoch > this.#bootEpoch ? seq : Math.max(seq, this.#seq);
-    this.#bootEpoch = bootEpoch;
+    if (token === null || this.hasIssued(token)) return;
+    this.#unusedEpoch = Math.max(this.#unusedEpoch, parseToken(token).bootEpoch + 1);
   }
 
   /** Whether the token was issued in this run. */
   hasIssued(token: FencingToken): boolean {
     const { bootEpoch, seq } = parseToken(token);
-    return this.#issued.some(
-      (range) => range.bootEpoch === bootEpoch && range.from <= seq && seq <= range.to,
-    );
+    return this.#issued.some((range) => range.epoch === bootEpoch && range.from <= seq && seq <= range.to);
   }
 
-  /** Whether the token has a later boot epoch than this run, which means that the epoch was rolled back. */
+  /** Whether the token has a later epoch than this run began with, which means that the count was rolled back. */
   isOfLaterLife(token: FencingToken): boolean {
-    return parseToken(token).bootEpoch > this.#lifeEpoch && !this.hasIssued(token);
+    return parseToken(token).bootEpoch > this.#bootEpoch && !this.hasIssued(token);
+  }
+
+  /**
+   * Chooses the epoch, and stores it so that the next run continues above it. Call it from the change queue before `next`.
+   * Usually only the first call of a run writes to the disk.
+   *
+   * @throws MeshError UNAVAILABLE if the epoch cannot be stored
+   */
+  async prepare(): Promise<void> {
+    const { clock, saveBootEpoch, trustedNow } = this.#components;
+    const nowMs = Math.floor(Math.min(trustedNow(), LATEST_MS));
+    const clockOffsetMs = nowMs - clock.monotonic();
+    if (this.#epoch >= this.#unusedEpoch && clockOffsetMs < this.#clockOffsetMs + CLOCK_STEP_MS) return;
+    const seconds = Math.floor(nowMs / 1_000);
+    const epoch = Math.max(this.#epoch, this.#unusedEpoch, seconds);
+    if (epoch > this.#epoch) {
+      await saveBootEpoch(epoch).catch((cause: unknown) => {
+        throw new MeshError("UNAVAILABLE", "Could not store the epoch of this node's tokens", { cause });
+      });
+      this.#epoch = epoch;
+      this.#seq = 0;
+    }
+    // A count that is ahead of the time is the same in every copy of the card, so the second part has to tell them apart.
+    if (epoch > seconds) this.#seq = Math.max(this.#seq, nowMs);
+    this.#clockOffsetMs = clockOffsetMs;
   }
 
   next(): FencingToken {
     const seq = ++this.#seq;
     const last = this.#issued.at(-1);
-    if (last?.bootEpoch === this.#bootEpoch && last.to === seq - 1) last.to = seq;
-    else this.#issued.push({ bootEpoch: this.#bootEpoch, from: seq, to: seq });
-    return tokenOf(this.#bootEpoch, seq);
+    if (last?.epoch === this.#epoch && last.to === seq - 1) last.to = seq;
+    else this.#issued.push({ epoch: this.#epoch, from: seq, to: seq });
+    return tokenOf(this.#epoch, seq);
   }
 }

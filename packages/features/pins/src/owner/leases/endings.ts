@@ -28,7 +28,9 @@ export class Endings {
   begin(reservations: readonly Reservation[], reason: EndReason, by: string): Ending {
     const granted: Reservation[] = [];
     for (const reservation of reservations) {
-      if (reservation.phase !== "waiting" && reservation.ownsHardware) granted.push(reservation);
+      // If its removal has to be retried, a queued request must not touch the pin of the holder.
+      if (reservation.phase === "waiting") reservation.ownsHardware = false;
+      if (reservation.ownsHardware) granted.push(reservation);
       reservation.phase = "ended";
       reservation.end ??= { reason, by };
     }

@@ -41,6 +41,7 @@ export async function transfer(
   const requestKey = requestKeyOf(context);
   const repeated = earlierTransfer(parts, id, transfer, requestKey);
   if (repeated !== undefined) return repeated;
+  await tokens.prepare();
   const reservation = demandHeld(parts, id, transfer.token, context);
   const holder = holderNamed(parts, transfer.to);
   const from = reservation.record.holder.userName;
@@ -88,7 +89,7 @@ function holderNamed(parts: OwnerParts, userName: string): ReservationRecord["ho
 
 /** Implements `PinOwner.release` in the change queue. */
 export async function release(
-  { registry, endings, onFreed }: OwnerParts,
+  { registry, endings, logger, safety, onFreed }: OwnerParts,
   id: ReservationId,
   options: ReleaseOptions,
   { requester, correlationId }: CallOrigin,
@@ -100,6 +101,10 @@ export async function release(
   if (!options.force) {
     const refusal = refusalOf(reservation, options.token, requester);
     if (refusal !== undefined) throw refusal;
+  }
+  if (options.force && safety.mayGiveUp(reservation)) {
+    reservation.ownsHardware = false;
+    logger.warn({ reservation: id, resource, by: requester.userName }, "Gave up sending a safe transaction");
   }
   const reason = options.force ? "forced" : "released";
   const ending = endings.begin([reservation], reason, requester.userName);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, LEASES, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
+import { codeOf, EPOCH, LEASES, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 
 describe("leases of pins", () => {
   let machine: OwnerFixture;
@@ -11,7 +11,10 @@ describe("leases of pins", () => {
 
   it("grants a pin to one, who drives it, and refuses it to another", async () => {
     const held = await machine.reserve({ resource: "18", mode: { initial: "high" } });
-    expect(held).toMatchObject({ gpio: 18, record: { resource: "GPIO18", state: "granted", token: "1.1" } });
+    expect(held).toMatchObject({
+      gpio: 18,
+      record: { resource: "GPIO18", state: "granted", token: `${EPOCH}.1` },
+    });
     expect(machine.level(18)).toBe("high");
     expect(await codeOf(machine.reserve({ resource: "header:12" }, originOf("bob")))).toBe("ALREADY_EXISTS");
     expect(await machine.write(held, "low")).toBe("ok");
@@ -41,7 +44,7 @@ describe("leases of pins", () => {
     expect(machine.told("gpio.reservation.ended")).toMatchObject([{ resource: "GPIO18", reason: "expired" }]);
     expect(await machine.list()).toEqual([]);
     const next = await machine.reserve({ resource: "GPIO18" }, originOf("bob"));
-    expect(next.record.token).toBe("1.2");
+    expect(next.record.token).toMatch(/^\d+\.2$/);
   });
 
   it("refuses a holder who was paused past their lease before any timer has gone off", async () => {
@@ -145,7 +148,11 @@ describe("leases of pins", () => {
     const handed = await machine.finish(
       machine.owner.transfer(id, { token: token ?? "", to: "bob", purpose: "night" }, originOf()),
     );
-    expect(handed.record).toMatchObject({ token: "1.2", purpose: "night", holder: { userName: "bob" } });
+    expect(handed.record).toMatchObject({
+      token: `${EPOCH}.2`,
+      purpose: "night",
+      holder: { userName: "bob" },
+    });
     expect(machine.level(18)).toBe("high");
     expect(await machine.write(held, "low")).toBe("ABORTED");
     expect(await machine.write(handed, "low", originOf())).toBe("PERMISSION_DENIED");
@@ -172,10 +179,12 @@ describe("leases over a restart", () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 10_000, mode: { initial: "high" } });
     await machine.write(held, "low");
     await machine.restart();
-    expect(await machine.list()).toMatchObject([{ record: { id: held.record.id, token: "1.1" } }]);
+    expect(await machine.list()).toMatchObject([
+      { record: { id: held.record.id, token: held.record.token } },
+    ]);
     expect(machine.level(18)).toBe("high");
     expect(await machine.write(held, "low")).toBe("ok");
-    expect((await machine.reserve({ resource: "GPIO17" })).record.token).toBe("2.1");
+    expect((await machine.reserve({ resource: "GPIO17" })).record.token).toMatch(`${EPOCH + 1}.`);
     await machine.run(10_000);
     expect(await machine.write(held, "low")).toBe("ABORTED");
   });

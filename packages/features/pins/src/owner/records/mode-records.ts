@@ -94,6 +94,7 @@ export class ModeRecords {
         needsMark(reservation) ||
         isLeftToHolder(record) ||
         reservation.pin.isStopped ||
+        reservation.pin.needsSafeState ||
         stops.current !== undefined;
       return { ...record, desired: reservation.kept, ...(staysSafe && { stopped: true }) };
     });

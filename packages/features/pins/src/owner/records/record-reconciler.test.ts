@@ -2,7 +2,7 @@ import type { Documents } from "@pi-controller/document";
 import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
-import { OwnerFixture, originOf, testSeal } from "../../testing/owner.fixture.ts";
+import { EPOCH, OwnerFixture, originOf, testSeal } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
 import { type Envelope, Sealed } from "./sealing.ts";
 
@@ -82,7 +82,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     await put(id, forged);
     await machine.restart();
     const next = await machine.reserve({ resource: "GPIO18" });
-    expect(next.record.token).toBe("2.1");
+    expect(next.record.token).toMatch(`${EPOCH + 1}.`);
     expect(next.record.id > held.record.id && next.record.id < id).toBe(true);
   });
 
@@ -156,7 +156,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     await machine.begin();
     await put(held.record.id, kept);
     expect(await resources()).toEqual(["GPIO18"]);
-    expect((await machine.reserve({ resource: "GPIO17" })).record.token).toBe("3.2");
+    expect((await machine.reserve({ resource: "GPIO17" })).record.token).toMatch(`${EPOCH + 1}.`);
   });
 
   it("neither sets nor clears an emergency stop of the node", async () => {

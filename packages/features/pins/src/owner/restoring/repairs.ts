@@ -45,8 +45,9 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
   }
 
   async function stopOutputs(): Promise<void> {
-    if (stops.current === undefined) return;
-    const unsafe = registry.driven().filter(({ pin, phase }) => phase === "held" && !pin.isStopped);
+    const isDue = ({ pin }: Reservation) =>
+      pin.needsSafeState || (stops.current !== undefined && !pin.isStopped);
+    const unsafe = registry.driven().filter((each) => each.phase === "held" && isDue(each));
     if ((await safety.makeSafe(unsafe, "stopped")).length > 0) needed();
   }
 

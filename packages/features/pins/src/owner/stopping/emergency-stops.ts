@@ -72,10 +72,9 @@ export class EmergencyStops {
   async #completeEarlierStops(): Promise<void> {
     const { registry, settings, stops } = this.#parts;
     if (stops.current !== undefined || stops.wasMissed) {
-      stops.wasMissed = false;
-      await this.#forgetDesired(
-        registry.driven().filter(({ record }) => record.desired !== null || !record.stopped),
-      );
+      stops.countMissed();
+      const affected = [...registry.driven(), ...registry.waitingOutputs()];
+      await this.#forgetDesired(affected.filter(({ record }) => record.desired !== null || !record.stopped));
     }
     await settings.confirmMissedStops();
   }
@@ -162,6 +161,7 @@ export class EmergencyStops {
     if (ids.length === 0) return;
     await this.#halting;
     await stops.remove(ids);
+    stops.lastClearMs = this.#parts.trustedNow();
     events.emit("gpio.stop.cleared", { scope: "node", by }, correlationId);
     this.#log(by);
     if (stops.current === undefined) enqueue(onFreed);
@@ -220,10 +220,12 @@ export class EmergencyStops {
     });
     this.#halting = Promise.all([this.#halting, halted]).then(() => undefined);
     // All of them, since a value may be in flight to the disk, and a restart would otherwise drive `initial`.
-    this.#forgetDesired(driven).catch((error: unknown) => onError(error, FORGETTING_FAILED));
+    this.#forgetDesired([...driven, ...registry.waitingOutputs()]).catch((error: unknown) =>
+      onError(error, FORGETTING_FAILED),
+    );
   }
 
-  /** Discards kept values, so that no output returns to its state from before the stop. */
+  /** Discards kept values and marks the records, so that no output takes a state that was requested before the stop. */
   async #forgetDesired(driven: readonly Reservation[]): Promise<void> {
     if (driven.length === 0) return;
     await this.#parts.records.change(driven, (record) => ({ ...record, desired: null, stopped: true }));

@@ -1,13 +1,17 @@
 import { idleInput, type LineConfig, type LineLevel } from "@pi-controller/hardware";
-import type { GpioMode, PwmMode } from "@pi-controller/hardware/schemas";
+import type { GpioMode, PwmMode, SafeTransaction } from "@pi-controller/hardware/schemas";
 import { fixedPwmAt } from "../../resources/pwm-methods.ts";
 import type { BaseParts } from "../base-parts.ts";
 import type { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
 import { outputConfig, type Pins } from "../writing/pins.ts";
 import { type SafeState, type Situation, safeStateOf } from "./safe-state.ts";
+import { SafeTransactions } from "./safe-transactions.ts";
 
-interface Parts extends Pick<BaseParts, "hardware" | "calls" | "changes" | "logger" | "onFault"> {
+/** Long enough that the automatic retries of a forced release do not give up on a device. */
+const GIVE_UP_AFTER_MS = 60_000;
+
+interface Parts extends Pick<BaseParts, "hardware" | "calls" | "changes" | "clock" | "logger" | "onFault"> {
   readonly pins: Pins;
 }
 
@@ -24,17 +28,19 @@ interface Plan {
 
 export class Safety {
   readonly #parts: Parts;
-  /** Reservations whose last attempt failed, so that the failure is logged once and not on every retry. */
-  readonly #unsafe = new WeakSet<Reservation>();
+  readonly #transactions: SafeTransactions;
+  /** When the attempts began to fail, in monotonic ms, for each reservation whose last attempt failed. */
+  readonly #unsafe = new WeakMap<Reservation, number>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#transactions = new SafeTransactions(parts);
   }
 
   /**
    * Puts pins into their safe states, and releases those whose lease has ended. Plain outputs are handled in one driver
    * call, issued before this returns, so that no earlier write can land after it. One pin's failure does not affect the
-   * others.
+   * others. Devices on a bus are sent their safe transactions.
    *
    * @returns the reservations that are not safe and need a retry, with `fault` set
    */
@@ -52,8 +58,49 @@ export class Safety {
     const alone = plans
       .filter((plan) => !drivenTogether.includes(plan) && !inputsTogether.includes(plan))
       .map((plan) => this.#safely(plan, () => this.#makeOneSafe(plan)));
-    const results = await Promise.all([...together, ...alone.map(async (one) => [await one])]);
+    const devices = reservations.flatMap((reservation) => {
+      const { safeTransaction } = reservation.record;
+      return safeTransaction === undefined
+        ? []
+        : [this.#makeDeviceSafe(reservation, safeTransaction, situation)];
+    });
+    const results = await Promise.all([
+      ...together,
+      ...[...alone, ...devices].map(async (one) => [await one]),
+    ]);
     return results.flat().filter((failed) => failed !== undefined);
+  }
+
+  /**
+   * Whether an ended reservation may be dropped although its safe transaction keeps failing. Its device may have been removed,
+   * or may never accept the transaction.
+   */
+  mayGiveUp(reservation: Reservation): boolean {
+    const sinceMs = this.#unsafe.get(reservation);
+    if (sinceMs === undefined || reservation.phase !== "ended" || reservation.line !== null) return false;
+    return this.#parts.clock.monotonic() - sinceMs >= GIVE_UP_AFTER_MS;
+  }
+
+  /** @returns the reservation if the transaction failed */
+  async #makeDeviceSafe(
+    reservation: Reservation,
+    transaction: SafeTransaction,
+    situation: Situation,
+  ): Promise<Reservation | undefined> {
+    const { pin } = reservation;
+    const { call, sent } = this.#transactions.send(reservation, transaction);
+    try {
+      await this.#parts.calls.answered(sent);
+    } catch (error) {
+      return this.#failed({ reservation, situation, call }, error);
+    }
+    this.#reached(reservation);
+    pin.show(call, {});
+    if (pin.isLast(call)) {
+      pin.isStopped = situation === "stopped";
+      pin.needsSafeState = false;
+    }
+    return undefined;
   }
 
   #plan(reservation: Reservation, situation: Situation): Plan | undefined {
@@ -171,14 +218,9 @@ export class Safety {
     try {
       await work();
     } catch (error) {
-      if (pin.isLast(call)) pin.use = "none";
-      this.#parts.onFault(reservation, asHardwareError(error));
-      this.#logUnsafe(reservation, situation, error);
-      return reservation;
+      return this.#failed(plan, error);
     }
-    if (this.#unsafe.delete(reservation)) {
-      this.#parts.logger.warn(pinOf(reservation), "A pin has reached its safe state");
-    }
+    this.#reached(reservation);
     if (!reservation.isDriven) return undefined;
     pin.asked = null;
     if (situation === "stopped") pin.isStopped = true;
@@ -189,13 +231,29 @@ export class Safety {
     return undefined;
   }
 
-  #logUnsafe(reservation: Reservation, situation: Situation, error: unknown): void {
-    if (this.#unsafe.has(reservation)) return;
-    this.#unsafe.add(reservation);
-    this.#parts.logger.error(
-      { ...pinOf(reservation), situation, error },
-      "Could not put a pin into its safe state; trying again",
-    );
+  /** Reports a failed attempt. It is logged once, and not on every retry. */
+  #failed(attempt: Pick<Plan, "call" | "reservation" | "situation">, error: unknown): Reservation {
+    const { call, reservation, situation } = attempt;
+    const { clock, logger, onFault } = this.#parts;
+    const { pin } = reservation;
+    if (pin.isLast(call)) {
+      pin.use = "none";
+      pin.needsSafeState = situation === "stopped";
+    }
+    onFault(reservation, asHardwareError(error));
+    if (!this.#unsafe.has(reservation)) {
+      this.#unsafe.set(reservation, clock.monotonic());
+      logger.error(
+        { ...pinOf(reservation), situation, error },
+        "Could not put a pin into its safe state; trying again",
+      );
+    }
+    return reservation;
+  }
+
+  #reached(reservation: Reservation): void {
+    if (!this.#unsafe.delete(reservation)) return;
+    this.#parts.logger.warn(pinOf(reservation), "A pin has reached its safe state");
   }
 
   /** @returns false if the combined call failed; each pin is then tried separately, and reports its own error */

@@ -7,6 +7,7 @@ import type { Sealed } from "../records/sealing.ts";
 const MAX_CLEARED = 1_024;
 /** A single stop halts all outputs, so the lease file needs no more than this. */
 const MAX_NOTED = 32;
+const OVERTAKEN = "Outputs were stopped while this request was waiting. Send it again if it still applies";
 
 export interface StandingStopsComponents extends Pick<PinOwnerComponents, "own" | "settings" | "stored"> {
   readonly sealed: Sealed<EmergencyStop>;
@@ -28,8 +29,8 @@ export interface StandingStop {
 export class StandingStops {
   /** True while the owner starts after a stop that came and went while this node was off: restored outputs stay safe. */
   wasMissed = false;
-  /** Why outputs are paused, if they are. A pause refuses what a stop refuses, but is never stored. */
-  pauseReason: string | undefined;
+  /** When a stop of this node was last cleared in this run, in ms since 1970; 0 if none was. */
+  lastClearMs = 0;
   readonly #components: StandingStopsComponents;
   /** Active stops that are not on disk yet, or could not be written. */
   readonly #latched = new Map<string, StandingStop>();
@@ -38,6 +39,8 @@ export class StandingStops {
   /** MACs of this node's stops that were cleared or are being cleared. */
   readonly #cleared = new Set<string>();
   #storing: Promise<void> = Promise.resolve();
+  #pauseReason: string | undefined;
+  #halts = 0;
   #removing = 0;
   #lastStopMs = 0;
   #current: EmergencyStop | undefined;
@@ -50,6 +53,31 @@ export class StandingStops {
   /** The oldest active stop; undefined if outputs may be driven. */
   get current(): EmergencyStop | undefined {
     return this.#current;
+  }
+
+  /** Counts the stops and pauses of this run, so that a delayed request can tell that one came and went in the meantime. */
+  get halts(): number {
+    return this.#halts;
+  }
+
+  get isPaused(): boolean {
+    return this.#pauseReason !== undefined;
+  }
+
+  /** A pause refuses what a stop refuses, but is never stored. @param reason the message of the refusal */
+  pause(reason: string): void {
+    this.#pauseReason = reason;
+    this.#halts++;
+  }
+
+  resume(): void {
+    this.#pauseReason = undefined;
+  }
+
+  /** Counts the stop that this node missed as one of this run. */
+  countMissed(): void {
+    if (this.wasMissed) this.#halts++;
+    this.wasMissed = false;
   }
 
   /** When the latest stop was set, in ms since 1970, including cleared ones that this node missed. Undefined if there was none. */
@@ -111,6 +139,7 @@ export class StandingStops {
     const fresh = stops.filter(({ id }) => !this.#known.has(id));
     // It has to advance even if the stop comes from a node whose clock is behind.
     for (const { since } of fresh) this.#lastStopMs = Math.max(this.#lastStopMs + 1, Date.parse(since));
+    if (fresh.length > 0) this.#halts++;
     this.#known = new Set(stops.map(({ id }) => id));
     this.#current = [...stops].sort((one, other) => (one.since < other.since ? -1 : 1))[0];
     return fresh.length > 0;
@@ -233,13 +262,17 @@ export class StandingStops {
     }
   }
 
-  /** The error for writes while outputs are stopped or paused. */
-  refusal(): MeshError | undefined {
+  /**
+   * The error for writes while outputs are stopped or paused.
+   *
+   * @param haltsBefore `halts` when the request arrived; it is also refused if outputs were stopped since
+   */
+  refusal(haltsBefore = this.#halts): MeshError | undefined {
     const stop = this.#current;
     if (stop === undefined) {
-      return this.pauseReason === undefined
-        ? undefined
-        : new MeshError("FAILED_PRECONDITION", this.pauseReason);
+      const overtaken = haltsBefore === this.#halts ? undefined : OVERTAKEN;
+      const message = this.#pauseReason ?? overtaken;
+      return message === undefined ? undefined : new MeshError("FAILED_PRECONDITION", message);
     }
     const reason = stop.reason === "" ? "" : `: ${stop.reason}`;
     return new MeshError(

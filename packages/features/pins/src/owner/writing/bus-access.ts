@@ -1,7 +1,8 @@
-import type { ReservationId } from "@pi-controller/hardware/schemas";
+import { isI2cWrite, type ReservationId } from "@pi-controller/hardware/schemas";
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
+import { i2cDeviceOf, spiDeviceOf } from "../../resources/resource-text.ts";
 import { ownerQueue } from "../owner-queue.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { PinOwner } from "../pin-owner.ts";
@@ -11,11 +12,24 @@ import { guarded } from "./guard.ts";
 /** For requests that have already been admitted. */
 export type BusAccess = Pick<PinOwner, "i2c" | "spi" | "scan">;
 
+interface BusRequest {
+  readonly id: ReservationId;
+  readonly token: string;
+  readonly kind: "i2c" | "spi";
+  /** Whether it can change the state of the device. */
+  readonly writes: boolean;
+  /** `StandingStops.halts` when it arrived. */
+  readonly haltsBefore: number;
+}
+
 /**
  * Transactions with bus devices. Each bus has its own queue, so that the lease is checked when a transaction runs, not
  * when it arrives.
+ *
+ * @param demandReady throws once the owner has begun to shut down
  */
-export function busAccess({ hardware, calls, registry, stops, machineTime }: OwnerParts): BusAccess {
+export function busAccess(parts: OwnerParts, demandReady: () => void): BusAccess {
+  const { hardware, calls, registry, stops, machineTime } = parts;
   const queues = new Map<string, SerialQueue>();
   /** Buses whose last call is still outstanding, even if its caller has timed out. */
   const busy = new Set<string>();
@@ -39,12 +53,11 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
   }
 
   function check(
-    id: ReservationId,
-    token: string,
-    kind: "i2c" | "spi",
-    writes: boolean,
+    { id, token, kind, writes, haltsBefore }: BusRequest,
     { requester }: CallOrigin,
   ): Reservation {
+    // After a shutdown has sent the safe transactions, nothing that was still queued may follow.
+    demandReady();
     const nowMs = machineTime.uptimeMs();
     const found = guarded(registry, id, token, requester, nowMs);
     if (found instanceof MeshError) throw found;
@@ -52,34 +65,47 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
       const message = `must be the reservation of a device on ${kind}, not of ${found.record.resource}`;
       throw fieldError("Invalid id", "id", message);
     }
-    const refusal = writes ? stops.refusal() : undefined;
-    if (refusal !== undefined) throw refusal;
+    // A holder refused by an emergency stop is still alive, so the request feeds the watchdog.
     found.lastWriteMs = nowMs;
+    const refusal = writes ? stops.refusal(haltsBefore) : undefined;
+    if (refusal !== undefined) throw refusal;
     return found;
+  }
+
+  /** Checks a request again when its turn has come, and makes the driver call in the same turn of the event loop. */
+  async function transact<T>(request: BusRequest, context: CallOrigin, send: () => Promise<T>): Promise<T> {
+    const reservation = check(request, context);
+    if (!request.writes) return send();
+    const { pin } = reservation;
+    const { isStopped, needsSafeState } = pin;
+    const call = pin.call();
+    pin.isStopped = false;
+    if (isStopped || needsSafeState) unmark(parts, reservation);
+    const result = await send();
+    pin.show(call, {});
+    return result;
   }
 
   return {
     /** Register reads are still allowed during an emergency stop. */
-    async i2c(id, transaction, context) {
-      const { token, operations } = transaction;
-      const writes = operations.some(({ op }) => op === "write" || op === "write-register");
-      const { bus, address } = i2cDeviceOf(check(id, token, "i2c", writes, context));
-      const results = await inTurn(`i2c-${bus}`, () => {
-        check(id, token, "i2c", writes, context);
-        return hardware.i2c.transact(bus, address, operations);
-      });
+    async i2c(id, { token, operations }, context) {
+      const writes = operations.some(isI2cWrite);
+      const request: BusRequest = { id, token, kind: "i2c", writes, haltsBefore: stops.halts };
+      const { bus, address } = i2cDeviceOf(check(request, context).record.resource);
+      const results = await inTurn(`i2c-${bus}`, () =>
+        transact(request, context, () => hardware.i2c.transact(bus, address, operations)),
+      );
       return { results: results.map((bytes) => bytes && [...bytes]) };
     },
 
     /** Any transfer could change a device's state, so none is allowed during an emergency stop. */
-    async spi(id, transaction, context) {
-      const { token, transfers, ...settings } = transaction;
-      const device = check(id, token, "spi", true, context).record.resource.replace("spi-", "");
-      const results = await inTurn(`spi-${device}`, () => {
-        check(id, token, "spi", true, context);
-        const bytes = transfers.map((transfer) => transfer.bytes);
-        return hardware.spi.transact(device, settings, bytes);
-      });
+    async spi(id, { token, transfers, ...settings }, context) {
+      const request: BusRequest = { id, token, kind: "spi", writes: true, haltsBefore: stops.halts };
+      const device = spiDeviceOf(check(request, context).record.resource);
+      const bytes = transfers.map((transfer) => transfer.bytes);
+      const results = await inTurn(`spi-${device}`, () =>
+        transact(request, context, () => hardware.spi.transact(device, settings, bytes)),
+      );
       return { results: results.map((read) => [...read]) };
     },
 
@@ -93,8 +119,13 @@ export function busAccess({ hardware, calls, registry, stops, machineTime }: Own
   };
 }
 
-/** Parses a resource such as `i2c-1:0x48`. */
-function i2cDeviceOf({ record }: Reservation): { readonly bus: number; readonly address: number } {
-  const [bus = "", address = ""] = record.resource.slice("i2c-".length).split(":");
-  return { bus: Number(bus), address: Number(address) };
+/** The holder has taken over after a stop, so a start no longer has to send the safe transaction. */
+function unmark({ records, onError }: OwnerParts, reservation: Reservation): void {
+  if (!reservation.record.stopped) return;
+  records
+    .change([reservation], (stored) => {
+      const { stopped: _, ...record } = stored;
+      return record;
+    })
+    .catch((error: unknown) => onError(error, "Could not record that a stopped device is in use again"));
 }

@@ -70,8 +70,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
   async function refusal(desired: DesiredRecord): Promise<string | undefined> {
     const { id, token, value, signature, writtenAt, applyBefore } = desired;
     if (trustedNow() >= Date.parse(applyBefore)) return "too late";
-    const stoppedAtMs = parts.settings.lastReportedStopMs ?? Number.NEGATIVE_INFINITY;
-    if (Date.parse(writtenAt) <= stoppedAtMs) return "older than an emergency stop";
+    if (Date.parse(writtenAt) <= stoppedUntilMs(parts)) return "older than an emergency stop";
     try {
       const requester = await evidence.verifyIntent(signature, desiredDigest(desired));
       const before = done.get(id)?.writtenAt ?? registry.get(id)?.record.desiredAt ?? "";
@@ -120,4 +119,11 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
 /** Whether a retry might succeed before the write's deadline. */
 function isTransient(code: string): boolean {
   return code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED" || code === "RESOURCE_EXHAUSTED";
+}
+
+/** The latest time at which outputs are known to have been stopped, in ms since 1970. */
+function stoppedUntilMs({ settings, stops, trustedNow }: OwnerParts): number {
+  // A time that a wrong clock has left in the future would block all deferred writes until then.
+  const past = [stops.lastClearMs, stops.lastStopMs ?? 0].filter((timeMs) => timeMs <= trustedNow());
+  return Math.max(settings.lastReportedStopMs ?? 0, ...past);
 }

@@ -37,6 +37,7 @@ export class Writes {
   ): Promise<readonly WriteResult[]> {
     const { registry, machineTime, pins } = this.#parts;
     const nowMs = machineTime.uptimeMs();
+    const { halts } = this.#parts.stops;
     const values: PinValue[] = [];
     const admitted = writes.map(({ id, token, value }) => {
       const found = guarded(registry, id, token, requester, nowMs);
@@ -60,7 +61,7 @@ export class Writes {
         const failed = (problem: unknown) => {
           results[place] = refused(id, asHardwareError(problem));
         };
-        kept.push(this.#keep(driven).catch(failed));
+        kept.push(this.#keep(driven, halts).catch(failed));
       }
       return { id, observed: pin.observed() };
     });
@@ -86,9 +87,10 @@ export class Writes {
   }
 
   /** A kept value is acknowledged only once it is on disk. */
-  async #keep({ reservation, value: asked }: PinValue): Promise<void> {
+  async #keep({ reservation, value: asked }: PinValue, haltsBefore: number): Promise<void> {
     const { records, stops } = this.#parts;
-    if (stops.current !== undefined) return;
+    // A stop discards kept values, even if it is already cleared. A pause does not.
+    if (stops.current !== undefined || (stops.halts !== haltsBefore && !stops.isPaused)) return;
     const value = keptValue(reservation, asked);
     reservation.kept = value;
     // Skip only if no write is in flight: after a crash, its older value would be restored instead of this one.

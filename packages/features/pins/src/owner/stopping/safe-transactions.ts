@@ -1,0 +1,48 @@
+import type { PinHardware } from "@pi-controller/hardware";
+import { type SafeTransaction, spiTransactionSchema } from "@pi-controller/hardware/schemas";
+import { i2cDeviceOf, spiDeviceOf } from "../../resources/resource-text.ts";
+import type { Reservation } from "../reservation.ts";
+
+export interface Attempt {
+  /** Its number among the calls to the device: see `PinState`. */
+  readonly call: number;
+  /** Settles when the driver does, which may be never. */
+  readonly sent: Promise<unknown>;
+}
+
+/**
+ * Hands safe transactions straight to the drivers. They overtake the holders' queued transactions, and wait only for the one
+ * that is on the bus.
+ */
+export class SafeTransactions {
+  readonly #hardware: PinHardware;
+  readonly #outstanding = new WeakMap<Reservation, Attempt>();
+
+  constructor(components: { readonly hardware: PinHardware }) {
+    this.#hardware = components.hardware;
+  }
+
+  /** The driver is called before this returns, unless an earlier attempt is outstanding: retries must not pile up on a hung bus. */
+  send(reservation: Reservation, transaction: SafeTransaction): Attempt {
+    const { pin, record } = reservation;
+    const earlier = this.#outstanding.get(reservation);
+    if (earlier !== undefined && pin.isLast(earlier.call)) return earlier;
+    const attempt = { call: pin.call(), sent: this.#transact(record.resource, transaction) };
+    this.#outstanding.set(reservation, attempt);
+    const forget = () => {
+      if (this.#outstanding.get(reservation) === attempt) this.#outstanding.delete(reservation);
+    };
+    attempt.sent.then(forget, forget);
+    return attempt;
+  }
+
+  async #transact(resource: string, { operations, ...spi }: SafeTransaction): Promise<unknown> {
+    if (operations !== undefined) {
+      const { bus, address } = i2cDeviceOf(resource);
+      return this.#hardware.i2c.transact(bus, address, operations);
+    }
+    const { transfers, ...settings } = spiTransactionSchema.omit({ token: true }).parse(spi);
+    const bytes = transfers.map((transfer) => transfer.bytes);
+    return this.#hardware.spi.transact(spiDeviceOf(resource), settings, bytes);
+  }
+}

@@ -88,6 +88,47 @@ spec:
                   description: A label for the device, such as bme280. It has no effect.
                   type: string
                   maxLength: 63
+                safeTransaction:
+                  description: What to send to the device at an emergency stop, and after the object is deleted or its lease
+                    expires.
+                  type: object
+                  properties:
+                    operations:
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          op:
+                            type: string
+                            enum:
+                              - write
+                              - write-register
+                            description: A plain write, or one to a register.
+                          register:
+                            description: The register of a write-register.
+                            type: integer
+                            minimum: 0
+                            maximum: 255
+                          bytes:
+                            minItems: 1
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: integer
+                              minimum: 0
+                              maximum: 255
+                            description: The bytes to send.
+                        required:
+                          - op
+                          - bytes
+                        x-kubernetes-validations:
+                          - rule: has(self.register) == (self.op == 'write-register')
+                            message: register is required for write-register, and not allowed for write
+                      description: The writes, in order.
+                  required:
+                    - operations
                 leaseDurationSeconds:
                   description: The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the
                     spec, such as to renewTime, renews it. If omitted, the pin is held until the object is
@@ -113,6 +154,10 @@ spec:
                 - rule: has(self.address) == has(oldSelf.address) && (!has(self.address) || self.address == oldSelf.address)
                   message: "address can't be changed: delete the object and create it again"
                   fieldPath: .address
+                - rule: has(self.safeTransaction) == has(oldSelf.safeTransaction) && (!has(self.safeTransaction) ||
+                    self.safeTransaction == oldSelf.safeTransaction)
+                  message: "safeTransaction can't be changed: delete the object and create it again"
+                  fieldPath: .safeTransaction
                 - rule: has(self.leaseDurationSeconds) == has(oldSelf.leaseDurationSeconds) && (!has(self.leaseDurationSeconds)
                     || self.leaseDurationSeconds == oldSelf.leaseDurationSeconds)
                   message: "leaseDurationSeconds can't be changed: delete the object and create it again"

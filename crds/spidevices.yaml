@@ -84,6 +84,48 @@ spec:
                   description: A label for the device, such as bme280. It has no effect.
                   type: string
                   maxLength: 63
+                safeTransaction:
+                  description: What to send to the device at an emergency stop, and after the object is deleted or its lease
+                    expires.
+                  type: object
+                  properties:
+                    transfers:
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          bytes:
+                            minItems: 1
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: integer
+                              minimum: 0
+                              maximum: 255
+                            description: The bytes to send.
+                        required:
+                          - bytes
+                      description: The transfers, during all of which the chip stays selected.
+                    mode:
+                      description: SPI mode. The default is 0.
+                      type: integer
+                      minimum: 0
+                      maximum: 3
+                    speedHz:
+                      description: Clock rate. The default is 500000.
+                      type: integer
+                      minimum: 1000
+                      maximum: 125000000
+                    bitsPerWord:
+                      description: "Word size: 8, the default, or 16."
+                      type: integer
+                      minimum: 8
+                      maximum: 16
+                      multipleOf: 8
+                  required:
+                    - transfers
                 leaseDurationSeconds:
                   description: The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the
                     spec, such as to renewTime, renews it. If omitted, the pin is held until the object is
@@ -108,6 +150,10 @@ spec:
                     oldSelf.chipSelect)
                   message: "chipSelect can't be changed: delete the object and create it again"
                   fieldPath: .chipSelect
+                - rule: has(self.safeTransaction) == has(oldSelf.safeTransaction) && (!has(self.safeTransaction) ||
+                    self.safeTransaction == oldSelf.safeTransaction)
+                  message: "safeTransaction can't be changed: delete the object and create it again"
+                  fieldPath: .safeTransaction
                 - rule: has(self.leaseDurationSeconds) == has(oldSelf.leaseDurationSeconds) && (!has(self.leaseDurationSeconds)
                     || self.leaseDurationSeconds == oldSelf.leaseDurationSeconds)
                   message: "leaseDurationSeconds can't be changed: delete the object and create it again"

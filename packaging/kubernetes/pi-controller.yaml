@@ -614,6 +614,48 @@ spec:
                   the watchdog, without changing anything else.
                 format: date-time
                 type: string
+              safeTransaction:
+                description: What to send to the device at an emergency stop, and
+                  after the object is deleted or its lease expires.
+                properties:
+                  operations:
+                    description: The writes, in order.
+                    items:
+                      properties:
+                        bytes:
+                          description: The bytes to send.
+                          items:
+                            maximum: 255
+                            minimum: 0
+                            type: integer
+                          maxItems: 256
+                          minItems: 1
+                          type: array
+                        op:
+                          description: A plain write, or one to a register.
+                          enum:
+                          - write
+                          - write-register
+                          type: string
+                        register:
+                          description: The register of a write-register.
+                          maximum: 255
+                          minimum: 0
+                          type: integer
+                      required:
+                      - op
+                      - bytes
+                      type: object
+                      x-kubernetes-validations:
+                      - message: register is required for write-register, and not
+                          allowed for write
+                        rule: has(self.register) == (self.op == 'write-register')
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                required:
+                - operations
+                type: object
             required:
             - address
             type: object
@@ -632,6 +674,11 @@ spec:
                 again'
               rule: has(self.address) == has(oldSelf.address) && (!has(self.address)
                 || self.address == oldSelf.address)
+            - fieldPath: .safeTransaction
+              message: 'safeTransaction can''t be changed: delete the object and create
+                it again'
+              rule: has(self.safeTransaction) == has(oldSelf.safeTransaction) && (!has(self.safeTransaction)
+                || self.safeTransaction == oldSelf.safeTransaction)
             - fieldPath: .leaseDurationSeconds
               message: 'leaseDurationSeconds can''t be changed: delete the object
                 and create it again'
@@ -1061,6 +1108,49 @@ spec:
                   the watchdog, without changing anything else.
                 format: date-time
                 type: string
+              safeTransaction:
+                description: What to send to the device at an emergency stop, and
+                  after the object is deleted or its lease expires.
+                properties:
+                  bitsPerWord:
+                    description: 'Word size: 8, the default, or 16.'
+                    maximum: 16
+                    minimum: 8
+                    multipleOf: 8
+                    type: integer
+                  mode:
+                    description: SPI mode. The default is 0.
+                    maximum: 3
+                    minimum: 0
+                    type: integer
+                  speedHz:
+                    description: Clock rate. The default is 500000.
+                    maximum: 125000000
+                    minimum: 1000
+                    type: integer
+                  transfers:
+                    description: The transfers, during all of which the chip stays
+                      selected.
+                    items:
+                      properties:
+                        bytes:
+                          description: The bytes to send.
+                          items:
+                            maximum: 255
+                            minimum: 0
+                            type: integer
+                          maxItems: 256
+                          minItems: 1
+                          type: array
+                      required:
+                      - bytes
+                      type: object
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                required:
+                - transfers
+                type: object
             type: object
             x-kubernetes-validations:
             - fieldPath: .nodeSelector
@@ -1077,6 +1167,11 @@ spec:
                 it again'
               rule: has(self.chipSelect) == has(oldSelf.chipSelect) && (!has(self.chipSelect)
                 || self.chipSelect == oldSelf.chipSelect)
+            - fieldPath: .safeTransaction
+              message: 'safeTransaction can''t be changed: delete the object and create
+                it again'
+              rule: has(self.safeTransaction) == has(oldSelf.safeTransaction) && (!has(self.safeTransaction)
+                || self.safeTransaction == oldSelf.safeTransaction)
             - fieldPath: .leaseDurationSeconds
               message: 'leaseDurationSeconds can''t be changed: delete the object
                 and create it again'

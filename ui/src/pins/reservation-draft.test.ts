@@ -84,3 +84,36 @@ describe("requestOf", () => {
     expect(fieldsOf(changes)).toEqual([field]);
   });
 });
+
+describe("the safe transaction of a form", () => {
+  const requestFor = (resource: string, safeBytes: string) =>
+    requestOf({ ...emptyDraft, safeBytes, spiMode: "3", watchdogMs: "200" }, { ...place, resource });
+
+  it("has one I2C write for each group of bytes, and allows a watchdog", () => {
+    expect(requestFor("i2c-1:0x20", "12 00; 13 ff")).toMatchObject({
+      safeTransaction: {
+        operations: [
+          { op: "write", bytes: [0x12, 0] },
+          { op: "write", bytes: [0x13, 0xff] },
+        ],
+      },
+      watchdogMs: 200,
+    });
+  });
+
+  it("has the settings of an SPI bus", () => {
+    expect(requestFor("spi-0.0", "40").safeTransaction).toEqual({
+      transfers: [{ bytes: [0x40] }],
+      mode: 3,
+      speedHz: 500_000,
+    });
+  });
+
+  it("is left out if the field is empty", () => {
+    expect(requestFor("i2c-1:0x20", " ")).not.toHaveProperty("safeTransaction");
+  });
+
+  it("is refused unless it is hexadecimal", () => {
+    expect(() => requestFor("i2c-1:0x20", "off")).toThrow("Invalid safe transaction");
+  });
+});

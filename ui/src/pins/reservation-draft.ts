@@ -3,9 +3,11 @@ import {
   type OnExpire,
   type ReservationRequest,
   reservationRequestSchema,
+  safeTransactionOf,
 } from "@pi-controller/pins/contract";
-import { parseInput } from "@pi-controller/schema";
+import { fieldError, parseInput } from "@pi-controller/schema";
 import { filledIn, numberIn } from "../forms/filled-in.ts";
+import { parseHexBytes } from "./buses/exchanges.ts";
 import { kindOf } from "./resource.ts";
 
 /** The default PWM frequency, high enough that an LED does not flicker. */
@@ -22,6 +24,10 @@ export const emptyDraft = {
   isLease: true,
   ttlMs: "60000",
   onExpire: "input" as OnExpire,
+  /** Hexadecimal, with a semicolon between writes. */
+  safeBytes: "",
+  spiMode: "0",
+  spiSpeedHz: "500000",
   watchdogMs: "",
   pull: "none",
   edges: "both",
@@ -61,6 +67,8 @@ export function requestOf(
 ): ReservationRequest {
   const isPin = kindOf(place.resource) === "pin";
   const isDriven = isPin && draft.kind !== "input";
+  const safeTransaction = safeTransactionIn(draft, place.resource);
+  const hasSafeState = isDriven || safeTransaction !== undefined;
   const waitSeconds = numberIn(draft.waitSeconds);
   const body = {
     ...place,
@@ -70,7 +78,8 @@ export function requestOf(
     purpose: draft.purpose.trim(),
     ttlMs: draft.isLease ? numberIn(draft.ttlMs) : null,
     onExpire: isDriven ? draft.onExpire : "input",
-    watchdogMs: isDriven && draft.watchdogMs.trim() !== "" ? numberIn(draft.watchdogMs) : null,
+    ...(safeTransaction && { safeTransaction }),
+    watchdogMs: hasSafeState && draft.watchdogMs.trim() !== "" ? numberIn(draft.watchdogMs) : null,
     priority: numberIn(draft.priority),
     preemptible: draft.preemptible,
     preempt: draft.preempt,
@@ -79,6 +88,24 @@ export function requestOf(
     ...(draft.keep === "auto" || !isDriven ? {} : { keep: draft.keep === "yes" }),
   };
   return parseInput(reservationRequestSchema, body, "reservation");
+}
+
+/** @returns undefined for a pin, or if the field is empty */
+function safeTransactionIn(draft: ReservationDraft, resource: string): object | undefined {
+  const bus = kindOf(resource);
+  const texts = draft.safeBytes.split(";").filter((text) => text.trim() !== "");
+  if (bus === "pin" || texts.length === 0) return undefined;
+  const writes = texts.map((text) => {
+    const bytes = parseHexBytes(text);
+    if (bytes !== null && bytes.length > 0) return bytes;
+    throw fieldError(
+      "Invalid safe transaction",
+      "safeTransaction",
+      "Enter bytes in hexadecimal, such as 12 00",
+    );
+  });
+  const settings = bus === "spi" && { mode: numberIn(draft.spiMode), speedHz: numberIn(draft.spiSpeedHz) };
+  return { ...safeTransactionOf(bus, writes), ...settings };
 }
 
 function modeOf(draft: ReservationDraft): object {

@@ -1,5 +1,5 @@
 import { GUEST_CLUSTER, shownHolder } from "@pi-controller/kubernetes/contract";
-import { type GpioView, isDriven } from "@pi-controller/pins/contract";
+import { DEVICE_HOLDER, type GpioView, isDriven } from "@pi-controller/pins/contract";
 import { clusterPath } from "../clusters/paths.ts";
 import { Meter } from "../components/measurements.tsx";
 import { Facts } from "../components/panel.tsx";
@@ -25,6 +25,13 @@ export function ReservationFacts({ view }: { readonly view: GpioView }) {
         view.waitsUntil !== null && ["Leaves the queue", <FromNow key="waits" timestamp={view.waitsUntil} />],
         view.grantedAt !== null && ["Granted", <Ago key="granted" timestamp={view.grantedAt} />],
         isDriven(mode) && ["When it ends", `the pin ${endTexts[onExpire]}`],
+        view.gpio === null &&
+          view.holder.userName !== DEVICE_HOLDER && [
+            "At a stop, or when it ends",
+            view.safeTransaction === undefined
+              ? "its outputs stay as they are"
+              : "its safe transaction is sent",
+          ],
         watchdogMs !== null && [
           "Watchdog",
           `releases the pin after ${formatTerm(watchdogMs)} without a write`,

@@ -41,6 +41,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
     else await held.reserve(request);
   };
   const isDriven = kind === "output" || kind === "pwm";
+  const hasSafeState = isDriven || (kind === null && draft.safeBytes.trim() !== "");
   return (
     <FormDialog
       title={isTaken ? `Wait for ${resource} on ${node.nodeName}` : `Reserve ${resource} on ${node.nodeName}`}
@@ -67,13 +68,14 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
       {kind === "output" && <OutputFields field={field} />}
       {kind === "input" && <InputFields field={field} />}
       {kind === "pwm" && <PwmFields field={field} pwm={pwm} />}
+      {kind === null && <SafeTransactionFields field={field} isSpi={kindOf(resource) === "spi"} />}
       <NameField label="Name (optional)" {...field("name")} placeholder="garden-pump" />
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
       <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
       {isTaken && (
         <Field label="Maximum wait, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
       )}
-      <MoreFields field={field} isTaken={isTaken} isDriven={isDriven} />
+      <MoreFields field={field} isTaken={isTaken} isDriven={isDriven} hasSafeState={hasSafeState} />
     </FormDialog>
   );
 }
@@ -176,6 +178,34 @@ function PwmFields({ field, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] })
   );
 }
 
+/** What the node sends to a device on a bus, where it would put a pin into its safe state. */
+function SafeTransactionFields({ field, isSpi }: FormPart & { readonly isSpi: boolean }) {
+  const format = isSpi ? "such as 40 12 00" : "with a semicolon between writes, such as 12 00; 13 00";
+  return (
+    <>
+      <Field
+        label="Safe transaction (optional)"
+        {...field("safeBytes", "safeTransaction")}
+        hint={`The bytes that switch its outputs off, in hexadecimal, ${format}. They are sent at an emergency stop, and when the reservation ends.`}
+      />
+      {isSpi && field("safeBytes").value.trim() !== "" && (
+        <>
+          <SelectField
+            label="SPI mode"
+            {...field("spiMode", "safeTransaction.mode")}
+            choices={asChoices(["0", "1", "2", "3"])}
+          />
+          <Field
+            label="Clock rate, in Hz"
+            {...field("spiSpeedHz", "safeTransaction.speedHz")}
+            inputMode="numeric"
+          />
+        </>
+      )}
+    </>
+  );
+}
+
 interface LeaseProperties extends FormPart {
   readonly draft: ReservationDraft;
   readonly isDriven: boolean;
@@ -229,10 +259,11 @@ function leaseText(ttlMs: string): string {
 interface MoreFieldsProperties extends FormPart {
   readonly isTaken: boolean;
   readonly isDriven: boolean;
+  readonly hasSafeState: boolean;
 }
 
 /** Advanced options. They expand automatically if one of them is invalid. */
-function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
+function MoreFields({ field, isTaken, isDriven, hasSafeState }: MoreFieldsProperties) {
   const { problemOf } = useProblems(undefined);
   const isWrong = hidden.some((field) => problemOf(field) !== undefined);
   return (
@@ -245,7 +276,7 @@ function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
           code
           hint="Decides which quota applies and who can see the reservation."
         />
-        {isDriven && (
+        {hasSafeState && (
           <Field
             label="Watchdog, in ms (optional)"
             {...field("watchdogMs")}

@@ -173,7 +173,8 @@ function typeOf(schema: z.ZodType): ValueType {
   const known = knownTypes.get(schema.def);
   if (known !== undefined) return known;
   if (schema instanceof z.ZodBoolean) return { kind: "switch" };
-  if (schema instanceof z.ZodNumber || isNumberOrWord(schema)) return { kind: "number" };
+  if (schema instanceof z.ZodNumber || isNumberOrWord(schema) || isOneOfNumbers(schema))
+    return { kind: "number" };
   // A boolean in a query string.
   if (schema instanceof z.ZodEnum && schema.options.join() === "true,false") return { kind: "switch" };
   if (schema instanceof z.ZodEnum) return { kind: "choice", choices: schema.options.map(String) };
@@ -203,6 +204,12 @@ function isNumberOrWord(schema: z.ZodType): boolean {
   if (!(schema instanceof z.ZodUnion)) return false;
   const others = schema.options.filter((option) => !(option instanceof z.ZodEnum));
   return others.length === 1 && others[0] instanceof z.ZodNumber;
+}
+
+/** Such as 8 or 16. */
+function isOneOfNumbers(schema: z.ZodType): boolean {
+  const values = [...(schema._zod.values ?? [])];
+  return values.length > 0 && values.every((value) => typeof value === "number");
 }
 
 function kebab(name: string): string {

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PASSWORD_VARIABLE, UsageError } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { reservePin } from "@pi-controller/pins/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
@@ -140,4 +141,20 @@ describe("the input of a procedure", () => {
     expect(await readInput(fields, typed, helpers)).toMatchObject({ password: "secret" });
     expect(() => parseCommandLine(["home", "pi-a", "--password=secret"], fields.flags)).toThrow(UsageError);
   });
+});
+
+it.each([
+  [
+    ["i2c-1:0x20", "i2c", "--safe-transaction.operations", "write-register,register=0x12,bytes=0,0"],
+    { operations: [{ op: "write-register", register: 0x12, bytes: [0, 0] }] },
+  ],
+  [
+    ["spi-0.0", "spi", "--safe-transaction.transfers", "0x40,0", "--safe-transaction.mode", "3"],
+    { transfers: [{ bytes: [0x40, 0] }], mode: 3 },
+  ],
+])("reads the safe transaction of a reservation from %j", async (argv, safeTransaction) => {
+  const fields = fieldsOf(reservePin);
+  const { flags, words } = parseCommandLine(["porch", ...argv], [...fields.positional, ...fields.flags]);
+  const input = await readInput(fields, { words, flags, file: undefined }, { terminal, names, env: {} });
+  expect(input["safeTransaction"]).toEqual(safeTransaction);
 });

@@ -64,6 +64,18 @@ describe("a command fails although the mesh has answered", () => {
   });
 });
 
+it("names the devices that an emergency stop could not switch off, and still succeeds", async () => {
+  const unprotected = [
+    { reservation: "", node: NODE, nodeName: "porch", resource: "i2c-1:0x20", name: "relays" },
+  ];
+  expect(
+    await reported("pins stop-all", { mesh: [], nodes: [], unconfirmed: [], unprotected }),
+  ).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("may still be on: i2c-1:0x20 (relays) on porch"),
+  });
+});
+
 it("points out the simulated nodes of an operation and of its plan", async () => {
   const step = {
     id: "a",

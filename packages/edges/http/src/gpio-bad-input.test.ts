@@ -21,6 +21,13 @@ const terms = {
   purpose: "water",
   ttlMs: 1_000,
   onExpire: "low",
+  safeTransaction: {
+    operations: [{ op: "write-register", register: 1, bytes: [0] }],
+    transfers: [{ bytes: [0] }],
+    mode: 0,
+    speedHz: 10_000,
+    bitsPerWord: 8,
+  },
   watchdogMs: 500,
   priority: 1,
   preemptible: true,

@@ -7,7 +7,13 @@ import type { SelfReportSigner } from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { JobStore } from "./history/job-store.ts";
 import type { Members } from "./members.ts";
-import { type AcceptedJob, type JobDefinition, runsAnywhere, type SignedJob } from "./model/definition.ts";
+import {
+  type AcceptedJob,
+  type JobDefinition,
+  runsAnywhere,
+  type SignedJob,
+  textOf,
+} from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { demandNotRevoked } from "./revocation.ts";
 
@@ -39,7 +45,7 @@ export function delegableSchedule(components: DelegationComponents, name: string
 
 /** Signs a copy as this node, which is its first custodian. */
 export function signDelegated(signer: SelfReportSigner, copy: JobDefinition, grant: string): SignedJob {
-  const text = JSON.stringify(copy);
+  const text = textOf(copy);
   const proof = Buffer.from(signer.sign(provenBytes(text))).toString("base64url");
   return { text, signature: `${grant}${SEPARATOR}${proof}` };
 }

@@ -5,6 +5,7 @@ import {
   type StopList,
   stopAllPins,
   stopPins,
+  unprotectedDeviceText,
 } from "@pi-controller/pins/contract";
 import * as z from "zod";
 import type { Mesh } from "../mesh.ts";
@@ -70,7 +71,12 @@ export const stopOutputs = tool({
         const stops = await (node === undefined
           ? mesh.call(stopAllPins, { reason })
           : mesh.call(stopPins, { id: node.id, reason }));
-        return { emergencyStops: stopsSummary(stops), unconfirmedNodes: stops.unconfirmed };
+        const devices = stops.unprotected?.map(unprotectedDeviceText) ?? [];
+        return {
+          emergencyStops: stopsSummary(stops),
+          unconfirmedNodes: stops.unconfirmed,
+          ...(devices.length > 0 && { devicesThatMayStillBeOn: devices }),
+        };
       },
     };
   },

@@ -108,7 +108,9 @@ export class Queries {
 
   async plan(spec: JobSpec, call: CallContext): Promise<PlacementPreview> {
     const { calls, members, now, submissions } = this.#components;
-    const { asRoot, image, needs, placement, schedule } = spec;
+    const { asRoot, image, placement, schedule } = spec;
+    // They have no bearing on placement, and earlier releases refuse the field.
+    const { safeTransactions: _, ...needs } = spec.needs;
     checkSpec(spec, [], now());
     const targets = submissions.targetsOf(spec);
     const isAnywhere = placement.kind === "anywhere";

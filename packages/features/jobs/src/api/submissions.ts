@@ -19,6 +19,7 @@ import {
   lockNameOf,
   MAX_CUSTODIANS,
   runsAnywhere,
+  textOf,
 } from "../model/definition.ts";
 import { DEFAULT_START_WITHIN_MS, rescheduleWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
@@ -241,7 +242,7 @@ export class Submissions {
   }
 
   async #sign(definition: JobDefinition, validForMs: number, call: CallContext): Promise<AcceptedJob> {
-    const text = JSON.stringify(definition);
+    const text = textOf(definition);
     const signature = await call.signIntent(digestOf(text), validForMs);
     return this.#components.admission.verify({ text, signature });
   }

@@ -28,7 +28,11 @@ export const jobFlags = {
     multiple: true,
     help: "Reserve a pin, such as GPIO4 or GPIO17=output:low",
   },
-  device: { value: "DEVICE", multiple: true, help: "Needs this device, such as i2c-1:0x48 or spi-0.0" },
+  device: {
+    value: "DEVICE[=SAFE]",
+    multiple: true,
+    help: "Reserve a device, such as spi-0.0, or i2c-1:0x20=1200+1300 with its safe writes in hexadecimal",
+  },
 
   name: { value: "NAME", help: "The job's name; required for a schedule or service" },
   schedule: { value: "CRON", help: "Run on a schedule, such as '30 2 * * *' or @daily" },

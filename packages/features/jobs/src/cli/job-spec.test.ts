@@ -34,6 +34,13 @@ describe("the flags of a job", () => {
     });
   });
 
+  it("give a device its safe writes in hexadecimal", () => {
+    expect(spec({ device: ["i2c-1:0x20=1200+13FF", "spi-0.0"] }).needs).toMatchObject({
+      devices: ["i2c-1:0x20", "spi-0.0"],
+      safeTransactions: { "i2c-1:0x20": { operations: [{ bytes: [0x12, 0] }, { bytes: [0x13, 0xff] }] } },
+    });
+  });
+
   it("take values as people type them", () => {
     expect(
       spec({ "time-limit": "1 hour 30 min", memory: ".5\u00a0GB", cpu: "5e-1", selector: ["a=b, c=d,"] }),

@@ -1,5 +1,7 @@
 // From the options of `pictl run` to the specification of a job.
+
 import { parseDuration, plainText, requireUnit, UsageError } from "@pi-controller/cli-kit";
+import { safeTransactionOf } from "@pi-controller/hardware/schemas";
 import type * as z from "zod";
 import { type JobSpec, jobSpecSchema, type Placement } from "../contract/index.ts";
 import type { JobOptions } from "./flags.ts";
@@ -18,6 +20,7 @@ const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
   outputs: "output-file",
   pins: "pin",
   pinSettings: "pin",
+  safeTransactions: "device",
 };
 
 /** Largest first. */
@@ -60,7 +63,7 @@ export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec
       architecture: options.arch,
       labels: options.label && listOf(options.label).join(","),
       ...(options.pin && pinsOf(listOf(options.pin))),
-      devices: options.device && listOf(options.device).map((device) => device.toLowerCase()),
+      ...(options.device && devicesOf(listOf(options.device))),
     },
     schedule: scheduleOf(options, surroundings),
     service: options.service,
@@ -134,6 +137,24 @@ function pinsOf(entries: readonly string[]): object {
   return {
     pins: pins.map(([pin]) => pin),
     ...(settings.length > 0 && { pinSettings: Object.fromEntries(settings) }),
+  };
+}
+
+/** @param entries such as `spi-0.0` or `i2c-1:0x20=1200+1300` */
+function devicesOf(entries: readonly string[]): object {
+  const devices = entries.map((entry) => {
+    const [, device, safe] =
+      /^([^=]*)(?:=((?:[\da-f]{2})+(?:\+(?:[\da-f]{2})+)*))?$/.exec(entry.toLowerCase()) ?? [];
+    if (device === undefined) {
+      throw new UsageError(`--device must be like i2c-1:0x48 or i2c-1:0x20=1200+1300, not “${entry}”`);
+    }
+    const writes = safe?.split("+").map((hex) => [...Buffer.from(hex, "hex")]);
+    return [device, writes && safeTransactionOf(device.startsWith("spi") ? "spi" : "i2c", writes)] as const;
+  });
+  const safe = devices.filter(([, transaction]) => transaction !== undefined);
+  return {
+    devices: devices.map(([device]) => device),
+    ...(safe.length > 0 && { safeTransactions: Object.fromEntries(safe) }),
   };
 }
 

@@ -1,10 +1,12 @@
 // What a user asks for: the specification of a job.
+import { safeTransactionProblems, safeTransactionSchema } from "@pi-controller/hardware/schemas";
 import { dnsLabelSchema, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { inputFilesSchema, outputNamesSchema } from "./attachments.ts";
 
 const SECOND_MS = 1_000;
 const DAY_MS = 86_400_000;
+const MAX_VARIABLE_LENGTH = 8_192;
 
 /** Variables with this prefix are set by the peer. */
 export const RESERVED_ENV_PREFIX = "PI_CONTROLLER_";
@@ -76,36 +78,50 @@ const pinSettingsSchema = z.discriminatedUnion("mode", [
   z.strictObject({ mode: z.literal("pwm"), onExpire }),
 ]);
 
-export const needsSchema = z.strictObject({
-  cpuCores: z
-    .number()
-    .min(0.01)
-    .max(256)
-    .optional()
-    .describe("CPU cores to reserve, such as 0.5; also the job's limit"),
-  memoryBytes: integer(4 * 1024 ** 2, 1024 ** 4, " of bytes")
-    .optional()
-    .describe("Memory to reserve; also the job's limit"),
-  architecture: z.enum(["arm", "arm64", "x64"]).optional().describe("The node's CPU architecture"),
-  labels: selectorSchema.optional().describe("Labels that the node must have, such as room=garden"),
-  pins: z.array(pinSchema).max(32).optional().describe("Pins that must be free, such as GPIO17"),
-  pinSettings: z
-    .record(pinSchema, pinSettingsSchema)
-    .optional()
-    .describe("How the run uses each of its pins; as an input by default"),
-  devices: z
-    .array(
-      z
-        .string()
-        .regex(
-          /^(i2c-\d{1,2}:0x[0-7][0-9a-f]|spi-\d{1,2}\.\d)$/,
-          "must be a device such as i2c-1:0x48 or spi-0.0",
-        ),
-    )
-    .max(16)
-    .optional()
-    .describe("Devices that must be free, such as i2c-1:0x48 or spi-0.0"),
-});
+const deviceSchema = z
+  .string()
+  .regex(/^(i2c-\d{1,2}:0x[0-7][0-9a-f]|spi-\d{1,2}\.\d)$/, "must be a device such as i2c-1:0x48 or spi-0.0");
+
+export const needsSchema = z
+  .strictObject({
+    cpuCores: z
+      .number()
+      .min(0.01)
+      .max(256)
+      .optional()
+      .describe("CPU cores to reserve, such as 0.5; also the job's limit"),
+    memoryBytes: integer(4 * 1024 ** 2, 1024 ** 4, " of bytes")
+      .optional()
+      .describe("Memory to reserve; also the job's limit"),
+    architecture: z.enum(["arm", "arm64", "x64"]).optional().describe("The node's CPU architecture"),
+    labels: selectorSchema.optional().describe("Labels that the node must have, such as room=garden"),
+    pins: z.array(pinSchema).max(32).optional().describe("Pins that must be free, such as GPIO17"),
+    pinSettings: z
+      .record(pinSchema, pinSettingsSchema)
+      .optional()
+      .describe("How the run uses each of its pins; as an input by default"),
+    devices: z
+      .array(deviceSchema)
+      .max(16)
+      .optional()
+      .describe("Devices that must be free, such as i2c-1:0x48 or spi-0.0"),
+    safeTransactions: z
+      .record(deviceSchema, safeTransactionSchema)
+      .optional()
+      .describe("For each device, what to send it at an emergency stop and when the run has ended"),
+  })
+  .superRefine(({ devices = [], safeTransactions = {} }, context) => {
+    const refuse = (path: readonly string[], message: string) =>
+      context.addIssue({ code: "custom", path: ["safeTransactions", ...path], message });
+    for (const [device, transaction] of Object.entries(safeTransactions)) {
+      if (!devices.includes(device)) refuse([device], "must be one of the job's devices");
+      const problems = safeTransactionProblems(device.startsWith("i2c") ? "i2c" : "spi", transaction);
+      for (const { field, message } of problems) refuse([device, field], message);
+    }
+    if (JSON.stringify(safeTransactions).length > MAX_VARIABLE_LENGTH) {
+      refuse([], `must have at most ${MAX_VARIABLE_LENGTH} characters as JSON`);
+    }
+  });
 export type Needs = z.infer<typeof needsSchema>;
 
 export const scheduleSchema = z.strictObject({
@@ -128,7 +144,7 @@ const envSchema = z
       .string()
       .regex(/^[A-Za-z_]\w{0,127}$/, "must be a variable name such as LOG_LEVEL")
       .refine((name) => !name.startsWith(RESERVED_ENV_PREFIX), `must not start with ${RESERVED_ENV_PREFIX}`),
-    text(8_192),
+    text(MAX_VARIABLE_LENGTH),
   )
   .refine((env) => Object.keys(env).length <= 128, "must have at most 128 variables");
 

@@ -83,9 +83,27 @@ export function summaryOf(job: AcceptedJob): JobSummary {
   return { ...header, name, kind: jobKindOf(spec), placement, schedule, priority, reschedule, startWithinMs };
 }
 
+/**
+ * The variable that carries `needs.safeTransactions` in a job's text. Earlier releases cannot read a stored job with an unknown
+ * field, so a node could not go back to them.
+ */
+const SAFE_TRANSACTIONS = "PICTL_SAFE_TRANSACTIONS";
+
+/** The text that is signed and stored. */
+export function textOf(job: JobDefinition): string {
+  const { safeTransactions, ...needs } = job.spec.needs;
+  if (safeTransactions === undefined) return JSON.stringify(job);
+  const env = { ...job.spec.env, [SAFE_TRANSACTIONS]: JSON.stringify(safeTransactions) };
+  return JSON.stringify({ ...job, spec: { ...job.spec, needs, env } });
+}
+
 /** Does not verify the signature. @throws MeshError INVALID_ARGUMENT */
 export function parseJob(signed: SignedJob): AcceptedJob {
-  return { ...parseInput(definitionSchema, parseJson(signed.text), "job"), signed };
+  const job = parseInput(definitionSchema, parseJson(signed.text), "job");
+  const { [SAFE_TRANSACTIONS]: carried, ...env } = job.spec.env;
+  if (carried === undefined) return { ...job, signed };
+  const needs = { ...job.spec.needs, safeTransactions: parseJson(carried) ?? carried };
+  return { ...parseInput(definitionSchema, { ...job, spec: { ...job.spec, needs, env } }, "job"), signed };
 }
 
 /** What the user signs. The prefix keeps a job's signature from counting for anything else. */

@@ -39,11 +39,13 @@ describe("JobPins", () => {
       pins: ["GPIO17", "GPIO18"],
       pinSettings: { GPIO17: { mode: "output", onExpire: "low" } as const },
       devices: ["i2c-1:0x48", "i2c-1:0x49", "spi-0.1"],
+      safeTransactions: { "spi-0.1": { transfers: [{ bytes: [0] }] } },
     };
     const pins = startPeer();
     const env = await pins.hold({ id: "a", jobName: "water", needs }, ada);
     expect(Object.keys(env)).toEqual(["GPIO17_SOCKET", "GPIO18_SOCKET", "I2C_1_SOCKET", "SPI_0_1_SOCKET"]);
     expect(records.get("GPIO17")).toMatchObject({ mode: { kind: "output" }, onExpire: "low", keep: false });
+    expect(records.get("spi-0.1")).toMatchObject({ safeTransaction: needs.safeTransactions["spi-0.1"] });
     expect(records.get("GPIO18")).toMatchObject({
       mode: { kind: "input" },
       onExpire: "input",

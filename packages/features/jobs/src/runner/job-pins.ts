@@ -44,7 +44,7 @@ export interface RunWithPins {
   readonly id: string;
   /** Shown as the purpose of the reservations. */
   readonly jobName: string;
-  readonly needs: Pick<Needs, "devices" | "pinSettings" | "pins">;
+  readonly needs: Pick<Needs, "devices" | "pinSettings" | "pins" | "safeTransactions">;
 }
 
 /** Lends pins and bus devices to runs. The reservations are the only state, and the pin owner keeps those across restarts. */
@@ -137,7 +137,7 @@ export class JobPins {
 }
 
 function requestsOf({ id, jobName, needs }: RunWithPins): readonly Request[] {
-  const { devices = [], pins = [], pinSettings = {} } = needs;
+  const { devices = [], pins = [], pinSettings = {}, safeTransactions = {} } = needs;
   return [...new Set([...pins, ...devices])].map((resource, index) => {
     const { mode, onExpire, ...electrical } = { mode: "input", onExpire: "input", ...pinSettings[resource] };
     const kind = /^(i2c|spi)-/.exec(resource)?.[1] ?? mode;
@@ -147,6 +147,7 @@ function requestsOf({ id, jobName, needs }: RunWithPins): readonly Request[] {
       purpose: `job ${jobName}`.slice(0, 200),
       mode: { kind, ...(kind === "input" ? { edges: "both" } : {}), ...electrical },
       onExpire,
+      ...(resource in safeTransactions && { safeTransaction: safeTransactions[resource] }),
       ttlMs: null,
       keep: false,
     });

@@ -1,3 +1,4 @@
+import { SAFE_TRANSACTION_LIMITS } from "@pi-controller/hardware/schemas";
 import * as z from "zod";
 import { endColumns, leaseFields, nodeColumn, placeFields, statusFields } from "./fields.ts";
 import { immutable, type ResourceKind, withRules } from "./kind.ts";
@@ -7,6 +8,25 @@ const deviceType = z
   .max(63)
   .optional()
   .describe("A label for the device, such as bme280. It has no effect.");
+
+const byte = z.int().min(0).max(255);
+const bytes = z.array(byte).min(1).max(SAFE_TRANSACTION_LIMITS.bytes).describe("The bytes to send.");
+const SAFE_TRANSACTION =
+  "What to send to the device at an emergency stop, and after the object is deleted or its lease expires.";
+
+const i2cWrite = withRules(
+  z.object({
+    op: z.enum(["write", "write-register"]).describe("A plain write, or one to a register."),
+    register: byte.optional().describe("The register of a write-register."),
+    bytes,
+  }),
+  [
+    {
+      rule: "has(self.register) == (self.op == 'write-register')",
+      message: "register is required for write-register, and not allowed for write",
+    },
+  ],
+);
 
 const i2cSpec = z.object({
   ...placeFields,
@@ -18,6 +38,16 @@ const i2cSpec = z.object({
     },
   ]),
   deviceType,
+  safeTransaction: z
+    .object({
+      operations: z
+        .array(i2cWrite)
+        .min(1)
+        .max(SAFE_TRANSACTION_LIMITS.steps)
+        .describe("The writes, in order."),
+    })
+    .optional()
+    .describe(SAFE_TRANSACTION),
   ...leaseFields,
 });
 
@@ -27,7 +57,10 @@ export const i2cDevice = {
   plural: "i2cdevices",
   shortNames: ["i2c"],
   description: "Reserves a device on a node's I2C bus for exclusive use, and reports whether it answers.",
-  spec: withRules(i2cSpec, immutable(["nodeSelector", "bus", "address", "leaseDurationSeconds"])),
+  spec: withRules(
+    i2cSpec,
+    immutable(["nodeSelector", "bus", "address", "safeTransaction", "leaseDurationSeconds"]),
+  ),
   status: z.object({
     connected: z
       .boolean()
@@ -58,6 +91,25 @@ const spiSpec = z.object({
     .default(0)
     .describe("Number of the chip select that the device is wired to."),
   deviceType,
+  safeTransaction: z
+    .object({
+      transfers: z
+        .array(z.object({ bytes }))
+        .min(1)
+        .max(SAFE_TRANSACTION_LIMITS.steps)
+        .describe("The transfers, during all of which the chip stays selected."),
+      mode: z.int().min(0).max(3).optional().describe("SPI mode. The default is 0."),
+      speedHz: z.int().min(1_000).max(125_000_000).optional().describe("Clock rate. The default is 500000."),
+      bitsPerWord: z
+        .int()
+        .min(8)
+        .max(16)
+        .multipleOf(8)
+        .optional()
+        .describe("Word size: 8, the default, or 16."),
+    })
+    .optional()
+    .describe(SAFE_TRANSACTION),
   ...leaseFields,
 });
 
@@ -66,7 +118,10 @@ export const spiDevice = {
   plural: "spidevices",
   shortNames: ["spi"],
   description: "Reserves a chip select of a node's SPI bus for exclusive use.",
-  spec: withRules(spiSpec, immutable(["nodeSelector", "bus", "chipSelect", "leaseDurationSeconds"])),
+  spec: withRules(
+    spiSpec,
+    immutable(["nodeSelector", "bus", "chipSelect", "safeTransaction", "leaseDurationSeconds"]),
+  ),
   status: z.object(statusFields),
   columns: [
     { name: "Bus", type: "integer", jsonPath: ".spec.bus" },

@@ -22,3 +22,10 @@ it("has the owner keep what an object says over restarts, also under a lease", (
   const input = { ...spec, mode: "input" } as const;
   expect(reservationFor({ ...claim, spec: input })).not.toHaveProperty("keep");
 });
+
+it("passes a device's safe transaction on to the owner", () => {
+  const safeTransaction = { operations: [{ op: "write-register" as const, register: 1, bytes: [0] }] };
+  const spec = { bus: 1, address: "0x20", safeTransaction };
+  const request = reservationFor({ kind: "I2CDevice", object: { metadata, spec }, spec });
+  expect(reservationRequestSchema.omit({ node: true }).parse(request)).toMatchObject({ safeTransaction });
+});

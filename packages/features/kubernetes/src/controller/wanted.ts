@@ -1,4 +1,9 @@
-import type { GpioMode, GpioValue, ReservationRequest } from "@pi-controller/hardware/schemas";
+import type {
+  GpioMode,
+  GpioValue,
+  ReservationRequest,
+  SafeTransaction,
+} from "@pi-controller/hardware/schemas";
 import type { KubeObject } from "@pi-controller/kube";
 import { milliwattsOf } from "../contract/fields.ts";
 import { purposeFor } from "../contract/holder.ts";
@@ -62,6 +67,7 @@ export function reservationFor(claim: Claim): Omit<ReservationRequest, "node"> {
   const { namespace } = object.metadata;
   const isDriven = kind === "PWMController" || (kind === "GPIOPin" && spec.mode !== "input");
   const terms = kind === "GPIOPin" || kind === "PWMController" ? spec : undefined;
+  const safeTransaction = kind === "I2CDevice" || kind === "SPIDevice" ? spec.safeTransaction : undefined;
   return {
     resource: resourceOf(claim),
     namespace,
@@ -70,6 +76,8 @@ export function reservationFor(claim: Claim): Omit<ReservationRequest, "node"> {
     mode: modeOf(claim),
     ttlMs: spec.leaseDurationSeconds === undefined ? null : spec.leaseDurationSeconds * 1_000,
     onExpire: terms?.onExpire ?? "input",
+    // A CRD cannot express its unions. The owner validates it, and a refusal appears in the status.
+    ...(safeTransaction && { safeTransaction: safeTransaction as SafeTransaction }),
     watchdogMs: isDriven && terms?.watchdogSeconds !== undefined ? terms.watchdogSeconds * 1_000 : null,
     // After its node restarts, the pin gets the object's latest value, not the initial one.
     ...(isDriven ? { keep: true } : {}),

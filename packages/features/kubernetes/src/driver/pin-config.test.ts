@@ -13,6 +13,15 @@ describe("what a claim says of its device", () => {
     });
   });
 
+  it("has a safe transaction for an SPI device, and one for each address on an I2C bus", () => {
+    const safeTransaction = { transfers: [{ bytes: [0] }] };
+    expect(deviceTerms("spi-0-0", config({ safeTransaction }))).toMatchObject({ safeTransaction });
+    const off = { operations: [{ op: "write", bytes: [0] }] };
+    const bus = config({ addresses: ["0x2a", "0x48"], safeTransactions: { "0x2A": off } });
+    expect(deviceTerms("i2c-1", bus).safeTransactions).toEqual(new Map([["0x2a", off]]));
+    expect(() => deviceTerms("i2c-1", { ...bus, addresses: ["0x48"] })).toThrow("safeTransactions.0x2A");
+  });
+
   it("has the units of the custom resources", () => {
     const fan = config({ mode: "pwm", frequency: 50, dutyCycle: 7.5, watchdogSeconds: 2, onExpire: "low" });
     expect(deviceTerms("gpio18", fan)).toMatchObject({

@@ -6,6 +6,9 @@ import {
   outputModeSchema,
   pullSchema,
   type ReservationRequest,
+  type SafeTransaction,
+  safeTransactionProblems,
+  safeTransactionSchema,
 } from "@pi-controller/hardware/schemas";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
@@ -39,6 +42,10 @@ const pinConfigSchema = z.strictObject({
     .max(MAX_ADDRESSES)
     .refine((addresses) => new Set(addresses).size === addresses.length, "must not have an address twice")
     .optional(),
+  /** On an SPI bus. */
+  safeTransaction: safeTransactionSchema.optional(),
+  /** On an I2C bus, by address. */
+  safeTransactions: z.record(z.string().max(4), safeTransactionSchema).optional(),
 });
 type PinConfig = z.infer<typeof pinConfigSchema>;
 
@@ -59,11 +66,16 @@ const usesOf: Readonly<Record<Exclude<keyof PinConfig, "apiVersion" | "kind">, r
   watchdogSeconds: ["output", "pwm"],
   keep: ["output", "pwm"],
   addresses: ["i2c"],
+  safeTransaction: ["spi"],
+  safeTransactions: ["i2c"],
 };
 
 /** How a device is reserved; one reservation for each address of an I2C bus. */
-export interface DeviceTerms extends Pick<ReservationRequest, "mode" | "onExpire" | "watchdogMs" | "keep"> {
+export interface DeviceTerms
+  extends Pick<ReservationRequest, "mode" | "onExpire" | "watchdogMs" | "keep" | "safeTransaction"> {
   readonly addresses: readonly string[];
+  /** By address. */
+  readonly safeTransactions?: ReadonlyMap<string, SafeTransaction>;
 }
 
 /**
@@ -90,6 +102,7 @@ export function deviceTerms(device: string, parameters: unknown): DeviceTerms {
       message: `must say which devices on ${device} are wanted, as ["0x48"]`,
     });
   }
+  problems.push(...safeTransactionProblemsOf(config));
   if (problems.length > 0) {
     const text = problems.map(({ field, message }) => `${field}: ${message}`).join("; ");
     throw new MeshError("INVALID_ARGUMENT", `Invalid ${CONFIG_KIND}: ${text}`, { fields: problems });
@@ -100,7 +113,29 @@ export function deviceTerms(device: string, parameters: unknown): DeviceTerms {
     watchdogMs: config.watchdogSeconds === undefined ? null : Math.round(config.watchdogSeconds * 1_000),
     ...(config.keep === undefined ? {} : { keep: config.keep }),
     addresses: config.addresses?.map((address) => address.toLowerCase()) ?? [],
+    ...(config.safeTransaction && { safeTransaction: config.safeTransaction }),
+    ...(config.safeTransactions && {
+      safeTransactions: new Map(
+        Object.entries(config.safeTransactions).map(([address, each]) => [address.toLowerCase(), each]),
+      ),
+    }),
   };
+}
+
+function safeTransactionProblemsOf({ addresses = [], safeTransaction, safeTransactions = {} }: PinConfig) {
+  const problemsAt = (path: string, bus: "i2c" | "spi", transaction: SafeTransaction) =>
+    safeTransactionProblems(bus, transaction).map(({ field, message }) => ({
+      field: `${path}.${field}`,
+      message,
+    }));
+  const ofI2c = Object.entries(safeTransactions).flatMap(([address, transaction]) => {
+    const field = `safeTransactions.${address}`;
+    const isClaimed = addresses.some((each) => each.toLowerCase() === address.toLowerCase());
+    return isClaimed
+      ? problemsAt(field, "i2c", transaction)
+      : [{ field, message: "must be one of the addresses" }];
+  });
+  return [...ofI2c, ...(safeTransaction ? problemsAt("safeTransaction", "spi", safeTransaction) : [])];
 }
 
 const described: Readonly<Record<Use, string>> = {
@@ -112,9 +147,9 @@ const described: Readonly<Record<Use, string>> = {
 };
 
 function describe(uses: readonly Use[]): string {
-  return uses === pins
-    ? "pins"
-    : uses.map((use) => (use === "i2c" ? "I2C buses" : `mode ${use}`)).join(" and ");
+  const nameOf = (use: Use) =>
+    use === "i2c" || use === "spi" ? `${use.toUpperCase()} buses` : `mode ${use}`;
+  return uses === pins ? "pins" : uses.map(nameOf).join(" and ");
 }
 
 function modeOf(use: Use, config: PinConfig): GpioMode {

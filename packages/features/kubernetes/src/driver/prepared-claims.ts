@@ -198,9 +198,10 @@ function requestsFor(
   claim: ResourceClaim,
   { device, parameters }: WantedDevice,
 ): readonly Parameters<PinOwnerPort["reserve"]>[0][] {
-  const { addresses, ...terms } = deviceTerms(visibleName(device), parameters);
+  const { addresses, safeTransactions, ...terms } = deviceTerms(visibleName(device), parameters);
   return (addresses.length === 0 ? [undefined] : addresses).map((address) => ({
     ...terms,
+    ...(address && safeTransactions?.has(address) && { safeTransaction: safeTransactions.get(address) }),
     resource: resourceOf(device, address),
     namespace: claim.metadata.namespace ?? "default",
     name: reservationName({ claimUid: claim.metadata.uid, device }, address),

@@ -1,0 +1,43 @@
+import { describe, expect, it } from "vitest";
+import { jobSpecSchema } from "../contract/spec.ts";
+import { type JobDefinition, parseJob, textOf } from "./definition.ts";
+
+const safeTransactions = { "spi-0.0": { transfers: [{ bytes: [0] }] } };
+const needs = { devices: ["spi-0.0"], safeTransactions };
+
+describe("a job with safe transactions", () => {
+  const job: JobDefinition = {
+    id: "pump",
+    revision: 1,
+    state: "active",
+    targets: [],
+    custodians: [],
+    submittedBy: "ada",
+    submittedAtMs: 1,
+    expiresAtMs: null,
+    correlationId: "correlation-1",
+    spec: {
+      ...jobSpecSchema.parse({ command: ["pump"], service: true, env: { A: "b" }, needs }),
+      name: "pump",
+    },
+  };
+
+  it("is read back from its text unchanged", () => {
+    const signed = { text: textOf(job), signature: "" };
+    expect(parseJob(signed)).toEqual({ ...job, signed });
+  });
+
+  it("has no field in its text that earlier releases would refuse", () => {
+    expect(JSON.parse(textOf(job))).toHaveProperty("spec.needs", { devices: needs.devices });
+  });
+
+  it.each([
+    ["a device that it does not reserve", { safeTransactions }],
+    [
+      "the other bus",
+      { devices: ["i2c-1:0x20"], safeTransactions: { "i2c-1:0x20": safeTransactions["spi-0.0"] } },
+    ],
+  ])("is refused if one is for %s", (_what, needs) => {
+    expect(jobSpecSchema.safeParse({ needs }).error?.issues[0]?.path).toContain("safeTransactions");
+  });
+});

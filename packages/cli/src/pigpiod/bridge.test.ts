@@ -143,6 +143,15 @@ describe("an outage", () => {
     },
   );
 
+  it("leaves PWM off when its frequency is changed right after a stop was cleared", async () => {
+    const { node, send } = await withOutputOn();
+    await send("PWM", 18, 128);
+    node.stop();
+    node.clearStop();
+    await send("PFS", 18, 50);
+    expect(node.modeOf(18)).not.toMatchObject({ kind: "pwm", dutyCycle: expect.closeTo(0.5, 1) });
+  });
+
   it("restores an output that was written again after a stop, but not one that the stop refused", async () => {
     const { node, clock, send } = await withOutputOn();
     node.stop();

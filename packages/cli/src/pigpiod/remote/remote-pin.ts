@@ -229,7 +229,10 @@ export class RemotePin {
     const { link } = this.#components;
     const current = this.#current;
     const { outages } = link;
-    if (current === undefined && isDriven(this.#state)) await this.#haltUnlessRestorable();
+    if (isDriven(this.#state)) {
+      if (current === undefined) await this.#haltUnlessRestorable();
+      else if (!isWrite) await this.#haltBeforeChange(current, update);
+    }
     const next = update(this.#state);
     const mode = modeOf(next, this.features, this.#isWatched);
     if (isWrite || !isDeepStrictEqual(current, mode)) {
@@ -278,6 +281,13 @@ export class RemotePin {
       this.#isRestored || (await this.#lease.use((grant) => node.channel.read(grant))).stopped;
     if (isStopped) this.#halt("an emergency stop");
     else this.#lastStopAt = lastStopAt;
+  }
+
+  /** A new setting sends the level too, which must not switch an output on after a stop that no probe has noticed yet. */
+  async #haltBeforeChange(current: GpioMode, update: Update): Promise<void> {
+    if (isDeepStrictEqual(current, modeOf(update(this.#state), this.features, this.#isWatched))) return;
+    const { stopped } = await this.#lease.use((grant) => this.#components.node.channel.read(grant));
+    if (stopped) this.#halt("an emergency stop");
   }
 
   /** An output must not come back on after a stop, even one that was set and cleared during the outage. */

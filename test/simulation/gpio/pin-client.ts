@@ -13,6 +13,8 @@ import { someValue, valueText } from "./pin-values.ts";
 
 /** A place in line, or a grant that it may be the holder of. */
 interface Holding {
+  /** When the request for it was answered. */
+  readonly toldMs?: number;
   readonly story: PinStory;
   readonly id: ReservationId;
   readonly terms: Omit<GrantTerms, "token">;
@@ -161,7 +163,7 @@ export class PinClient {
   #got(story: PinStory, view: GpioView, told: Told, preempts = false): void {
     const maybe: Maybe = { untilMs: Number.POSITIVE_INFINITY };
     const terms = { ...termsOf(view, this.user), preemptAskedMs: preempts ? told.sentMs : undefined };
-    const holding = { story, id: view.id, terms, grant: undefined, maybe };
+    const holding = { story, id: view.id, terms, grant: undefined, maybe, toldMs: told.answeredMs };
     story.maybes.add(maybe);
     this.#holdings.push(holding);
     this.#seen(holding, view, told, true);
@@ -171,6 +173,9 @@ export class PinClient {
     if (view.state !== "granted" || view.token === null) return;
     const terms = { ...holding.terms, user: view.holder.userName, token: view.token };
     const grant = this.#components.history.granted(holding.story, terms, told, isNew);
+    if (!isNew && holding.grant === undefined && holding.toldMs !== undefined) {
+      this.#components.history.grantedFromQueue(holding.story, view, holding.toldMs, told);
+    }
     holding.grant = grant;
     if (holding.maybe !== undefined) holding.story.maybes.delete(holding.maybe);
     holding.maybe = undefined;

@@ -1,3 +1,4 @@
+import type { GpioView } from "@pi-controller/pins/contract";
 import { compareTokens } from "@pi-controller/pins/testing";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
@@ -58,6 +59,8 @@ export class PinHistory {
   readonly #grants = new Map<string, { readonly grant: Grant; readonly story: PinStory }>();
   /** PWM signals, each of which was asked for by one write. */
   readonly signals = new Map<number, Signal>();
+  /** The latest stop that each node has confirmed. */
+  readonly stops = new Map<SimulatedMachine, Told>();
 
   constructor(world: World) {
     this.#world = world;
@@ -131,6 +134,22 @@ export class PinHistory {
     grant.written(told);
     if (story === undefined) return;
     for (const watcher of this.watchers) watcher.onWritten?.({ grant, story, told });
+  }
+
+  /**
+   * Checks the first sight of a grant whose request had to wait. Its holder has not written yet, so after a stop the pin must be
+   * in its safe state.
+   *
+   * @param queuedMs when the request was known to be in the queue
+   */
+  grantedFromQueue({ owner }: PinStory, view: GpioView, queuedMs: number, told: Told): void {
+    const stop = this.stops.get(owner);
+    if (stop === undefined || stop.sentMs <= queuedMs || stop.answeredMs >= told.sentMs) return;
+    if (stop.life.isRebooted(owner) || view.onExpire === "high") return;
+    if (view.observed.value?.level !== "high" || view.observed.value.stopped) return;
+    this.wrong(
+      `${view.resource} of ${owner.name} is high for ${view.id.slice(-6)}, which was requested before a stop`,
+    );
   }
 
   wrong(what: string): void {

@@ -3,10 +3,12 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import { Life } from "./life.ts";
 import type { PinAsker } from "./pin-asker.ts";
+import type { PinHistory } from "./pin-history.ts";
 
 export interface PinOperatorComponents {
   readonly world: World;
   readonly asker: PinAsker;
+  readonly history: PinHistory;
   readonly random: Random;
 }
 
@@ -49,7 +51,7 @@ export class PinOperator {
   }
 
   async #act(): Promise<void> {
-    const { asker, random, world } = this.#components;
+    const { asker, history, random, world } = this.#components;
     const owner = pick(random, this.#options.owners);
     const machine = asker.machine(random.next() < 0.3 ? owner : undefined);
     if (owner === undefined || machine === undefined) return;
@@ -63,7 +65,9 @@ export class PinOperator {
       const { unconfirmed } = outcome.value;
       for (const [each, life] of lives) {
         const isMeant = node === null ? !unconfirmed.includes(each.id) : each === owner;
-        if (isMeant) this.#stopped.set(each, life);
+        if (!isMeant) continue;
+        this.#stopped.set(each, life);
+        history.stops.set(each, { ...outcome.told, life });
       }
     }
     await sleep(world.clock, 1_000 + MOST_STOPPED_MS * random.next() ** 3);

@@ -1,5 +1,6 @@
 import { compareTokens } from "@pi-controller/pins/testing";
 import type { Grant, Told } from "../gpio/grant.ts";
+import { isRight } from "../gpio/life.ts";
 import type { PinStory, PinWatcher, Write } from "../gpio/pin-history.ts";
 import type { GpioClients } from "../workload/gpio-clients.ts";
 import type { World } from "../world/world.ts";
@@ -12,6 +13,8 @@ import type { Invariant } from "./invariant.ts";
 export class PinsHaveOneHolder implements Invariant, PinWatcher {
   readonly name = "holders of pins";
   readonly #clients: GpioClients;
+  /** The reservation that each token of each owner was given to, while that owner knew the time. */
+  readonly #tokens = new Map<string, string>();
   #world: World | undefined;
 
   constructor(components: { readonly clients: GpioClients }) {
@@ -26,6 +29,7 @@ export class PinsHaveOneHolder implements Invariant, PinWatcher {
 
   onGranted(grant: Grant, { owner, line, grants }: PinStory, told: Told): void {
     const pin = `GPIO${line} of ${owner.name}`;
+    this.#checkUnique(grant);
     for (const other of grants) {
       if (other === grant) continue;
       const order = compareTokens(other.terms.token, grant.terms.token);
@@ -65,6 +69,16 @@ export class PinsHaveOneHolder implements Invariant, PinWatcher {
 
   onWrong(what: string): void {
     this.#violation(what);
+  }
+
+  /** An owner never repeats a token, for any of its pins, even after an old copy of its disk. */
+  #checkUnique({ owner, terms: { id, token } }: Grant): void {
+    if (this.#world === undefined || !isRight(this.#world, owner)) return;
+    const key = `${owner.id} ${token}`;
+    const earlier = this.#tokens.get(key) ?? id;
+    if (earlier !== id)
+      this.#violation(`${owner.name} gave the token ${token} to ${earlier.slice(-6)} and to ${id.slice(-6)}`);
+    this.#tokens.set(key, id);
   }
 
   #violation(text: string): void {

@@ -57,8 +57,9 @@ export class GpioClients implements Workload {
   prepare(world: World): void {
     const random = world.random("pins");
     const asker = new PinAsker({ world, random });
-    const operator = new PinOperator({ world, asker, random }, { owners: this.#ownersOf(world) });
-    this.#parts = { history: new PinHistory(world), asker, operator };
+    const history = new PinHistory(world);
+    const operator = new PinOperator({ world, asker, history, random }, { owners: this.#ownersOf(world) });
+    this.#parts = { history, asker, operator };
   }
 
   begin(world: World): void {

@@ -1,7 +1,7 @@
 import type { Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
 import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
 import { type Announcement, type Component, keyedComponents, ORIGIN, type Values } from "./announcement.ts";
-import { sensorClass } from "./sensor-classes.ts";
+import { sensorClass, standardUnit } from "./sensor-classes.ts";
 
 export interface DeviceExposure {
   /** Without this right, an output appears as a sensor. */
@@ -103,11 +103,12 @@ function sensorOf({ kind }: DeviceInfo, channel: Channel) {
     const contact = { device_class: "opening", payload_on: "OFF", payload_off: "ON" };
     return { platform: "binary_sensor", ...(kind === "contact" ? contact : {}) } as const;
   }
+  const unit = standardUnit(channel.unit);
   return {
     platform: "sensor",
-    device_class: sensorClass(channel),
+    device_class: sensorClass({ ...channel, unit }),
     state_class: channel.type === "total" ? "total_increasing" : "measurement",
-    unit_of_measurement: channel.unit === "" ? undefined : channel.unit,
+    unit_of_measurement: unit === "" ? undefined : unit,
     suggested_display_precision: channel.decimals,
   } as const;
 }

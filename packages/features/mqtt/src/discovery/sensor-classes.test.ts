@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { sensorClass } from "./sensor-classes.ts";
+import { sensorClass, standardUnit } from "./sensor-classes.ts";
 
 it.each([
   ["temperature", "gauge", "°F", "temperature"],
@@ -13,4 +13,18 @@ it.each([
   ["rate", "gauge", "L/min", "volume_flow_rate"],
 ] as const)("gives the %s %s in %s the class %s", (name, type, unit, expected) => {
   expect(sensorClass({ name, type, unit })).toBe(expected);
+});
+
+it.each([
+  ["m3", "m³"],
+  ["m3/h", "m³/h"],
+  ["l", "L"],
+  ["l/min", "L/min"],
+  ["kwh", "kWh"],
+  ["KWH", "kWh"],
+  ["mWh", "mWh"],
+  ["MW", "MW"],
+  ["eggs", "eggs"],
+])("spells the unit %s as %s", (typed, standard) => {
+  expect(standardUnit(typed)).toBe(standard);
 });

@@ -21,6 +21,16 @@ const TOTAL_UNITS = {
   volume: ["m³", "ft³", "mL"],
 } as const;
 
+const UNITS: readonly string[] = [...Object.values(GAUGE_UNITS), ...Object.values(TOTAL_UNITS)].flat();
+
+/** Home Assistant's spelling of a unit as people type it, such as m3 or kwh. Any other unit stays as it is. */
+export function standardUnit(unit: string): string {
+  // Only its case tells milli from mega.
+  const plain = (text: string) =>
+    text.normalize("NFKC").replaceAll(/[^mM]|(?<!^)M/g, (each) => each.toLowerCase());
+  return UNITS.find((each) => plain(each) === plain(unit)) ?? unit;
+}
+
 /** Returns Home Assistant's device class for a channel, or undefined if none fits its unit. */
 export function sensorClass({
   name,

@@ -1,4 +1,9 @@
-import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
+import {
+  type DeviceSettings,
+  type DeviceUpdate,
+  deleteDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
 import { listReservations } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { Home, unplugged } from "./home.ts";
@@ -34,6 +39,29 @@ describe("a button", () => {
       expect(home.pins().level(17)).toBe(level);
     }
     disk.resolve();
+  });
+});
+
+describe("a contact", () => {
+  async function closedDoor(): Promise<Home> {
+    const home = await Home.start();
+    await home.add("door", { kind: "contact", gpio: 27 });
+    home.pins().set(27, "low");
+    await home.run(60_000);
+    return home;
+  }
+
+  it("keeps the time of its last change when it is edited", async () => {
+    const home = await closedDoor();
+    const before = await home.state("door");
+    await home.call(updateDevice, { name: "door", debounceMs: 100 });
+    expect(await home.state("door")).toEqual({ ...before, changedAt: expect.any(String) });
+  });
+
+  it("gives no time after a restart", async () => {
+    const home = await closedDoor();
+    await home.crash();
+    expect(await home.state("door")).toEqual({ status: "ok", values: { closed: expect.any(Number) } });
   });
 });
 
@@ -82,6 +110,23 @@ describe("a counter", () => {
     },
   );
 
+  it.each<[string, Omit<DeviceUpdate, "name">, number]>([
+    ["is set by its start count, even if that is the same", { startCount: 100 }, 100],
+    ["is kept when all settings are sent again", { ...meter, room: "Cellar" }, 102],
+    ["is kept when its start count is removed", { unset: ["startCount"] }, 102],
+    ["is kept when pulses get another size", { unitsPerPulse: 0.3 }, 102],
+    ["is kept on another pin", { gpio: 22 }, 102],
+    ["is converted to another unit", { unit: "m³", unitsPerPulse: 0.0001 }, 0.102],
+  ])("has a total that %s", async (_what, change, total) => {
+    const home = await Home.start();
+    await home.add("water", meter);
+    await pulse(home, 20, 100);
+    await home.call(updateDevice, { name: "water", ...change });
+    await home.end();
+    await home.begin();
+    expect((await home.state("water")).values["count"]).toBeCloseTo(total, 9);
+  });
+
   it("keeps its total across restarts with rare writes, until it gets a new start count", async () => {
     const home = await Home.start();
     await home.add("water", meter);
@@ -125,6 +170,23 @@ describe("a sensor", () => {
     expect((await home.state("soil")).values).toEqual({ temperature: 68 });
     expect(home.eventsOf("failed")).toEqual([{ name: "soil", problem: "Check its wires" }]);
     expect(home.eventsOf("recovered")).toEqual([{ name: "soil" }]);
+  });
+
+  it("is reported once if it keeps failing briefly, until it has been steady for a while", async () => {
+    const home = await Home.start();
+    await home.add("air", { kind: "sensor", chip: "bme280", intervalSeconds: 2 });
+    const warnings: boolean[] = [];
+    for (let outage = 0; outage < 7; outage++) {
+      home.setTemperature("unplugged");
+      await home.run(4_000);
+      home.setTemperature(20);
+      await home.run(20_000);
+      warnings.push((await home.state("air")).warning !== undefined);
+    }
+    expect(warnings).toEqual([false, false, false, false, true, true, true]);
+    expect(home.eventsOf("unreliable")).toEqual([{ name: "air", problem: "Check its wires" }]);
+    await home.run(600_000);
+    expect((await home.state("air")).warning).toBeUndefined();
   });
 
   it("is not delayed by another one that hangs", async () => {

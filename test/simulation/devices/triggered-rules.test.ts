@@ -115,6 +115,31 @@ describe("a rule whose condition holds", () => {
   });
 });
 
+describe("a rule whose author is removed", () => {
+  it("switches off what it has switched on", async () => {
+    const home = await homeWith({ hot, cool });
+    await isOnAt(home, 35);
+    home.removeUser("ada");
+    expect(await isOnAt(home, 35)).toBe(false);
+  });
+
+  it("does not get its output back after a restart", async () => {
+    const home = await homeWith({ hot }, { afterRestart: "last" });
+    await isOnAt(home, 35);
+    home.kill();
+    home.removeUser("ada");
+    await home.begin();
+    expect(isOn(home)).toBe(false);
+  });
+
+  it("leaves on what a person has switched on", async () => {
+    const home = await homeWith({ hot });
+    await home.set("fan", "on");
+    home.removeUser("ada");
+    expect(await isOnAt(home, 35)).toBe(true);
+  });
+});
+
 describe("when its input is lost and returns, a rule", () => {
   it("switches off and on again, even if another rule uses that input", async () => {
     const home = await homeWith({ hot, cool: { ...cool, staleAfterSeconds: 5 } });

@@ -24,4 +24,9 @@ export interface FallbackDemand {
   readonly problem: string;
 }
 
-export type Demand = ThermostatDemand | HoldingDemand | FallbackDemand;
+/** A triggered rule is suspended. What it has switched on goes off, since the rule that would do that is often suspended too. */
+export interface SuspendedDemand {
+  readonly type: "suspended";
+}
+
+export type Demand = ThermostatDemand | HoldingDemand | FallbackDemand | SuspendedDemand;

@@ -95,11 +95,16 @@ export const deviceStateSchema = z.object({
   status: z.enum(["ok", "failed", "stopped", "unknown"]),
   /** By channel. Empty if the status is `failed` or `unknown`, so that a failed read is never a number. Also empty for a servo without a signal. */
   values: z.record(channelNameSchema, z.number()),
-  /** When the values were read or set, or the failure was seen. */
+  /** When the values were read or set, or the failure was seen. A contact or button has none from a restart until it changes. */
   at: timestampSchema.optional(),
   /** Why the status is not `ok`. */
   problem: z.string().max(500).optional(),
+  /** Set while a sensor keeps failing in short bursts, even if its last read worked. */
+  warning: z.string().max(500).optional(),
+  /** Set on the `unknown` state after an edit that makes the next values incomparable with the last: their units, by channel. */
+  reset: z.record(channelNameSchema, z.string().max(16)).optional(),
   changedBy: actorSchema.optional(),
+  /** When an output, contact or button last changed, if that is known. */
   changedAt: timestampSchema.optional(),
   /** When a timed command or the longest time on ends. */
   until: timestampSchema.optional(),

@@ -29,6 +29,9 @@ export const manifest = defineManifest({
     "devices.device.failed": meshEvent({ name, problem: z.string() }, (data) =>
       bad(`reports that ${data.name} failed: ${data.problem}`),
     ),
+    "devices.device.unreliable": meshEvent({ name, problem: z.string() }, (data) =>
+      bad(`reports that ${data.name} keeps failing: ${data.problem}`),
+    ),
     "devices.device.recovered": meshEvent({ name }, (data) => good(`reports that ${data.name} works again`)),
   },
 });

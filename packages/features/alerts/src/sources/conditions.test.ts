@@ -53,6 +53,16 @@ it("groups sensors that fail together, and does not take an unread one for recov
   expect(mesh.received[0]?.text).toContain("Bad CRC");
 });
 
+it("reports a sensor that keeps failing briefly, although it works at the moment", async () => {
+  const mesh = await TestMesh.withChannel("a");
+  const { devices } = mesh.node("a");
+  devices.set("air", { status: "ok", values: {}, warning: "It keeps failing" });
+  await mesh.minutes(2);
+  devices.set("air", { status: "ok", values: {} });
+  await mesh.minutes(10);
+  expect(mesh.titles).toEqual([["air on a is unreliable"], ["air is reliable again"]]);
+});
+
 it("reports an event that gossip has lost, and a job that keeps failing once an hour", async () => {
   const mesh = await TestMesh.withChannel("abcd");
   const [outsider = mesh.node("none")] = mesh.members.filter(({ hasSecret }) => !hasSecret);

@@ -74,16 +74,27 @@ function machineConditions({ alarms, clock, nodes, roster }: ConditionSources): 
 
 function deviceConditions({ devices, nodes }: ConditionSources): Condition[] {
   const own = devices.list().filter(({ node }) => node === nodes.self);
-  return own.map(({ displayName, name }) => {
-    const { problem, status } = devices.stateOf(name);
-    return {
+  return own.flatMap(({ displayName, name }) => {
+    const { problem, status, warning } = devices.stateOf(name);
+    const common = { topic: "sensors", severity: "warning" } as const;
+    const where = `${displayName} on ${nodes.nameOf(nodes.self)}`;
+    const failed = {
+      ...common,
       key: `device ${name}`,
-      topic: "sensors",
-      severity: "warning",
       isBad: status === "unknown" ? undefined : status === "failed",
-      title: `${displayName} on ${nodes.nameOf(nodes.self)} has failed`,
+      title: `${where} has failed`,
       text: problem ?? "",
       recoveryTitle: `${displayName} works again`,
     };
+    const unreliable = {
+      ...common,
+      key: `unreliable ${name}`,
+      // A sensor that has failed for good has not become reliable.
+      isBad: warning !== undefined || (status === "ok" ? false : undefined),
+      title: `${where} is unreliable`,
+      text: warning ?? "",
+      recoveryTitle: `${displayName} is reliable again`,
+    };
+    return [failed, unreliable];
   });
 }

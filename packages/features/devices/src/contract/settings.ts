@@ -55,7 +55,7 @@ export const deviceSettingsSchema = z.strictObject({
   debounceMs: z.number().min(0).max(10_000).optional().describe("How long an input must be stable"),
   unit: unitSchema.optional().describe("What a counter counts, such as L or kWh"),
   unitsPerPulse: z.number().min(1e-6).max(1e6).optional().describe("How much one pulse counts"),
-  startCount: z.number().min(0).max(1e12).optional().describe("A counter's value before its first pulse"),
+  startCount: z.number().min(0).max(1e12).optional().describe("Sets a counter to this value"),
   ratePer: z.enum(["second", "minute", "hour"]).optional().describe("The time unit of a counter's rate"),
 
   intervalSeconds: z.number().min(0.1).max(86_400).optional().describe("How often it reports a reading"),

@@ -1,24 +1,38 @@
+import type { DeviceState } from "@pi-controller/device-model";
 import { type Driver, type DriverComponents, timestamp } from "./driver.ts";
 import type { HeldPin } from "./reservations.ts";
 
+interface Start {
+  /** The state from before a change of settings. */
+  readonly before: DeviceState;
+  readonly isRestart: boolean;
+}
+
 /** A contact or a button. The pin's driver debounces it. */
-export function binaryInput({ now, record, report }: DriverComponents, pin: HeldPin): Driver {
+export function binaryInput(
+  { now, record, report }: DriverComponents,
+  pin: HeldPin,
+  { before, isRestart }: Start,
+): Driver {
   const channel = record.channels[0]?.name ?? "";
   let last: boolean | undefined;
-  const show = (isActive: boolean) => {
-    if (isActive === last) return;
+  const show = (isActive: boolean, times: Pick<DeviceState, "at" | "changedAt">) => {
     last = isActive;
-    report({ status: "ok", values: { [channel]: Number(isActive) }, at: timestamp(now()) });
+    report({ status: "ok", values: { [channel]: Number(isActive) }, ...times });
   };
   return {
     async start() {
       const isActive = await pin.isActive();
       // An edge that came during the read is newer.
-      if (last === undefined) show(isActive);
+      if (last !== undefined) return;
+      if (before.values[channel] === Number(isActive)) last = isActive;
+      // People take the time for that of the last change, and a door does not move when its node restarts.
+      else show(isActive, isRestart ? {} : { at: timestamp(now()) });
     },
     stop() {},
     onPinChange({ cause, level }) {
-      if (cause === "edge") show(level === "high");
+      const at = timestamp(now());
+      if (cause === "edge" && last !== (level === "high")) show(level === "high", { at, changedAt: at });
     },
   };
 }

@@ -39,11 +39,14 @@ export class DeviceEvents {
     before: DeviceState,
   ): void {
     const { clock, events, network } = this.#components;
-    const { changedBy, problem = "", status, values } = state;
+    const { changedBy, problem = "", status, values, warning } = state;
     const node = network.self;
     if (status === "failed" && !this.#failing.has(id) && this.#failed.take(id, clock.monotonic()) === 0) {
       this.#failing.add(id);
       this.#later(() => events.emit("devices.device.failed", { node, data: { name, problem } }));
+    }
+    if (warning !== undefined && before.warning === undefined) {
+      this.#later(() => events.emit("devices.device.unreliable", { node, data: { name, problem } }));
     }
     if (status === "ok" && this.#failing.delete(id)) {
       this.#later(() => events.emit("devices.device.recovered", { node, data: { name } }));

@@ -15,6 +15,7 @@ import { deviceNotFound, UNKNOWN } from "../states.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { Definitions } from "./definitions.ts";
 import { DeviceEvents } from "./device-events.ts";
+import { type Edit, editOf, setsCount } from "./edit.ts";
 import { deviceMetrics } from "./metrics.ts";
 import { Interlocks } from "./output/interlocks.ts";
 import { checkWiring, planDevice } from "./plan.ts";
@@ -22,7 +23,6 @@ import { Publisher } from "./publisher.ts";
 import { Reservations } from "./reservations.ts";
 import { RunningDevice } from "./running-device.ts";
 import { SavedStates } from "./saved-states.ts";
-import { termsOf } from "./signals.ts";
 import { StateLog } from "./state-log.ts";
 
 export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
@@ -151,12 +151,12 @@ export class LocalDevices implements Service {
     return this.#change(async () => {
       const [before, device] = this.#require(update.name);
       const settings = updatedSettings(before.settings, update);
-      if (isDeepStrictEqual(settings, before.settings)) return this.#owned(before);
+      if (isDeepStrictEqual(settings, before.settings) && !setsCount(update)) return this.#owned(before);
       const plan = await planDevice(settings, this.#components.sensors);
       const record = { id: before.id, name: before.name, revision: before.revision + 1, ...plan };
-      if (isDeepStrictEqual(withoutLabels(settings), withoutLabels(before.settings)))
-        await this.#replace(record);
-      else await this.#reconfigure(device, before, record);
+      const edit = editOf(before, record, update);
+      if (edit.changesOnlyLabels) await this.#replace(record);
+      else await this.#reconfigure(device, before, record, edit);
       await this.#announce("updated", record, by);
       return this.#owned(record);
     });
@@ -178,31 +178,40 @@ export class LocalDevices implements Service {
     });
   }
 
-  async #reconfigure(device: RunningDevice, before: DeviceRecord, record: DeviceRecord): Promise<void> {
+  async #reconfigure(
+    device: RunningDevice,
+    before: DeviceRecord,
+    record: DeviceRecord,
+    edit: Edit,
+  ): Promise<void> {
     await this.#checkWiring(record);
-    const isSameWiring =
-      before.settings.kind === record.settings.kind && isDeepStrictEqual(termsOf(before), termsOf(record));
-    // Other wiring on another pin is tried first, so that a refusal leaves the device undisturbed.
-    const isSamePin = before.resource === record.resource;
+    // Wiring on another pin is tried first, so that a refusal leaves the device undisturbed.
+    const needsPinBack = before.resource === record.resource && !edit.isSameWiring;
     let isStopped = false;
+    const stop = () => {
+      isStopped = true;
+      return device.stop();
+    };
     try {
-      if (isSamePin && !isSameWiring) {
-        isStopped = true;
-        await device.stop();
-      }
+      if (needsPinBack) await stop();
       await this.#reservations.hold(record.name, record);
+      if (edit.changesMeaning) {
+        // Before anybody sees the new settings, or they would take the last values for new ones.
+        await stop();
+        device.forgetState(record);
+      }
       await this.#replace(record);
     } catch (error) {
       await this.#releaseUnused();
-      if (isStopped) await device.start("off");
+      if (isStopped && edit.changesMeaning) device.forgetState(before);
+      if (isStopped) await device.start(needsPinBack ? "off" : "keep");
       throw error;
     }
-    await device.stop();
+    await stop();
     await this.#releaseUnused();
-    if (!isDeepStrictEqual(meaningOf(before), meaningOf(record))) device.forgetState();
-    const isSameInterlock = before.settings.interlock === record.settings.interlock;
-    await device.start(isSameWiring && isSameInterlock ? "keep" : "off", record);
-    // A counter's new start count must not be undone by a power cut.
+    if (edit.dropsSavedState) this.#saved.set(record.id, {});
+    await device.start(edit.keepsOutput ? "keep" : "off", record);
+    // A counter's new total must not be undone by a power cut.
     await this.#saved.saveNow();
   }
 
@@ -278,13 +287,4 @@ export class LocalDevices implements Service {
   #owned(record: DeviceRecord): OwnedDevice {
     return { record, state: this.stateOf(record.name) ?? UNKNOWN };
   }
-}
-
-/** Values are only comparable while all of this stays the same. */
-function meaningOf({ channels, resource, settings }: DeviceRecord): unknown[] {
-  return [channels, resource, settings.startCount, settings.unitsPerPulse];
-}
-
-function withoutLabels({ displayName: _displayName, room: _room, ...settings }: DeviceSettings): object {
-  return settings;
 }

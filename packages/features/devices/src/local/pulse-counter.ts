@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from "node:util";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { repeat, SingleTimer, Subscriptions } from "@pi-controller/runtime";
-import { settingDefaults } from "../contract/index.ts";
+import { type DeviceSettings, settingDefaults } from "../contract/index.ts";
 import { type Driver, type DriverComponents, tidy, timestamp } from "./driver.ts";
 import type { HeldPin } from "./reservations.ts";
+import type { SavedCounter } from "./saved-states.ts";
 
 const MS_PER = { second: 1_000, minute: 60_000, hour: 3_600_000 } as const;
 /** A pulse shows within this time, however long the interval is. */
@@ -31,8 +33,7 @@ export class PulseCounter implements Driver {
     this.#pin = pin;
     this.#startCount = record.settings.startCount ?? 0;
     this.#intervalMs = (record.intervalSeconds ?? settingDefaults.intervalSeconds.counter) * 1_000;
-    // A new start count is how users match the counter to their meter.
-    this.#pulses = counter?.startCount === this.#startCount ? counter.pulses : 0;
+    this.#pulses = counter === undefined ? 0 : pulsesAfter(counter, record.settings);
     this.#measured = { pulses: this.#pulses, atMs: undefined };
     this.#showTimer = new SingleTimer(clock, () => this.#show());
   }
@@ -67,9 +68,8 @@ export class PulseCounter implements Driver {
 
   #remember(): void {
     const { record, saved } = this.#components;
-    const { counter } = saved.get(record.id);
-    const isSaved = (counter?.pulses ?? 0) === this.#pulses;
-    if (!isSaved) saved.set(record.id, { counter: { pulses: this.#pulses, startCount: this.#startCount } });
+    const counter = { pulses: this.#pulses, ...scaleOf(record.settings) };
+    if (!isDeepStrictEqual(saved.get(record.id).counter, counter)) saved.set(record.id, { counter });
   }
 
   #measureRate(): void {
@@ -98,4 +98,25 @@ export class PulseCounter implements Driver {
     const rate = Number((this.#pulsesPerMs * MS_PER[ratePer] * unitsPerPulse).toPrecision(4));
     report({ status: "ok", values: { count, rate }, at: timestamp(now()) });
   }
+}
+
+function scaleOf({
+  startCount = 0,
+  unit = "",
+  unitsPerPulse = settingDefaults.unitsPerPulse,
+}: DeviceSettings) {
+  return { startCount, unitsPerPulse, unit };
+}
+
+/** The pulses with which a saved total continues under these settings. After an edit they need not be a whole number. */
+function pulsesAfter(saved: SavedCounter, settings: DeviceSettings): number {
+  const { startCount, unit, unitsPerPulse } = scaleOf(settings);
+  // A new start count is how users match the counter to their meter.
+  if (settings.startCount !== undefined && startCount !== saved.startCount) return 0;
+  const perPulseBefore = saved.unitsPerPulse ?? unitsPerPulse;
+  if (perPulseBefore === unitsPerPulse && startCount === saved.startCount) return saved.pulses;
+  const total = saved.startCount + saved.pulses * perPulseBefore;
+  // With another unit the same pulse has another size, as from 1 L to 0.001 m³, and so has the total.
+  const conversion = (saved.unit ?? unit) === unit ? 1 : unitsPerPulse / perPulseBefore;
+  return (total * conversion - startCount) / unitsPerPulse;
 }

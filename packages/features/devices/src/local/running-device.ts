@@ -72,9 +72,9 @@ export class RunningDevice {
     this.#output = undefined;
   }
 
-  /** For a device whose next reading will mean something else than its last. */
-  forgetState(): void {
-    this.#show(UNKNOWN);
+  /** For a stopped device whose next values will mean something else than its last. */
+  forgetState({ channels }: DeviceRecord): void {
+    this.#show({ ...UNKNOWN, reset: Object.fromEntries(channels.map(({ name, unit }) => [name, unit])) });
   }
 
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
@@ -109,7 +109,9 @@ export class RunningDevice {
     const components = { ...this.#components, record, report: (state: DeviceState) => this.#show(state) };
     if (kind === "sensor" || pin === undefined) return new SensorPoller(components);
     if (this.#output !== undefined) return this.#output.driverFor(pin, start, this.#running.signal);
-    return kind === "counter" ? new PulseCounter(components, pin) : binaryInput(components, pin);
+    return kind === "counter"
+      ? new PulseCounter(components, pin)
+      : binaryInput(components, pin, { before: this.#state, isRestart: start === "restart" });
   }
 
   #listenTo(pin: HeldPin, driver: Driver): void {

@@ -21,9 +21,18 @@ const savedOutputSchema = z.object({
 });
 export type SavedOutput = z.infer<typeof savedOutputSchema>;
 
+/** The total is `startCount + pulses * unitsPerPulse`. Earlier releases saved only the first two. */
+const savedCounterSchema = z.object({
+  pulses: z.number(),
+  startCount: z.number(),
+  unitsPerPulse: z.number().optional(),
+  unit: z.string().optional(),
+});
+export type SavedCounter = z.infer<typeof savedCounterSchema>;
+
 const savedStateSchema = z.object({
   output: savedOutputSchema.optional(),
-  counter: z.object({ pulses: z.number(), startCount: z.number() }).optional(),
+  counter: savedCounterSchema.optional(),
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
 

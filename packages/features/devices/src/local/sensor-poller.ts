@@ -1,9 +1,10 @@
-import type { OpenSensor } from "@pi-controller/device-model";
+import type { DeviceState, OpenSensor } from "@pi-controller/device-model";
 import { abortable, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { settingDefaults } from "../contract/index.ts";
 import { type Driver, type DriverComponents, failedState, tidy, timestamp } from "./driver.ts";
 import { sourceOf } from "./plan.ts";
+import { Reliability } from "./reliability.ts";
 
 /** Enough to bind a driver and to retry a DHT22. */
 const READ_TIMEOUT_MS = 30_000;
@@ -39,14 +40,16 @@ export class SensorPoller implements Driver {
     const { clock, now, record, report } = this.#components;
     const { signal } = this.#stopped;
     const intervalMs = (record.intervalSeconds ?? settingDefaults.intervalSeconds.sensor) * 1_000;
+    const reliability = new Reliability(intervalMs);
     for (;;) {
       const startedMs = clock.monotonic();
-      const state = await this.#read(sensor).then(
+      const state: DeviceState = await this.#read(sensor).then(
         (values) => ({ status: "ok" as const, values, at: timestamp(now()) }),
         (error: unknown) => failedState(error, now()),
       );
       signal.throwIfAborted();
-      report(state);
+      const warning = reliability.noteRead(state.problem, clock.monotonic());
+      report(warning === undefined ? state : { ...state, warning });
       const leftMs = Math.max(0, startedMs + intervalMs - clock.monotonic());
       await sleep(clock, state.status === "ok" ? leftMs : Math.min(intervalMs, RETRY_MS), signal);
     }

@@ -48,6 +48,11 @@ export class Condition {
     }
   }
 
+  /** The next value counts like the first after a start. */
+  reset(): void {
+    this.#last = undefined;
+  }
+
   /** The input is lost. A wait starts again from zero once it is back. */
   interrupt(): void {
     this.#wait.cancel();

@@ -6,6 +6,9 @@ import type { RulesComponents } from "../ports.ts";
 /** Time for a sensor's first reading, or for another node to connect, before an unknown input counts as failed. */
 export const FIRST_VALUE_WITHIN_MS = 30_000;
 
+/** How long a contact, button, counter or output may be out of reach. Unlike a sensor's reading, its state has no age to go by. */
+const UNKNOWN_FOR_MS = 10_000;
+
 export interface InputOptions {
   readonly device: string;
   readonly channel?: string | undefined;
@@ -15,13 +18,15 @@ export interface InputOptions {
 
 export interface InputListener {
   onValue(value: number, changedBy: Actor | undefined): void;
-  /** Called once when the input fails or goes stale. The next value ends that. */
+  /** The device was edited, so its next value is no change from the last. */
+  onReset?(): void;
+  /** Called once when the input goes stale, or is gone. The next value ends that. */
   onLost(): void;
 }
 
 type Components = Pick<RulesComponents, "clock" | "devices" | "now">;
 
-/** Follows one channel of a device on any node, and decides when it can no longer be trusted. */
+/** Follows one channel of a device on any node, and decides when it can no longer be trusted. Its last value bridges a short gap. */
 export class Input {
   /** Undefined before the first value, and while there is a problem. */
   value: number | undefined;
@@ -35,12 +40,16 @@ export class Input {
   #channel: Channel | undefined;
   #hasHadValue = false;
   #readAt: string | undefined;
+  /** Why the latest state had no value. */
+  #gap: string | undefined;
+  /** The units after an edit of the device. Its readings can arrive before its new description. */
+  #newUnits: DeviceState["reset"];
 
   constructor(components: Components, options: InputOptions, listener: InputListener) {
     this.#components = components;
     this.#options = options;
     this.#listener = listener;
-    this.#deadline = new SingleTimer(components.clock, () => this.#lose(this.#silence()));
+    this.#deadline = new SingleTimer(components.clock, () => this.#lose(this.#gap ?? this.#silence()));
   }
 
   get info(): DeviceInfo | undefined {
@@ -81,13 +90,33 @@ export class Input {
     if (this.#channel?.name !== before) this.#onState(this.#components.devices.stateOf(this.#options.device));
   }
 
-  #onState({ at, changedBy, problem, status, values }: DeviceState): void {
-    const { device } = this.#options;
-    const value = this.#channel === undefined ? undefined : values[this.#channel.name];
+  #onState({ at, changedBy, problem, reset, status, values }: DeviceState): void {
+    const { device, staleAfterSeconds = Infinity } = this.#options;
+    if (reset !== undefined) {
+      this.#newUnits = reset;
+      this.#listener.onReset?.();
+    }
+    const value = this.#valueIn(values);
+    if (value !== undefined) {
+      this.#gap = undefined;
+      this.#accept(value, at, changedBy);
+      return;
+    }
     const detail = problem === undefined ? "" : `: ${problem}`;
-    if (status === "failed") this.#lose(`${device} has failed${detail}`);
-    else if (value !== undefined) this.#accept(value, at, changedBy);
-    else if (this.#hasHadValue) this.#lose(`The state of ${device} is unknown${detail}`);
+    this.#gap =
+      status === "failed" ? `${device} has failed${detail}` : `The state of ${device} is unknown${detail}`;
+    const isSensor = this.#info?.kind === "sensor";
+    const isGone = this.#hasHadValue && this.#channel === undefined;
+    if (isGone || this.problem !== undefined || (status === "failed" && !isSensor)) this.#lose(this.#gap);
+    else if (!isSensor) this.#deadline.ensure(Math.min(UNKNOWN_FOR_MS, staleAfterSeconds * 1_000));
+  }
+
+  #valueIn(values: DeviceState["values"]): number | undefined {
+    if (this.#channel === undefined) return undefined;
+    const { name, unit } = this.#channel;
+    if (this.#newUnits !== undefined && this.#newUnits[name] !== unit) return undefined;
+    this.#newUnits = undefined;
+    return values[name];
   }
 
   #accept(value: number, at: string | undefined, changedBy: Actor | undefined): void {

@@ -40,6 +40,34 @@ describe("a thermostat", () => {
     expect((await home.rule()).problem).toBe("air has sent no reading for 40 seconds");
   });
 
+  it("goes by its last reading while reads fail, until that is stale", async () => {
+    const home = await homeWith();
+    await home.hold(10, 1);
+    await home.fail("air");
+    await home.clock.advance(38_000);
+    expect([home.wanted("heater"), (await home.rule()).status]).toEqual(["on", "active"]);
+    await home.clock.advance(1_000);
+    expect([home.wanted("heater"), (await home.rule()).problem]).toEqual([
+      "off",
+      "air has failed: check its wiring",
+    ]);
+  });
+
+  it("goes off at once when its sensor is deleted", async () => {
+    const home = await homeWith();
+    await home.hold(10, 1);
+    home.deleteDevice("air");
+    expect(home.wanted("heater")).toBe("off");
+  });
+
+  it("ignores readings in a new unit that arrive before the sensor's new description", async () => {
+    const home = await homeWith();
+    await home.hold(30, 1);
+    home.setState("air", { status: "unknown", values: {}, reset: { temperature: "°F" } });
+    await home.hold(10, 1);
+    expect(home.wanted("heater")).toBe("off");
+  });
+
   it("does not heat by an old reading", async () => {
     const home = await TestHome.start();
     await home.feed("air", 10);

@@ -42,6 +42,16 @@ describe("a change", () => {
     expect(home.alerts).toHaveLength(count);
   });
 
+  it("keeps its outputs through ten seconds in which its input is out of reach", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: { type: "change", device: "door" }, actions: [set("pump", "on")] });
+    home.setState("door", { status: "unknown", values: {}, problem: "house is unreachable" });
+    await home.clock.advance(9_999);
+    expect(home.wanted("pump")).toBeUndefined();
+    await home.clock.advance(1);
+    expect(home.wanted("pump")).toBe("off");
+  });
+
   it("can switch its own device off after a while", async () => {
     const home = await TestHome.start();
     home.report("lamp", 1);
@@ -67,14 +77,24 @@ describe("a reading", () => {
     ]);
   });
 
-  it("has to stay past the threshold without a gap", async () => {
+  it("has to stay past the threshold for the whole wait", async () => {
     const home = await alerting({ type: "reading", device: "air", below: 0, forSeconds: 3 });
     await home.feed("air", -1, -1, 0, -1, -1);
-    await home.fail("air");
-    await home.feed("air", -1, -1);
     expect(home.alerts).toEqual([]);
     await home.feed("air", -1, -1, -1, -1, -1);
     expect(home.alerts).toHaveLength(1);
+  });
+
+  it.each([
+    ["continues after a failed read", 1_000, 1],
+    ["starts again once it has gone stale", 40_000, 0],
+  ])("has a wait that %s", async (_what, gapMs, alerts) => {
+    const home = await alerting({ type: "reading", device: "air", above: -10, forSeconds: 100 });
+    await home.hold(5, 50);
+    await home.fail("air");
+    await home.clock.advance(gapMs);
+    await home.hold(5, 50);
+    expect(home.alerts).toHaveLength(alerts);
   });
 
   it("goes safe when the sensor fails, and back without a second alert or job", async () => {
@@ -82,6 +102,7 @@ describe("a reading", () => {
     await home.create({ when: hot, actions: [set("pump", "on"), alert, { type: "job", job: "photo" }] });
     await home.feed("air", 35);
     await home.fail("air");
+    await home.clock.advance(MINUTE);
     expect(home.wanted("pump")).toBe("off");
     await home.feed("air", 35);
     expect(home.demands.get("pump")).toEqual({ type: "holding" });

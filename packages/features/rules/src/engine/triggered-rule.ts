@@ -107,6 +107,7 @@ export class TriggeredRule implements RunningRule {
           condition.update(value, changedBy);
           this.#demand();
         },
+        onReset: () => condition.reset(),
         onLost: () => {
           condition.interrupt();
           this.#demand();

@@ -1,10 +1,12 @@
+import type { Demand } from "@pi-controller/device-model";
 import { deviceProblems } from "../check-rule.ts";
-import type { Rule } from "../contract/index.ts";
+import { inputOf, outputsOf, type Rule } from "../contract/index.ts";
 import type { EngineComponents, RunningRule } from "../engine/running-rule.ts";
 import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
 import { TriggeredRule } from "../engine/triggered-rule.ts";
 import { type RuleStatus, viewOf } from "../published.ts";
 import { rightsOf } from "../rights.ts";
+import { changedDevice, meaningsOf } from "./meanings.ts";
 import type { StoredRule } from "./rule-file.ts";
 
 interface LocalRuleComponents extends EngineComponents {
@@ -12,12 +14,18 @@ interface LocalRuleComponents extends EngineComponents {
   readonly save: (isUrgent: boolean) => void;
 }
 
-/** One stored rule. It runs while it is enabled, not suspended, and within its author's rights. */
+/** Why an enabled rule does not run, and what it asks of its outputs meanwhile. */
+interface Suspension {
+  readonly problem: string;
+  readonly demand: Demand | undefined;
+}
+
+/** One stored rule. It runs while it is enabled, not suspended, within its author's rights, and its devices are what they were. */
 export class LocalRule {
   readonly record: StoredRule;
   readonly #components: LocalRuleComponents;
   #running: RunningRule | undefined;
-  #isSuspended = false;
+  #suspension: Suspension | undefined;
   #refusal: string | undefined;
 
   constructor(components: LocalRuleComponents, record: StoredRule) {
@@ -28,35 +36,41 @@ export class LocalRule {
   /** Starts or stops it. Called when rights change, so that firing never has to look them up. */
   reconcile(): void {
     this.#refusal = this.#findRefusal();
-    const { spec, suspension } = this.record;
-    if (!spec.enabled) return;
-    const mayRun = suspension === undefined && this.#refusal === undefined;
-    if (mayRun ? this.#running !== undefined : this.#isSuspended) return;
+    this.onDevicesChanged();
+  }
+
+  /** Starts or stops it, with the rights that its author last had. */
+  onDevicesChanged(): void {
+    if (!this.record.spec.enabled) return;
+    const suspension = this.#findSuspension();
+    const isSame =
+      suspension === undefined
+        ? this.#running !== undefined
+        : suspension.problem === this.#suspension?.problem;
+    if (isSame) return;
     this.stop();
-    this.#isSuspended = !mayRun;
-    if (mayRun) {
-      this.#running = this.#create();
-      this.#running.start();
-    } else if (spec.thermostat !== undefined) {
-      this.#components.devices.demand(spec.thermostat.output, spec.name, SUSPENDED);
+    this.#suspension = suspension;
+    if (suspension !== undefined) {
+      this.#demand(suspension.demand);
+      return;
     }
+    this.#running = this.#create();
+    this.#running.start();
   }
 
   /** Withdraws its demands. A thermostat's output then goes off, unless another takes over in the same turn of the event loop. */
   stop(): void {
-    const { name, thermostat } = this.record.spec;
     this.#running?.stop();
     this.#running = undefined;
-    if (this.#isSuspended && thermostat !== undefined)
-      this.#components.devices.demand(thermostat.output, name, undefined);
-    this.#isSuspended = false;
+    if (this.#suspension !== undefined) this.#demand(undefined);
+    this.#suspension = undefined;
   }
 
-  /** Reports a missing device or right. Failed devices, dead nodes and emergency stops have their own alerts. */
+  /** Reports a missing or changed device, or a missing right. Failed devices, dead nodes and emergency stops have their own alerts. */
   reportFaults(): void {
     const { spec, suspension } = this.record;
     if (spec.enabled && suspension === undefined)
-      this.#noteFault("definition", this.#refusal ?? this.#mismatch());
+      this.#noteFault("definition", this.#suspension?.problem ?? this.#mismatch());
   }
 
   view(): Rule {
@@ -70,16 +84,55 @@ export class LocalRule {
   }
 
   #status(): Omit<RuleStatus, "lastFiredAt"> {
-    const { spec, suspension } = this.record;
-    if (!spec.enabled) return { status: "disabled", problem: null, activity: null };
+    if (!this.record.spec.enabled) return { status: "disabled", problem: null, activity: null };
     if (this.#running === undefined)
-      return { status: "suspended", problem: suspension ?? this.#refusal ?? null, activity: null };
+      return { status: "suspended", problem: this.#suspension?.problem ?? null, activity: null };
     const problem = this.#mismatch() ?? this.#running.problem();
     return {
       status: problem === undefined ? "active" : "failing",
       problem: problem ?? null,
       activity: this.#running.activity() ?? null,
     };
+  }
+
+  #findSuspension(): Suspension | undefined {
+    const { spec, suspension } = this.record;
+    const changed = this.#changedDevice();
+    const advice = "Check the rule's values, and save or enable it";
+    const problem = suspension ?? this.#refusal ?? (changed && `${changed.problem}. ${advice}`);
+    if (problem === undefined) return undefined;
+    if (spec.thermostat !== undefined) return { problem, demand: SUSPENDED };
+    if (spec.onStale === "keep") return { problem, demand: undefined };
+    // The loop guard has set the outputs as `onStale` says.
+    if (suspension !== undefined) return { problem, demand: undefined };
+    const isInputLost = this.#refusal === undefined && changed?.name === inputOf(spec);
+    const fallback = {
+      type: "fallback",
+      value: spec.onStale,
+      problem: `${changed?.name} was changed`,
+    } as const;
+    return { problem, demand: isInputLost ? fallback : { type: "suspended" } };
+  }
+
+  #changedDevice(): ReturnType<typeof changedDevice> {
+    const { devices, nodes, save } = this.#components;
+    const { meanings = {}, spec } = this.record;
+    const current = meaningsOf(devices, spec);
+    if (Object.keys(current).some((name) => !Object.hasOwn(meanings, name))) {
+      this.record.meanings = { ...current, ...meanings };
+      save(true);
+    }
+    // A target that the sensor can no longer reach would keep a heater on for ever.
+    const unreachable = [...deviceProblems(this.#components, spec, nodes.self)].find(
+      ({ field }) => field === "thermostat.target" || field === "thermostat.hysteresis",
+    );
+    const outOfRange = unreachable && { name: inputOf(spec) ?? "", problem: unreachable.message };
+    return changedDevice(meanings, current) ?? outOfRange;
+  }
+
+  #demand(demand: Demand | undefined): void {
+    const { spec } = this.record;
+    for (const output of outputsOf(spec)) this.#components.devices.demand(output, spec.name, demand);
   }
 
   #mismatch(): string | undefined {
@@ -140,7 +193,7 @@ export class LocalRule {
     const { events, logger, nodes, save } = this.#components;
     const { name } = this.record.spec;
     this.record.suspension = `Suspended because ${reason}. Enable it to resume`;
-    this.stop();
+    this.onDevicesChanged();
     save(true);
     logger.warn({ rule: name, reason }, "Suspended a rule");
     events.emit("rules.rule.suspended", { node: nodes.self, data: { name, reason: reason.slice(0, 300) } });

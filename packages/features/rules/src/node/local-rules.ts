@@ -12,6 +12,7 @@ import { type PublishedRule, publishedRules, rulesCollection } from "../publishe
 import { rightsOf } from "../rights.ts";
 import { digestOf } from "../signature.ts";
 import { LocalRule } from "./local-rule.ts";
+import { meaningsOf } from "./meanings.ts";
 import type { RuleStorage, StoredRule } from "./rule-file.ts";
 
 export const MAX_RULES_PER_NODE = 500;
@@ -47,17 +48,21 @@ export class LocalRules implements Service {
   async start(): Promise<void> {
     const { devices, trust } = this.#components;
     const stored = await this.#storage.read();
-    for (const record of stored) this.#activate(record);
-    this.#times.check();
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
       this.#faultTimer,
-      devices.observe(() => this.#faultTimer.set(REPORT_FAULTS_AFTER_MS)),
+      // Before the rules' own observers, so that none acts on a device that has changed its meaning.
+      devices.observe(() => {
+        for (const rule of this.#rules.values()) rule.onDevicesChanged();
+        this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
+      }),
       trust.observe(() => {
         for (const rule of this.#rules.values()) rule.reconcile();
         this.#faultTimer.ensure(REPORT_FAULTS_AFTER_MS);
       }),
     );
+    for (const record of stored) this.#activate(record);
+    this.#times.check();
     // Outputs wait for the start, and a write to the document can wait for other nodes.
     void this.#changes.always(async () => {
       for (const record of stored) await this.#publish(record);
@@ -151,6 +156,7 @@ export class LocalRules implements Service {
       author: requester.userName,
       signature,
       jobGrants,
+      meanings: meaningsOf(this.#components.devices, spec),
       lastFiredAtMs: earlier?.lastFiredAtMs,
       ...this.#stamp(),
     };

@@ -7,6 +7,8 @@ import { publishedRuleSchema } from "../published.ts";
 const storedRuleSchema = publishedRuleSchema.extend({
   signature: z.string(),
   jobGrants: z.record(z.string(), z.string()),
+  /** What its devices were when it was saved or, for a rule of an earlier release, first seen. */
+  meanings: z.record(z.string(), z.string()).optional(),
   /** Why the loop guard has stopped it. */
   suspension: z.string().optional(),
   /** The faults that have been reported and still last, so that a restart does not report them again. */

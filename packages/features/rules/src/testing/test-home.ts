@@ -197,7 +197,7 @@ export class TestHome {
   /** What a thermostat or a fallback wants of an output. */
   wanted(name: string): string | undefined {
     const demand = this.demands.get(name);
-    return demand?.type === "holding" ? undefined : demand?.value;
+    return demand !== undefined && "value" in demand ? demand.value : undefined;
   }
 
   isOn(name: string): boolean {

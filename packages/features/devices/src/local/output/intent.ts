@@ -19,6 +19,7 @@ interface Components extends Pick<DevicesContext, "clock" | "now"> {
 export class Intent {
   readonly commands: Commands;
   readonly #components: Components;
+  readonly #suspended = new Set<string>();
   #thermostat: Thermostat | undefined;
   /** A restart does not return to a value that was set before this time, in ms since 1970. */
   #supersededAtMs = Number.NEGATIVE_INFINITY;
@@ -69,6 +70,8 @@ export class Intent {
     commands.endFallback(rule);
     if (demand?.type === "holding") commands.holding.add(rule);
     else commands.holding.delete(rule);
+    if (demand?.type === "suspended") this.#suspend(rule);
+    else this.#suspended.delete(rule);
     if (demand?.type === "fallback") this.#beginFallback(rule, demand);
     if (demand?.type === "thermostat") this.#regulate(rule, demand);
     else if (this.#thermostat?.rule === rule) this.#endThermostat(rule);
@@ -82,12 +85,27 @@ export class Intent {
     if (value === null || value === 0) {
       if (this.#supersededAtMs !== Infinity)
         this.commands.rest = { value, by: changedBy, ...describeCommand(changedBy) };
-    } else if (givenAtMs >= this.#supersededAtMs && this.thermostat === undefined) {
+    } else if (
+      givenAtMs >= this.#supersededAtMs &&
+      this.thermostat === undefined &&
+      !this.#isSuspended(changedBy)
+    ) {
       const forMs = timedUntilMs - clock.monotonic();
       const command = this.#command(value, changedBy, { forMs, canResume: false });
       this.#components.claim(changedBy);
       this.commands.give({ ...command, givenAtMs, restores: position });
     }
+  }
+
+  #suspend(rule: string): void {
+    const by = { type: "rule", name: rule } as const;
+    this.#suspended.add(rule);
+    const rest = { value: 0, by, source: "command", text: `${describeActor(by)} was suspended` } as const;
+    this.commands.end(rest, (command) => isOn(command) && this.#isSuspended(command.by));
+  }
+
+  #isSuspended({ name = "", type }: Actor): boolean {
+    return type === "rule" && this.#suspended.has(name);
   }
 
   #beginFallback(rule: string, { problem, value }: FallbackDemand): void {

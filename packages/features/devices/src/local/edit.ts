@@ -1,0 +1,47 @@
+// What a change of settings does to a running device. docs/devices.md lists the outcome for each setting.
+import { isDeepStrictEqual } from "node:util";
+import type { DeviceUpdate } from "../contract/index.ts";
+import type { DeviceRecord } from "../records.ts";
+import { termsOf } from "./signals.ts";
+
+export interface Edit {
+  readonly changesOnlyLabels: boolean;
+  /** Its reservation stays as it is. */
+  readonly isSameWiring: boolean;
+  readonly keepsOutput: boolean;
+  /** Its next values cannot be compared with its last, so a difference is neither a change nor consumption. */
+  readonly changesMeaning: boolean;
+  /** A counter begins again at its start count. */
+  readonly dropsSavedState: boolean;
+}
+
+/** Whether an update sets a counter even if its start count stays the same. One that repeats all settings must not. */
+export function setsCount({ kind, replace, startCount }: DeviceUpdate): boolean {
+  return startCount !== undefined && kind === undefined && replace !== true;
+}
+
+export function editOf(before: DeviceRecord, after: DeviceRecord, update: DeviceUpdate): Edit {
+  const isSame = (part: (record: DeviceRecord) => unknown) => isDeepStrictEqual(part(before), part(after));
+  const isSameKind = isSame(({ settings }) => settings.kind);
+  const isSameWiring = isSameKind && isSame(termsOf);
+  return {
+    changesOnlyLabels: isSame(withoutLabels) && !setsCount(update),
+    isSameWiring,
+    keepsOutput: isSameWiring && isSame(({ settings }) => settings.interlock),
+    changesMeaning: !isSame(meaningOf) || setsCount(update),
+    dropsSavedState: !isSameKind || setsCount(update),
+  };
+}
+
+function meaningOf(record: DeviceRecord): unknown[] {
+  const { channels, resource, settings } = record;
+  const mode = termsOf(record)?.mode;
+  const quantities = channels.map(({ name, unit }) => [name, unit]);
+  const isInverted = mode?.kind === "input" && mode.activeLow;
+  return [quantities, resource, isInverted, settings.startCount, settings.unitsPerPulse];
+}
+
+function withoutLabels({ settings }: DeviceRecord): object {
+  const { displayName: _displayName, room: _room, ...others } = settings;
+  return others;
+}

@@ -1,0 +1,32 @@
+/** This many separate outages within the window make a sensor unreliable. */
+const MANY_OUTAGES = 5;
+/** It is reliable again with at most this many, so that the warning does not come and go. */
+const FEW_OUTAGES = 1;
+const WINDOW = { intervals: 200, minMs: 10 * 60_000 };
+
+/** Notices a sensor that keeps failing briefly. Rules bridge each of those gaps, so nothing else would tell of a loose wire. */
+export class Reliability {
+  readonly #windowMs: number;
+  /** When the latest outages began, by the monotonic clock. */
+  #outagesMs: number[] = [];
+  #isFailing = false;
+  #warning: string | undefined;
+
+  constructor(intervalMs: number) {
+    this.#windowMs = Math.max(WINDOW.intervals * intervalMs, WINDOW.minMs);
+  }
+
+  /**
+   * @param problem undefined if the read has worked
+   * @returns the warning that applies now, if any
+   */
+  noteRead(problem: string | undefined, nowMs: number): string | undefined {
+    if (problem !== undefined && !this.#isFailing) this.#outagesMs.push(nowMs);
+    this.#isFailing = problem !== undefined;
+    this.#outagesMs = this.#outagesMs.filter((atMs) => nowMs - atMs < this.#windowMs).slice(-MANY_OUTAGES);
+    if (this.#outagesMs.length <= FEW_OUTAGES) this.#warning = undefined;
+    else if (this.#outagesMs.length === MANY_OUTAGES && problem !== undefined)
+      this.#warning ??= `It keeps failing for short times: ${problem}`.slice(0, 500);
+    return this.#warning;
+  }
+}

@@ -1,0 +1,127 @@
+import { type DeviceUpdate, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import { type RuleInput, updateRule } from "@pi-controller/rules/contract";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+type Body = Omit<RuleInput, "name">;
+const air = { kind: "sensor", chip: "bme280", intervalSeconds: 2 } as const;
+const fahrenheit = { temperature: { scale: 1.8, offset: 32, unit: "°F" } };
+const thermostat = { sensor: "air", output: "heater", minOnSeconds: 0, minOffSeconds: 0 };
+const toCelsius: DeviceUpdate = { name: "air", unset: ["calibration"] };
+
+const isOn = (home: Home) => home.pins().level(17) === "high";
+
+/** The air is at 68 °F. */
+async function homeWith(rule: Body, sensorNode = 0): Promise<Home> {
+  const home = await Home.start(sensorNode + 1);
+  await home.add("heater", { kind: "switch", gpio: 17 });
+  await home.add("air", { ...air, calibration: fahrenheit }, sensorNode);
+  await home.run(1_000);
+  await home.addRule("warm", rule);
+  await home.run(3_000);
+  return home;
+}
+
+describe("a new unit for a sensor", () => {
+  it.each([0, 1])("on node %i suspends its thermostat, which never heats by the old target", async (node) => {
+    const home = await homeWith({ thermostat: { ...thermostat, target: 60 } }, node);
+    const changes = home.recordSwitching();
+    await home.call(updateDevice, { ...toCelsius, node: nodeIdOf(node) });
+    await home.run(31_000);
+    expect(changes).toEqual([]);
+    expect(await home.rule("warm")).toMatchObject({
+      status: "suspended",
+      problem: expect.stringContaining("air was a sensor of temperature in °F when the rule was saved"),
+    });
+    expect(home.events.filter(({ type }) => type === "rules.rule.failed")).toHaveLength(1);
+  });
+
+  it("keeps the rule suspended across a restart, until it is saved", async () => {
+    const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
+    await home.call(updateDevice, toCelsius);
+    await home.crash();
+    expect((await home.rule("warm")).status).toBe("suspended");
+    await home.call(updateRule, { name: "warm", thermostat: { ...thermostat, target: 25 } });
+    expect(isOn(home)).toBe(true);
+  });
+
+  it("can be undone, which resumes the rule without a reading in the wrong unit", async () => {
+    const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
+    const changes = home.recordSwitching();
+    await home.call(updateDevice, toCelsius);
+    await home.run(3_000);
+    await home.call(updateDevice, { name: "air", calibration: fahrenheit });
+    await home.run(3_000);
+    expect([changes, (await home.rule("warm")).status]).toEqual([[], "active"]);
+  });
+
+  it("is noticed for a rule that an earlier release has saved", async () => {
+    const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
+    const { rulesFile } = home.machine();
+    rulesFile.text = rulesFile.text?.replace(/"meanings":\{.*?\},/, "");
+    expect(rulesFile.text).not.toContain("°F");
+    await home.crash();
+    await home.call(updateDevice, toCelsius);
+    await home.crash();
+    expect((await home.rule("warm")).status).toBe("suspended");
+  });
+
+  it("is noticed if the sensor is deleted and added again", async () => {
+    const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
+    await home.call(deleteDevice, { name: "air" });
+    await home.add("air", air);
+    await home.run(3_000);
+    expect([isOn(home), (await home.rule("warm")).status]).toEqual([false, "suspended"]);
+  });
+
+  it("sets a triggered rule's outputs as onStale says", async () => {
+    const actions = [{ type: "set", device: "heater", value: "on" } as const];
+    const home = await homeWith({ when: { type: "reading", device: "air", below: 70 }, actions });
+    expect(isOn(home)).toBe(true);
+    await home.call(updateDevice, toCelsius);
+    expect(isOn(home)).toBe(false);
+  });
+});
+
+it.each<Omit<DeviceUpdate, "name">>([
+  { calibration: { temperature: { ...fahrenheit.temperature, offset: 31.5 } } },
+  { intervalSeconds: 60 },
+  { address: 0x77 },
+])("keeps a thermostat heating when its sensor gets %o", async (change) => {
+  const home = await homeWith({ thermostat: { ...thermostat, target: 75 } });
+  const changes = home.recordSwitching();
+  await home.call(updateDevice, { name: "air", ...change });
+  await home.run(120_000);
+  expect([isOn(home), changes]).toEqual([true, []]);
+});
+
+it.each<Omit<DeviceUpdate, "name">>([{ pulseMs: 500 }, { kind: "dimmer" }])(
+  "suspends a rule whose output gets %o",
+  async (change) => {
+    const home = await homeWith({ thermostat: { ...thermostat, target: 75 } });
+    await home.call(updateDevice, { name: "heater", ...change });
+    await home.run(3_000);
+    expect([(await home.rule("warm")).status, Object.values((await home.state("heater")).values)]).toEqual([
+      "suspended",
+      [0],
+    ]);
+  },
+);
+
+it.each([
+  [{ kind: "contact", gpio: 27 }, { activeLow: false }],
+  [{ kind: "counter", gpio: 27 }, { startCount: 500 }],
+] as const)("fires no rule when %o gets %o", async (settings, change) => {
+  const home = await Home.start();
+  await home.add("input", settings);
+  await home.addRule("tell", {
+    when: { type: "change", device: "input" },
+    actions: [{ type: "alert", title: "Look" }],
+  });
+  const { values } = await home.state("input");
+  await home.call(updateDevice, { name: "input", ...change });
+  await home.run(1_000);
+  expect((await home.state("input")).values).not.toEqual(values);
+  expect((await home.rule("tell")).lastFiredAt).toBeNull();
+});

@@ -1,6 +1,7 @@
 import { earlierAuditMethod } from "@pi-controller/access";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature } from "@pi-controller/feature";
+import type { KeptCopy, OldCardPart } from "@pi-controller/feature/old-card";
 import type { HardwareMonitorComponents } from "@pi-controller/hardware";
 import { createOperations, type Operations } from "@pi-controller/operations";
 import {
@@ -15,6 +16,7 @@ import { selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
+import { type Card, CardGuard, type CardGuardComponents } from "./card-guard.ts";
 import { forgetRevoked } from "./forget-revoked.ts";
 import { type MeshContextFactory, meshContextFactory } from "./mesh-context.ts";
 import {
@@ -31,6 +33,7 @@ export interface MemberCoreComponents<Security extends CoreSecurity, Each extend
   /** This node's identity key, in libp2p's format. */
   readonly privateKey: { readonly raw: Uint8Array };
   readonly board: () => Promise<Board>;
+  readonly card: Card;
   /** Creates authentication and authorisation, once the parts that they depend on exist. */
   readonly security: (parts: CoreParts) => Security;
   /** Creates the features, once the parts that they depend on exist. */
@@ -67,6 +70,7 @@ export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
       "component" | "eventLog" | "gossip" | "network" | "privateKey" | "signer" | "trust"
     > {
   readonly meshContext: MeshContextFactory;
+  readonly keptCopy: KeptCopy;
   readonly operations: Operations;
   readonly procedures: Procedures;
   readonly security: Security;
@@ -118,6 +122,11 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const meshNodes = meshNodesOf(components, state);
   const catchUp = createCatchUp(components, state);
   const { caughtUp } = catchUp;
+  const guard = createCardGuard(components, state, {
+    caughtUp,
+    parts: (): OldCardPart[] => features.flatMap(({ oldCardPart }) => oldCardPart ?? []),
+  });
+  const { isCardChanged } = guard;
   // Features need the dispatcher, so their methods are added below.
   const earlier: EarlierMethod[] = [earlierAuditMethod];
   const { evidence, callAudit: audit } = security;
@@ -148,7 +157,11 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const features = components.features({
     ...shared,
     connector,
-    meshContext: meshContextFactory({ ...shared, caughtUp, meshNodes, evidence }, options.bootEpoch),
+    keptCopy: guard,
+    meshContext: meshContextFactory(
+      { ...shared, caughtUp, isCardChanged, meshNodes, evidence },
+      options.bootEpoch,
+    ),
   });
   const actions = new Map(features.flatMap(({ actions = [] }) => actions.map((each) => [each.name, each])));
   earlier.push(...features.flatMap(({ earlierMethods = [] }) => earlierMethods));
@@ -165,7 +178,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     trust,
     watch,
     registration: createRegistration(components, state, options),
-    services: [...servicesInStartOrder(components, state, features), ...security.early],
+    services: [...servicesInStartOrder(components, { ...state, guard }, features), ...security.early],
     lateServices: [
       catchUp,
       ...security.late,
@@ -198,7 +211,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
 /** Each service starts after those that it depends on, so storage comes first. */
 function servicesInStartOrder(
   components: Dependencies,
-  state: MeshState,
+  state: MeshState & { readonly guard: Service },
   features: readonly Feature[],
 ): Service[] {
   const { component, eventLog, network, nodeKey, secrets, trust } = components;
@@ -209,6 +222,7 @@ function servicesInStartOrder(
     eventLog,
     state.documents,
     ...features.flatMap(({ storageServices = [] }) => storageServices),
+    state.guard,
     state.carrier,
     state.news,
     state.events,
@@ -238,6 +252,15 @@ function createCatchUp(
 ): StartupCatchUp {
   const otherMembers = () => [...trust.view.members.keys()].filter((node) => node !== network.self);
   return startupCatchUp({ ...component("peer"), documents, otherMembers });
+}
+
+function createCardGuard(
+  { card, component, network, trust }: Dependencies,
+  { documents, events }: MeshState,
+  rest: Pick<CardGuardComponents, "caughtUp" | "parts">,
+): CardGuard {
+  const announce = () => events.emit("storage.card.outdated", { node: network.self, data: {} });
+  return new CardGuard({ ...component("peer"), ...rest, card, documents, announce, now: () => trust.now() });
 }
 
 function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: MeshState): MeshNodes {

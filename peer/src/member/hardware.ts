@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   hardwareMonitor,
@@ -8,7 +9,7 @@ import {
   wearWatch,
 } from "@pi-controller/hardware";
 import type { PinMachine } from "@pi-controller/pins";
-import { type Service, unsyncedPageFile } from "@pi-controller/runtime";
+import { ifThere, type Service, unsyncedPageFile, writePrivateFile } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { publishIntervalMs } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
@@ -17,7 +18,8 @@ import { createMachine } from "../machine/board.ts";
 import { createHost, type OwnHost } from "../machine/host.ts";
 import { machineTime } from "../machine/machine-time.ts";
 import { saveBootEpoch } from "../storage/boot-epoch.ts";
-import { GPIO_LEASES } from "../storage/data-directory.ts";
+import { CARD_NOTE, GPIO_LEASES } from "../storage/data-directory.ts";
+import type { Card } from "./card-guard.ts";
 import type { MemberCore } from "./core.ts";
 
 /** The publishing interval of the smallest mesh; see the metrics budget in the telemetry package. */
@@ -31,6 +33,7 @@ export interface Hardware {
   readonly machineServices: readonly Service[];
   /** Detects the board on the first call, and caches the result. */
   readonly board: () => Promise<Board>;
+  readonly card: Card;
   readonly host: OwnHost;
   readonly pinMachine: PinMachine;
 }
@@ -42,7 +45,21 @@ export async function createHardware(config: Config, context: PeerContext): Prom
   let detected: Promise<Board> | undefined;
   const board = () => (detected ??= machine.detect());
   const host = await createHost({ ...component("hardware"), board, env }, config);
-  return { machine, machineServices, board, host, pinMachine: createPinMachine(config, machine, context) };
+  const card = await openCard(machine, config.dataDir);
+  return {
+    machine,
+    machineServices,
+    board,
+    card,
+    host,
+    pinMachine: createPinMachine(config, machine, context),
+  };
+}
+
+async function openCard(machine: Machine, dataDir: string): Promise<Card> {
+  const path = join(dataDir, CARD_NOTE);
+  const [serial, note] = await Promise.all([machine.diskSerial(dataDir), ifThere(readFile(path, "utf8"))]);
+  return { serial, note, saveNote: (text) => writePrivateFile(path, text) };
 }
 
 function createPinMachine(config: Config, machine: Machine, { component, env }: PeerContext): PinMachine {

@@ -10,6 +10,7 @@ export interface MeshContextComponents
   extends Pick<MeshStateComponents, "component" | "gossip" | "network" | "signer" | "trust">,
     Pick<MeshState, "documents" | "events" | "nodes"> {
   readonly caughtUp: Promise<void>;
+  readonly isCardChanged: boolean;
   readonly evidence: UserEvidence;
   readonly meshNodes: MeshNodes;
   readonly operations: Operations;
@@ -29,6 +30,7 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     newId: ulidFactory(component(manifest.name)),
     now: () => trust.now(),
     bootEpoch,
+    isCardChanged: components.isCardChanged,
     nodes: { ...meshNodes, self: network.self, isAlive: (id) => meshNodes.stateOf(id) === "alive" },
     membership: meshNodes,
     roster: components.nodes,

@@ -207,6 +207,7 @@ export class MemberStage implements Stage {
         trust,
         secrets,
         board: this.#hardware.board,
+        card: this.#hardware.card,
         security: (parts) => this.#createSecurity(parts),
         features: (parts) => this.#createFeatures(parts),
         isPending: (address) => isPendingAt(address, component("network")),

@@ -25,6 +25,8 @@ export const GPIO_LEASES = "gpio-leases";
 export const LOCK_VOTER = "lock-voter";
 /** Exists while another machine has this node's identity. */
 export const IDENTITY_CONTEST = "identity-contest";
+/** The card's serial number, and the newer copy of this node's document after a start from an old card. */
+export const CARD_NOTE = "card.json";
 /** The jobs that this node knows, its runs, and their secrets and files. */
 export const JOBS = "jobs";
 /** The devices that are wired to this node. */
@@ -89,6 +91,7 @@ export const KEPT = [
   LOST_HISTORY,
   LOCK_VOTER,
   IDENTITY_CONTEST,
+  CARD_NOTE,
   FILES,
   JOBS,
   DEVICES,

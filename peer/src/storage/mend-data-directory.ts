@@ -11,6 +11,7 @@ import {
   ALERT_QUEUE,
   AUTHORITY_KEY,
   BOOT_EPOCH,
+  CARD_NOTE,
   CLUSTER_KEYS,
   DEVICE_STATES,
   DEVICES,
@@ -44,6 +45,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   "audit.db": "its audit log begins anew",
   "events.db": "its event log begins anew",
   [IDENTITY_CONTEST]: "another machine with this identity is looked for again",
+  [CARD_NOTE]: "a change of the card since the last start goes unnoticed",
   [DEVICES]: "this node's devices have to be restored from a backup, or added again",
   [DEVICE_STATES]: "counters start again, and outputs forget their last state",
   [RULES]: "this node's rules do not run until they are saved again",
@@ -59,7 +61,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   [ALERT_QUEUE]: "alerts that no other node has are not sent",
   [LOG_FORWARDING]: "log forwarding continues with new lines",
 };
-const JSON_FILES: ReadonlySet<string> = new Set([RESTORED, DEVICES, DEVICE_STATES, RULES]);
+const JSON_FILES: ReadonlySet<string> = new Set([CARD_NOTE, RESTORED, DEVICES, DEVICE_STATES, RULES]);
 const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
 /** LevelDB's subdirectory in the documents' directory. */
 const LEVEL = "level";

@@ -12,7 +12,15 @@ import {
 import { type PinMachine, pinsFeature } from "@pi-controller/pins";
 import { evidence } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
-import { type Clock, type Logger, type Random, type Service, seededRandom } from "@pi-controller/runtime";
+import {
+  type Clock,
+  decodePage,
+  encodePage,
+  type Logger,
+  type Random,
+  type Service,
+  seededRandom,
+} from "@pi-controller/runtime";
 import { accessModelOf } from "@pi-controller/schema";
 import { EventLog, publishIntervalMs } from "@pi-controller/telemetry";
 import {
@@ -23,6 +31,7 @@ import {
   Trust,
   trustIntroduction,
 } from "@pi-controller/trust";
+import type { Card } from "../../../peer/src/member/card-guard.ts";
 import { type CoreParts, createMemberCore, type FeatureParts } from "../../../peer/src/member/core.ts";
 import { createMemberEnrolment } from "../../../peer/src/member/enrolment.ts";
 import type { MeshStateComponents } from "../../../peer/src/member/mesh-state.ts";
@@ -45,6 +54,7 @@ interface MemberMachine extends MachineParts {
   readonly isRogue: boolean;
   readonly recovers: boolean;
   readonly boardSeed: number | undefined;
+  readonly cardSerial: string | null;
   readonly moreFeatures: PeerFeatures;
   nextBootEpoch(): number;
   saveBootEpoch(epoch: number): void;
@@ -99,6 +109,7 @@ export function composePeer<Machine extends MemberMachine>(
       documentStore: new SimulatedStore({ disk }),
       eventLog: new EventLog(common, { ...EVENTS, file: ":memory:" }),
       board: board.detect,
+      card: simulatedCard(machine),
       security: (parts) => composeSecurity(machine, context, { ...common, ...identity, ...parts, network }),
       features: (parts) => [
         pinsFeature(parts.meshContext(manifests.pins), {
@@ -179,6 +190,21 @@ function openProcess<Machine extends MemberMachine>(
   });
   const common: Common = { clock: process.clock, random: context.random, logger };
   return { common, process, trust, gater, secrets, addressBook };
+}
+
+function simulatedCard({ cardSerial, disk }: MemberMachine): Card {
+  const name = "card.json";
+  const { life } = disk;
+  return {
+    serial: cardSerial,
+    note: decodePage(disk.files.read(name)) as string | undefined,
+    async saveNote(text) {
+      if (disk.life !== life) return new Promise(() => {});
+      // In one step, because the real file is replaced atomically.
+      disk.writeFile(name, encodePage(text));
+      disk.files.sync(name);
+    },
+  };
 }
 
 /** @param seed determines its serial number; without one, the number is random */

@@ -82,6 +82,8 @@ export class SimulatedMachine {
   recovers = false;
   /** Set to keep the same board. Otherwise each start finds another serial number, and so writes to its document at once. */
   boardSeed: number | undefined;
+  /** The serial number of its card, which no image includes. Change it while the machine is off; null for a disk without one. */
+  cardSerial: string | null = "first card";
   /**
    * Why it belongs to the mesh no more: as soon as that is on anybody's disk, whether it has heard of it or not.
    * Nothing is expected of it then. An orphan was admitted on the word of somebody who was revoked, or by one who was

@@ -34,6 +34,7 @@ import type { EventBus } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
+import type { OldCardPart } from "./old-card.ts";
 
 /** What a feature adds to a peer. */
 export interface Feature {
@@ -50,6 +51,8 @@ export interface Feature {
   readonly actions?: readonly StepAction[];
   /** What it saves in backups of the mesh, and how that is restored. */
   readonly backupParts?: readonly BackupPart[];
+  /** What it does when this node has started from an old copy of its card. */
+  readonly oldCardPart?: OldCardPart;
 
   // Services start in the order of these four lists, and stop in reverse. Most features need only the last.
   /** Started first, before the documents and the network. */
@@ -94,6 +97,11 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly now: () => number;
   /** Increases with each start of this peer. */
   readonly bootEpoch: number;
+  /**
+   * Whether the data directory is on another card than before, and so is a copy that may be out of date. It is set in every run
+   * until the peer has caught up and each `OldCardPart.applyChangedCard` has resolved.
+   */
+  readonly isCardChanged: boolean;
 
   readonly nodes: KnownNodes;
   /** The members' liveness in detail, and changes of it. */

@@ -29,4 +29,6 @@ export interface Machine {
   sample(): Promise<MetricsSample>;
   /** Reads the disk's counters; null if the disk is unknown or unreadable. */
   diskCounters(): Promise<DiskCounters | null>;
+  /** The serial number of the card or disk that holds a directory; null if there is none, or it is unreadable. */
+  diskSerial(directory: string): Promise<string | null>;
 }

@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { type Files, pi4, writeFiles } from "../testing/pi-fixtures.ts";
-import { readDiskCounters } from "./disks.ts";
+import { readDiskCounters, readDiskSerial } from "./disks.ts";
 import { FileTree } from "./file-tree.ts";
 
 const folders: string[] = [];
@@ -70,5 +70,34 @@ describe("readDiskCounters", () => {
   it("is nothing where no disk carries the system, or it does not count", async () => {
     expect(await countersOf({ "proc/self/mountinfo": "1 1 0:1 / / rw - overlay overlay rw" })).toBeNull();
     expect(await countersOf({ "sys/block/mmcblk0/stat": "\n" })).toBeNull();
+  });
+});
+
+describe("readDiskSerial", () => {
+  /** A machine whose device 259:258 is the second partition of a disk with these files. */
+  function treeWith(files: Files): FileTree {
+    const root = mkdtempSync(join(tmpdir(), "disk-serial-"));
+    folders.push(root);
+    writeFiles(join(root, "sys/devices/disk"), { ...files, "p2/partition": "2\n" });
+    mkdirSync(join(root, "sys/dev/block"), { recursive: true });
+    symlinkSync("../../devices/disk/p2", join(root, "sys/dev/block/259:258"));
+    return new FileTree(root);
+  }
+  const DEVICE = 0x110302;
+
+  it.each([
+    ["an SD card", { "device/cid": "035344534333\n", "device/serial": "0x12\n" }, "035344534333"],
+    ["an NVMe disk", { "device/serial": "  S4EWNX0  \n" }, "S4EWNX0"],
+    ["a USB disk", { "device/wwid": "naa.5000c500\n" }, "naa.5000c500"],
+  ])("reads the serial number of %s", async (_, files, serial) => {
+    expect(await readDiskSerial(treeWith(files), DEVICE)).toBe(serial);
+  });
+
+  it("returns null for a disk with an empty serial number", async () => {
+    expect(await readDiskSerial(treeWith({ serial: "" }), DEVICE)).toBeNull();
+  });
+
+  it("returns null for a file system without a block device", async () => {
+    expect(await readDiskSerial(treeWith({ "device/cid": "0353\n" }), 42)).toBeNull();
   });
 });

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import type { Board } from "@pi-controller/schema";
 import type { DiskCounters } from "../machine.ts";
 import type { FileTree } from "./file-tree.ts";
@@ -59,6 +60,28 @@ async function deviceAt(directory: string, mountInfo: string, files: FileTree): 
     return /^DEVNAME=(.+)$/m.exec(uevent)?.[1];
   }
   return undefined;
+}
+
+/** Where cards, NVMe disks, virtual disks, and USB or SATA disks have it. A USB card reader only gives its own. */
+const SERIAL_FILES = ["device/cid", "device/serial", "serial", "device/wwid"];
+
+/**
+ * Reads the serial number of the disk that holds a file system.
+ *
+ * @param device the `st_dev` of a file on it
+ * @returns null if there is none, as for an overlay or a network file system
+ */
+export async function readDiskSerial(files: FileTree, device: number): Promise<string | null> {
+  // The encoding of makedev(3), for the 32 bits that the kernel uses.
+  const [major, minor] = [(device >>> 8) & 0xfff, (device & 0xff) | ((device >>> 12) & 0xfff00)];
+  const folder = await files.resolve(`sys/dev/block/${major}:${minor}`);
+  if (folder === undefined) return null;
+  const disk = files.has(`${folder}/partition`) ? dirname(folder) : folder;
+  for (const name of SERIAL_FILES) {
+    const serial = (await files.text(`${disk}/${name}`))?.trim() ?? "";
+    if (serial !== "") return serial;
+  }
+  return null;
 }
 
 /** The cgroups of K3s and its pods, under either of the kubelet's cgroup drivers. */

@@ -1,11 +1,11 @@
-import { statfs } from "node:fs/promises";
+import { stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Board, MetricsSample, Throttling } from "@pi-controller/schema";
 import type { DiskCounters, Machine } from "../machine.ts";
 import { atMostEvery } from "./at-most-every.ts";
 import { askSystemInformation, detectBoard } from "./board.ts";
-import { readDiskCounters } from "./disks.ts";
+import { readDiskCounters, readDiskSerial } from "./disks.ts";
 import { FileTree } from "./file-tree.ts";
 import {
   type CpuTimes,
@@ -108,6 +108,11 @@ class LinuxMachine implements Machine {
 
   diskCounters(): Promise<DiskCounters | null> {
     return this.#attempt("disk counters", () => readDiskCounters(this.#files), null);
+  }
+
+  diskSerial(directory: string): Promise<string | null> {
+    const read = async () => readDiskSerial(this.#files, (await stat(directory)).dev);
+    return this.#attempt("disk serial number", read, null);
   }
 
   async #findSensors(): Promise<Sensors> {

@@ -153,6 +153,10 @@ class SimulatedMachine implements Machine {
     };
   }
 
+  async diskSerial(): Promise<string | null> {
+    return "simulated-card";
+  }
+
   #change(changes: Partial<BoardState>): void {
     this.#catchUp();
     this.#state = { ...this.#state, ...changes };

@@ -68,6 +68,8 @@ export const coreManifest = defineManifest({
     "storage.wear.high": meshEvent({ disk: z.string(), problem: z.string() }, ({ problem }) =>
       warning(`reports high disk wear: ${problem}`),
     ),
+    /** Another node had a newer copy of this node's document than its card. */
+    "storage.card.outdated": meshEvent({}, () => warning("started from an old copy of its card")),
   },
 });
 

@@ -125,3 +125,10 @@ it.each([
   await mesh.minutes(1);
   expect(mesh.received).toMatchObject([{ alerts: [{ title, text: "The cause" }] }]);
 });
+
+it("reports a start from an old copy of a card", async () => {
+  const mesh = await TestMesh.withChannel("ab");
+  mesh.emit(mesh.node("b"), "storage.card.outdated", {});
+  await mesh.minutes(1);
+  expect(mesh.received).toMatchObject([{ alerts: [{ title: "b started from an old copy of its card" }] }]);
+});

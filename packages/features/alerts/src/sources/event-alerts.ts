@@ -78,6 +78,15 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
   ["rules.rule.suspended", stopped("rule", "was suspended")],
   ["rules.rule.failed", stopped("rule", "has stopped working")],
   [
+    "storage.card.outdated",
+    ({ node }) => ({
+      topic: "disks",
+      severity: "critical",
+      title: `${node} started from an old copy of its card`,
+      text: "Outputs and rules that have changed since the copy are off. Newer devices and rules can be restored.",
+    }),
+  ],
+  [
     "storage.wear.high",
     ({ field, node, period }) => ({
       topic: "disks",

@@ -125,3 +125,14 @@ it.each([
   expect((await home.state("input")).values).not.toEqual(values);
   expect((await home.rule("tell")).lastFiredAt).toBeNull();
 });
+
+it("switches a pump off if correcting its float switch shows that to be open", async () => {
+  const home = await Home.start();
+  await home.add("pump", { kind: "switch", gpio: 17 });
+  await home.add("float", { kind: "contact", gpio: 27, activeLow: false });
+  const actions = [{ type: "set", device: "pump", value: "off" } as const];
+  await home.addRule("empty", { when: { type: "change", device: "float", to: "off" }, actions });
+  await home.set("pump", "on");
+  await home.call(updateDevice, { name: "float", activeLow: true });
+  expect(isOn(home)).toBe(false);
+});

@@ -154,6 +154,26 @@ describe("an interlock", () => {
     expect(await closedAfter(home, 0, 500)).toEqual(["", "up"]);
   });
 
+  it("returns after a restart to a command that was waiting for the dead time", async () => {
+    const home = await shutter({ afterRestart: "last", deadTimeMs: 10_000 });
+    await home.set("up", "on");
+    await home.set("down", "on");
+    await home.crash();
+    expect(await closedAfter(home, 0, 10_000)).toEqual(["", "down"]);
+  });
+
+  it("gives way to a device that was added again under an earlier release", async () => {
+    const home = await shutter();
+    const { definitionsFile } = home.machine();
+    const { devices } = JSON.parse(definitionsFile.text ?? "") as { devices: { interlocked: object }[] };
+    const again = { ...devices[0]?.interlocked, settings: { kind: "switch", gpio: GPIOS.up } };
+    definitionsFile.text = JSON.stringify({ devices: [again, ...devices] });
+    await home.crash();
+    await home.call(deleteDevice, { name: "up" });
+    await home.crash();
+    expect(await home.names()).toEqual(["down"]);
+  });
+
   it("holds a thermostat's output off while a command has the other on", async () => {
     const home = await shutter();
     await home.add("air", { kind: "sensor", chip: "bme280" });

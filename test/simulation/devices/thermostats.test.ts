@@ -169,6 +169,15 @@ describe("a command for a thermostat's output", () => {
     expect(await secondsToSwitch(home)).toBe(120);
   });
 
+  it("that a rule gave during a stop ends like any other", async () => {
+    const home = await homeAt(COLD, { thermostat });
+    await home.call(stopPins, { id: nodeIdOf(0) });
+    const refused = home.directory().operate("heater", { value: "off" }, { type: "rule", name: "window" });
+    await expect(home.finish(refused)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+    await home.call(clearStop, { id: nodeIdOf(0) });
+    expect(await secondsToSwitch(home)).toBe(120);
+  });
+
   it("reaches the pin even if overrides last no time", async () => {
     const home = await homeAt(WARM, { thermostat: { overrideSeconds: 0, minOnSeconds: 5 } });
     await home.set("heater", "on");

@@ -61,6 +61,24 @@ describe("after an emergency stop, a rule", () => {
     expect(await isOnAfterStop(home, () => isOnAt(home, 35))).toBe(true);
   });
 
+  it("switches on again although another rule has set the output since", async () => {
+    const home = await homeWith({ hot });
+    await isOnAt(home, 35);
+    await home.directory().operate("fan", { value: "on" }, { type: "rule", name: "morning" });
+    expect(await isOnAfterStop(home)).toBe(true);
+  });
+
+  it("switches on again if it had waited for a contact", async () => {
+    const home = await homeWith({});
+    await home.add("float", { kind: "contact", gpio: 27 });
+    await home.addRule("full", {
+      when: { type: "change", device: "float", to: "off", forSeconds: 5 },
+      ...set("on"),
+    });
+    await home.run(5_000);
+    expect(await isOnAfterStop(home)).toBe(true);
+  });
+
   it("leaves the output off if its condition ended during the stop", async () => {
     const home = await homeWith({ hot });
     await isOnAt(home, 35);
@@ -207,6 +225,22 @@ describe("time rules", () => {
       expect([changes, (await home.rule(open)).lastFiredAt]).toEqual([[], expect.any(String)]);
     },
   );
+
+  it("fire at midnight if daylight saving skips the last hour of the day", async () => {
+    const when = { type: "time", at: "23:30", timeZone: "America/Nuuk" } as const;
+    const home = await homeAt("2027-03-28T00:59:30Z", { late: { when, ...set("on") } });
+    await home.run(60_000);
+    expect(isOn(home)).toBe(true);
+  });
+
+  it("leave an output on if its node was down from before the off until after the next on", async () => {
+    const rules = { open: at("06:00", "on"), shut: at("22:00", "off") };
+    const home = await homeAt("2027-01-05T20:00:00Z", rules, { afterRestart: "last" });
+    await home.set("fan", "on");
+    setClock(home, "2027-01-06T06:00:00Z");
+    await home.crash();
+    expect(isOn(home)).toBe(true);
+  });
 
   it("that are overdue after a restart count in the order of their times", async () => {
     const home = await homeAt("2027-01-05T05:00:00Z", { a: at("06:03", "on"), b: at("06:02", "off") });

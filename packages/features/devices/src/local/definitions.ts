@@ -37,17 +37,20 @@ export class Definitions {
     if (text === undefined) return;
     const stored = fileSchema.safeParse(parseJson(text)).data;
     if (stored === undefined) throw new MeshError("DATA_LOSS", "This node's list of devices is damaged");
-    const plain = stored.devices.map((device) => deviceRecordSchema.safeParse(device).data);
-    const parsed = stored.devices.map((device, index) => {
-      const record = interlockedSchema.safeParse(device).data?.interlocked;
-      // A device that took its name or pin under an earlier release has precedence.
-      const isReplaced = plain.some(
-        (each) => each?.name === record?.name || each?.resource === record?.resource,
-      );
-      return record === undefined || isReplaced ? plain[index] : record;
-    });
-    this.#records = parsed.filter((record) => record !== undefined);
-    this.#unreadable = stored.devices.filter((_, index) => parsed[index] === undefined);
+    const entries = stored.devices.map((device) => ({
+      device,
+      plain: deviceRecordSchema.safeParse(device).data,
+      interlocked: interlockedSchema.safeParse(device).data?.interlocked,
+    }));
+    // A user who missed an interlocked device under an earlier release may have added it again.
+    const isReplaced = ({ name, resource }: DeviceRecord) =>
+      entries.some(({ plain }) => plain?.name === name || plain?.resource === resource);
+    this.#records = entries.flatMap(({ interlocked, plain }) =>
+      interlocked === undefined || isReplaced(interlocked) ? (plain ?? []) : interlocked,
+    );
+    this.#unreadable = entries
+      .filter(({ interlocked, plain }) => !interlocked && !plain)
+      .map(({ device }) => device);
     this.#exists = true;
   }
 

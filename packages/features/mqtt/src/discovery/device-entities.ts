@@ -103,7 +103,7 @@ function sensorOf({ kind }: DeviceInfo, channel: Channel) {
     const contact = { device_class: "opening", payload_on: "OFF", payload_off: "ON" };
     return { platform: "binary_sensor", ...(kind === "contact" ? contact : {}) } as const;
   }
-  const unit = standardUnit(channel.unit);
+  const unit = kind === "counter" ? standardUnit(channel.unit) : channel.unit;
   return {
     platform: "sensor",
     device_class: sensorClass({ ...channel, unit }),

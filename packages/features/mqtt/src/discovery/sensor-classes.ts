@@ -23,7 +23,7 @@ const TOTAL_UNITS = {
 
 const UNITS: readonly string[] = [...Object.values(GAUGE_UNITS), ...Object.values(TOTAL_UNITS)].flat();
 
-/** Home Assistant's spelling of a unit as people type it, such as m3 or kwh. Any other unit stays as it is. */
+/** Home Assistant's spelling of a counter's unit as people type it, such as m3 or kwh. Any other unit stays as it is. */
 export function standardUnit(unit: string): string {
   // Only its case tells milli from mega.
   const plain = (text: string) =>

@@ -7,6 +7,8 @@ type DeviceTrigger = TriggerOf<"change" | "reading">;
 interface ConditionComponents {
   readonly clock: Clock;
   readonly fire: (changedBy: Actor | undefined) => void;
+  /** The condition has begun to hold because its device was edited, which is no event to fire on. */
+  readonly onCorrected: () => void;
 }
 
 /** Turns the values of an input into firings: one each time that the condition begins to hold. */
@@ -16,6 +18,7 @@ export class Condition {
   readonly #wait: SingleTimer;
   #last: number | undefined;
   #changedBy: Actor | undefined;
+  #wasReset = false;
   #phase: "idle" | "waiting" | "held" | "fired" = "idle";
 
   constructor(components: ConditionComponents, when: DeviceTrigger) {
@@ -50,6 +53,7 @@ export class Condition {
 
   /** The next value counts like the first after a start. */
   reset(): void {
+    this.#wasReset ||= this.#last !== undefined;
     this.#last = undefined;
   }
 
@@ -67,6 +71,7 @@ export class Condition {
     } else if (isFirstValue && type === "change") {
       // The state that a device already has is not a change.
       this.#phase = "held";
+      if (this.#wasReset) this.#components.onCorrected();
     } else {
       this.#fire();
     }

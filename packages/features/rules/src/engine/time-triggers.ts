@@ -20,14 +20,18 @@ export interface TimedRule {
   /** When the rule was saved, and when it last fired. Nothing up to those times is due. */
   doneUntilMs(): readonly number[];
   fire(): void;
-  /** Its latest time has passed too long ago to fire. @param dueMs in ms since 1970 */
-  miss(dueMs: number): void;
+  /** The states that it leaves its outputs in. */
+  readonly states: readonly (readonly [output: string, state: "on" | "off"])[];
+  /** Makes up for switching an output off at a time that is too long ago to fire. @param dueMs in ms since 1970 */
+  catchUpOnOff(output: string, dueMs: number): void;
 }
 
 /** The local times at which one rule is due. */
 class Timetable {
   readonly rule: TimedRule;
   readonly #cron: Cron;
+  /** The midnights after its times, if they are in the last hour of the day. */
+  readonly #midnights: Cron | undefined;
   /** The latest time that was fired or missed in this run. */
   #handledMs = 0;
   /** Time zones are slow to compute, and the question is usually the same as last time. */
@@ -35,10 +39,14 @@ class Timetable {
 
   constructor(rule: TimedRule) {
     const { at, days = [...weekdays], timeZone } = rule.when;
-    const [hour, minute] = at.split(":").map(Number);
-    const pattern = `${minute} ${hour} * * ${days.map((day) => (weekdays.indexOf(day) + 1) % 7).join()}`;
+    const cronAt = (time: string, daysLater: number) => {
+      const numbers = days.map((day) => (weekdays.indexOf(day) + 1 + daysLater) % 7);
+      const pattern = `${minutesOf(time) % 60} ${Math.floor(minutesOf(time) / 60)} * * ${numbers.join()}`;
+      return new Cron(pattern, { timezone: timeZone, fixedTimeRule: "no-wildcard" });
+    };
     this.rule = rule;
-    this.#cron = new Cron(pattern, { timezone: timeZone, fixedTimeRule: "no-wildcard" });
+    this.#cron = cronAt(at, 0);
+    this.#midnights = at >= "23:00" ? cronAt("00:00", 1) : undefined;
   }
 
   /** @returns the latest time that has passed since the last call, if any, and the next one */
@@ -56,15 +64,26 @@ class Timetable {
 
   /** How much later than the rule's own time `dueMs` is on the local clock. Only a gap of daylight saving delays it. */
   delayMinutes(dueMs: number): number {
-    const { at, timeZone } = this.rule.when;
-    const local = new Date(dueMs).toLocaleTimeString("en-GB", { timeZone, timeStyle: "short" });
-    return (minutesOf(local) - minutesOf(at) + DAY_MINUTES) % DAY_MINUTES;
+    return (this.#localMinutes(dueMs) - minutesOf(this.rule.when.at) + DAY_MINUTES) % DAY_MINUTES;
   }
 
   #after(fromMs: number): number {
-    if (this.#known?.fromMs !== fromMs)
-      this.#known = { fromMs, nextMs: this.#cron.nextRun(new Date(fromMs))?.getTime() ?? Infinity };
+    if (this.#known?.fromMs !== fromMs) this.#known = { fromMs, nextMs: this.#find(fromMs) };
     return this.#known.nextMs;
+  }
+
+  /** Croner skips a time in a gap that ends on the next date, as in Greenland, where 23:00 becomes midnight. */
+  #find(fromMs: number): number {
+    const nextMs = this.#cron.nextRun(new Date(fromMs))?.getTime() ?? Infinity;
+    const midnights = this.#midnights?.nextRuns(2, new Date(fromMs)).map((date) => date.getTime()) ?? [];
+    const skipsTime = (midnightMs: number) =>
+      this.#localMinutes(midnightMs - 1) < minutesOf(this.rule.when.at);
+    return Math.min(nextMs, ...midnights.filter(skipsTime));
+  }
+
+  #localMinutes(timeMs: number): number {
+    const { timeZone } = this.rule.when;
+    return minutesOf(new Date(timeMs).toLocaleTimeString("en-GB", { timeZone, timeStyle: "short" }));
   }
 }
 
@@ -114,10 +133,16 @@ export class TimeTriggers {
           other.delay - one.delay ||
           one.rule.name.localeCompare(other.rule.name, "en"),
       );
-    for (const { dueMs, rule } of due) {
-      if (nowMs - dueMs < CATCH_UP_MS) rule.fire();
-      else rule.miss(dueMs);
-    }
+    const isMissed = ({ dueMs }: { readonly dueMs: number }) => nowMs - dueMs >= CATCH_UP_MS;
+    // A valve that missed its time to close would otherwise stay open for a day. The last state of each output counts.
+    const missed = due
+      .filter(isMissed)
+      .flatMap(({ dueMs, rule }) =>
+        rule.states.map(([output, state]) => [output, { dueMs, rule, state }] as const),
+      );
+    for (const [output, { dueMs, rule, state }] of new Map(missed))
+      if (state === "off") rule.catchUpOnOff(output, dueMs);
+    for (const each of due) if (!isMissed(each)) each.rule.fire();
   }
 }
 

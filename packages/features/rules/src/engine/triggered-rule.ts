@@ -71,7 +71,7 @@ export class TriggeredRule implements RunningRule {
   activity(): string | undefined {
     if (this.#condition?.isWaiting === true) return "The condition holds, but not for long enough yet";
     if (this.#demandNow()?.type !== "holding") return undefined;
-    for (const { device, value } of this.#lastingActions()) {
+    for (const { device, value } of this.#stateActions()) {
       const { reason, values } = this.#components.devices.stateOf(device);
       if (!isOff(value) && reason !== undefined && Object.values(values)[0] === 0)
         return `The condition holds, but ${device} is off: ${reason.text}`.slice(0, 300);
@@ -94,7 +94,14 @@ export class TriggeredRule implements RunningRule {
     const condition = new Condition(
       {
         clock: this.#components.clock,
-        fire: (changedBy) => this.#fire({ isChained: isByRule(changedBy) }, () => this.#inputText(when)),
+        fire: (changedBy) => {
+          this.#fire({ isChained: isByRule(changedBy) }, () => this.#inputText(when));
+          this.#demand();
+        },
+        // A pump must not run on because its float switch turned out to be open all along.
+        onCorrected: () => {
+          for (const action of this.#stateActions()) if (isOff(action.value)) this.#set(action);
+        },
       },
       when,
     );
@@ -136,11 +143,8 @@ export class TriggeredRule implements RunningRule {
         when,
         doneUntilMs: () => [Date.parse(record.updatedAt), record.lastFiredAtMs ?? 0],
         fire: () => this.#fire({ isChained: false }),
-        // A valve that missed its time to close would otherwise stay open for a day.
-        miss: (dueMs) => {
-          for (const { device, value } of this.#lastingActions())
-            if (isOff(value)) devices.catchUpOnOff(device, dueMs, this.#actor);
-        },
+        states: this.#stateActions().map(({ device, value }) => [device, isOff(value) ? "off" : "on"]),
+        catchUpOnOff: (device, dueMs) => devices.catchUpOnOff(device, dueMs, this.#actor),
       }),
     );
   }
@@ -216,9 +220,9 @@ export class TriggeredRule implements RunningRule {
   #demand(): void {
     const { spec } = this.#record;
     const demand = this.#demandNow();
-    const lasting = this.#lastingActions().map(({ device }) => device);
+    const stateOutputs = this.#stateActions().map(({ device }) => device);
     for (const output of outputsOf(spec)) {
-      const applies = demand?.type !== "holding" || lasting.includes(output);
+      const applies = demand?.type !== "holding" || stateOutputs.includes(output);
       this.#components.devices.demand(output, spec.name, applies ? demand : undefined);
     }
   }
@@ -233,7 +237,7 @@ export class TriggeredRule implements RunningRule {
   }
 
   /** The actions that set a state, unlike toggles and timed commands. */
-  #lastingActions(): ActionOf<"set">[] {
+  #stateActions(): ActionOf<"set">[] {
     return (this.#record.spec.actions ?? [])
       .filter((action) => action.type === "set")
       .filter(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined);

@@ -10,8 +10,8 @@ export class Commands {
   #latest: Command | undefined;
   /** The fallbacks that began after the latest command. */
   #fallbacks: Command[] = [];
-  /** A rule's command that nothing has switched off since. */
-  #resumable: Command | undefined;
+  /** The last command of each rule, unless something has switched the output off since. Oldest first. */
+  #resumable: Command[] = [];
 
   constructor(rest: Decision) {
     this.rest = rest;
@@ -20,20 +20,20 @@ export class Commands {
   /** The command that counts now. Among fallbacks, off wins. */
   get current(): Command | undefined {
     const fallback = this.#fallbacks.find((each) => !isOn(each)) ?? this.#fallbacks.at(-1);
-    const isResuming = this.holding.has(this.#resumable?.by.name ?? "");
-    return fallback ?? this.#latest ?? (isResuming ? this.#resumable : undefined);
+    return fallback ?? this.#latest ?? this.#resumable.findLast(({ by }) => this.holding.has(by.name ?? ""));
   }
 
-  /** The command that a restart may return to. Fallbacks are left out, because their rules decide again. */
-  get lasting(): Command | undefined {
-    return this.#latest?.isApplied === true ? this.#latest : undefined;
+  /** The command that counts apart from fallbacks. */
+  get latest(): Command | undefined {
+    return this.#latest;
   }
 
   give(command: Command): void {
     this.#latest = command;
     this.#fallbacks = [];
-    if (command.canResume) this.#resumable = { ...command };
-    else if (!isOn(command)) this.#resumable = undefined;
+    if (!isOn(command)) this.#resumable = [];
+    if (command.canResume)
+      this.#resumable = [...this.#resumable.filter(({ by }) => by.name !== command.by.name), { ...command }];
   }
 
   /** @param rest where the output stays after a fallback to off */
@@ -49,7 +49,7 @@ export class Commands {
 
   /** Notes that a command has reached the pin. */
   markApplied(command: Command, nowMs: number): void {
-    if (command === this.#resumable) {
+    if (this.#resumable.includes(command)) {
       this.#latest = { ...command, isApplied: true, sinceMs: nowMs };
     } else if (!command.isApplied) {
       command.isApplied = true;
@@ -68,14 +68,14 @@ export class Commands {
   end(rest: Decision, matches: (command: Command) => boolean = () => true): void {
     const before = this.current;
     if (this.#latest !== undefined && matches(this.#latest)) this.#latest = undefined;
-    if (this.#resumable !== undefined && matches(this.#resumable)) this.#resumable = undefined;
+    this.#resumable = this.#resumable.filter((command) => !matches(command));
     this.#fallbacks = this.#fallbacks.filter((fallback) => !matches(fallback));
     if (this.current !== before) this.rest = rest;
   }
 
   /** Ends the commands that have overridden a thermostat for long enough. */
   endOverrides(isOver: (command: Command) => boolean): void {
-    if (this.#latest !== undefined && isOver(this.#latest)) this.#resumable = undefined;
+    if (this.#latest !== undefined && isOver(this.#latest)) this.#resumable = [];
     this.end(this.rest, isOver);
   }
 }

@@ -7,7 +7,7 @@ import type { Demands } from "../../demands.ts";
 import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
-import type { Driver, DriverComponents } from "../driver.ts";
+import { type Driver, type DriverComponents, timestamp } from "../driver.ts";
 import type { HeldPin } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
 import {
@@ -18,13 +18,12 @@ import {
   describeCommand,
   type Facts,
   overrideEndOf,
-  timedEndOf,
 } from "./decision.ts";
 import { Intent } from "./intent.ts";
 import type { Interlock, InterlockMember, InterlockStatus, Interlocks } from "./interlocks.ts";
 import { OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
-import { fullValue, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
+import { fullValue, maxOnMsOf, moved, onValueOf, type Position, targetOf } from "./position.ts";
 import { PositionSaver, positionAfterRestart } from "./restart.ts";
 import { fingerprintOf, type Outcome, stateOf } from "./state.ts";
 
@@ -147,6 +146,7 @@ export class OutputController {
     await this.#passes.run();
     while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
     if (this.#pin.block !== undefined) throw this.#pin.block.error;
+    if (actor.type !== "rule" && !command.isApplied) this.#demandWritable();
     const stuck = this.#facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
       const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not go off`;
@@ -236,28 +236,32 @@ export class OutputController {
     if (decision.endsCommands === true) commands.end({ by, source, text, value }, isOn);
 
     const isDue = !this.#pin.isInSync || value !== this.#pin.position.value;
-    if (isDue && !(await this.#pin.write(held, decision))) this.#interrupt();
-    else if (command !== undefined) commands.markApplied(command, clock.monotonic());
-    this.#finish(decision);
+    const result = isDue ? await this.#pin.write(held, decision) : "written";
+    if (result === "blocked") this.#interrupt();
+    if (result === "written" && command !== undefined) commands.markApplied(command, clock.monotonic());
+    this.#finish(decision, result === "busy");
   }
 
   /** Reports and saves the result of a pass, and arranges the next one. */
-  #finish(applied: Decision): void {
+  #finish(applied: Decision, isBusy: boolean): void {
     const { block, position } = this.#pin;
     const facts = this.#facts();
     const next = decide(facts);
     const isSettled = next.value === position.value && next.endsCommands !== true;
     const deadlineMs = deadlineOf(facts);
     const nextMs =
-      block === undefined ? Math.min(next.untilMs ?? Infinity, deadlineMs) : facts.nowMs + RETRY_MS;
+      block === undefined && !isBusy
+        ? Math.min(next.untilMs ?? Infinity, deadlineMs)
+        : facts.nowMs + RETRY_MS;
     if (nextMs === Infinity) this.#timer.cancel();
     else this.#timer.set(Math.max(0, Math.ceil(nextMs - facts.nowMs)));
-    if (next.value !== position.value) this.#passes.request();
+    const isPending = next.value !== position.value || next.command?.isApplied === false;
+    if (isPending && !isBusy) this.#passes.request();
     this.#wakeInterlock();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     if (this.#afterRestart !== "off" && block?.status !== "stopped")
-      this.#saver.update(this.#lastingPosition());
-    this.#report({ block, deadlineMs, decision: isSettled ? next : applied, position });
+      this.#saver.update(this.#positionToRestore());
+    if (!isBusy) this.#report({ block, deadlineMs, decision: isSettled ? next : applied, position });
   }
 
   #report(outcome: Outcome): void {
@@ -270,13 +274,17 @@ export class OutputController {
   }
 
   /** Only a command is worth returning to. A thermostat may be gone after the restart, so its output is saved as off. */
-  #lastingPosition(): Position {
+  #positionToRestore(): Position {
     const { commands, thermostat } = this.#intent;
-    const { lasting, rest } = commands;
+    const { latest, rest } = commands;
     const { position } = this.#pin;
-    if (thermostat !== undefined || lasting === undefined) return { ...position, value: rest.value };
-    const endMs = timedEndOf(lasting);
-    return { ...position, value: lasting.value, timedUntilMs: endMs === Infinity ? undefined : endMs };
+    if (thermostat !== undefined || latest === undefined) return { ...position, value: rest.value };
+    const endMs = latest.sinceMs + latest.forMs;
+    // The command may still be waiting for a dead time.
+    const moment = { nowMs: latest.sinceMs, at: timestamp(latest.givenAtMs) };
+    const commanded = moved(position, latest.value, latest.by, moment);
+    const { onSinceMs } = latest.restores ?? commanded;
+    return { ...commanded, onSinceMs, timedUntilMs: endMs === Infinity ? undefined : endMs };
   }
 
   get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {

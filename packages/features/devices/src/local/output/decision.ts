@@ -83,7 +83,7 @@ export function deadlineOf({ command, maxOnMs, position }: Facts): number {
 }
 
 /** A timed command runs from when it takes effect, so a dead time does not shorten it. */
-export function timedEndOf(command: Command | undefined): number {
+function timedEndOf(command: Command | undefined): number {
   return command?.isApplied === true ? command.sinceMs + command.forMs : Infinity;
 }
 

@@ -39,17 +39,19 @@ export class OutputPin {
     this.position = { value: restingValue(components.record().settings), onSinceMs: 0 };
   }
 
-  /** Never rejects: a failure sets `block`, and a success clears it. @returns whether the pin now has the value */
-  async write(held: HeldPin, decision: Decision): Promise<boolean> {
+  /** Never rejects: a failure sets `block`, and a success clears it. `busy` means that the hardware's queue is full, and nothing has changed. */
+  async write(held: HeldPin, decision: Decision): Promise<"written" | "blocked" | "busy"> {
     const resets = this.#resets;
     this.isEnergized ||= isOn(decision);
     try {
       await held.write(signalOf(this.#components.record().settings, decision.value));
     } catch (error) {
+      this.isInSync = false;
+      if (error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED") return "busy";
       this.setBlocked(error);
-      return false;
+      return "blocked";
     }
-    if (resets !== this.#resets) return false;
+    if (resets !== this.#resets) return "blocked";
     this.#move(decision);
     const { isApplied, restores } = decision.command ?? {};
     if (restores !== undefined && isApplied === false)
@@ -57,7 +59,7 @@ export class OutputPin {
     this.block = undefined;
     this.isInSync = true;
     if (!isOn(decision)) this.noteOff();
-    return true;
+    return "written";
   }
 
   setBlocked(error: unknown): void {

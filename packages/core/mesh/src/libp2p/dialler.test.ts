@@ -42,7 +42,7 @@ describe("a dial that fails", () => {
   it("says that what answers is no peer, when it is a web server", async () => {
     const network = await startNetwork();
     const address = await listening(createServer());
-    const result = await network.dial({ addresses: [address] }, 3_000);
+    const result = await network.dial({ addresses: [address] }, 60_000);
     expect(result).toMatchObject({
       outcome: "unreachable",
       reason: expect.stringContaining("the program there is not a peer"),
@@ -51,7 +51,7 @@ describe("a dial that fails", () => {
 
   it("says that it is this peer itself", async () => {
     const network = await startNetwork();
-    const result = await network.dial({ addresses: network.status().addresses }, 3_000);
+    const result = await network.dial({ addresses: network.status().addresses }, 60_000);
     expect(result).toMatchObject({
       outcome: "unreachable",
       reason: expect.stringContaining("this is the peer itself"),

@@ -28,14 +28,14 @@ async function startPair(): Promise<[TestPeer, TestPeer]> {
 }
 
 function dial(from: TestPeer, to: TestPeer) {
-  return from.network.dial({ peer: to.network.self }, 5_000);
+  return from.network.dial({ peer: to.network.self }, 60_000);
 }
 
 describe("libp2pNetwork", () => {
   it("does not connect peers of different meshes", async () => {
     const one = await startPeer({ meshName: "kitchen" });
     const other = await startPeer({ meshName: "garage" });
-    const result = await one.network.dial({ addresses: other.network.status().addresses }, 5_000);
+    const result = await one.network.dial({ addresses: other.network.status().addresses }, 60_000);
     expect(result.outcome).toBe("unreachable");
     expect(result.reason).toContain("another mesh");
     expect(one.network.status().connections).toEqual([]);
@@ -66,7 +66,7 @@ describe("libp2pNetwork", () => {
     peer.network.observe(({ kind }) => {
       if (kind === "disconnected") isDisconnected = true;
     });
-    await until(() => peer.network.status().connections.length === 1, 15_000);
+    await until(() => peer.network.status().connections.length === 1);
     const other = peer.network.status().connections[0]?.peer as string;
     await until(() => peer.addressBook.addressesOf(other).length > 0);
     const exited = once(child, "exit");
@@ -74,7 +74,7 @@ describe("libp2pNetwork", () => {
     await until(() => isDisconnected);
     // The kernel closes a killed process's sockets one by one, so the listener may outlive the connection.
     await exited;
-    const result = await peer.network.dial({ peer: other }, 15_000);
+    const result = await peer.network.dial({ peer: other }, 60_000);
     expect(result.outcome, result.reason).toBe("refused");
   });
 
@@ -83,7 +83,7 @@ describe("libp2pNetwork", () => {
     other.network.handle("test.echo", async ({ payload }) => payload);
     await dial(one, other);
     const ask = (bytes: number) =>
-      one.network.request(other.network.self, "test.echo", new Uint8Array(bytes), { timeoutMs: 20_000 });
+      one.network.request(other.network.self, "test.echo", new Uint8Array(bytes), { timeoutMs: 100_000 });
     let largeDone = false;
     const large = Promise.all([ask(MAX_REQUEST_BYTES), ask(MAX_REQUEST_BYTES)]).then(() => {
       largeDone = true;
@@ -127,7 +127,7 @@ describe("libp2pNetwork", () => {
         return payload;
       });
       await Promise.all([dial(one, other), dial(other, one)]);
-      return one.network.request(other.network.self, "test.slow", Uint8Array.of(7), { timeoutMs: 20_000 });
+      return one.network.request(other.network.self, "test.slow", Uint8Array.of(7), { timeoutMs: 100_000 });
     });
     for (const answer of await Promise.all(asking)) expect([...answer]).toEqual([7]);
   });

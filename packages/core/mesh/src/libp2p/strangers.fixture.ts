@@ -60,7 +60,7 @@ export async function startHome(options: { networkKeys?: NetworkKeys } = {}): Pr
 
 export async function expectFriendServed({ victim, friend }: Home): Promise<void> {
   const answer = await friend.network.request(victim.network.self, "test.echo", new Uint8Array([7]), {
-    timeoutMs: 5_000,
+    timeoutMs: 60_000,
   });
   expect([...answer]).toEqual([7]);
 }

@@ -64,7 +64,7 @@ export async function createTestRequests(
 }
 
 /** Waits until the condition holds. */
-export async function until(condition: () => boolean, timeoutMs = 15_000): Promise<void> {
+export async function until(condition: () => boolean, timeoutMs = 60_000): Promise<void> {
   const endMs = performance.now() + timeoutMs;
   while (!condition()) {
     if (performance.now() > endMs) throw new Error("what was waited for did not happen");

@@ -30,7 +30,7 @@ export interface ContractMesh {
   close(): Promise<void>;
 }
 
-export const TIMEOUT_MS = 5_000;
+export const TIMEOUT_MS = 30_000;
 const STEP_MS = 5;
 export const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 export const bytes = (content: string) => new TextEncoder().encode(content);

@@ -33,6 +33,7 @@ export const slowTests: readonly string[] = [
   "test/integration/manual.test.ts",
   "test/integration/power.test.ts",
   "test/integration/revocation.test.ts",
+  "test/integration/tolerated-stall.test.ts",
   "test/integration/secrets.test.ts",
   "test/integration/stolen-card.test.ts",
 ];

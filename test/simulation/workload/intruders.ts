@@ -58,10 +58,8 @@ export class Intruders implements Workload {
   /** Never rejects. */
   async #attack(world: World, intruder: Intruder, { machine, peer }: RunningMember): Promise<void> {
     const addresses = [world.hub.addressOf(machine.id)];
-    const { outcome } = await intruder.network.dial({ addresses }, DIAL_TIMEOUT_MS);
-    if (outcome === "connected") {
-      world.violation("unenrolled", `${machine.name} let somebody in who is no member`);
-    }
+    // The dial itself succeeds for an intruder with the secret, whom the member puts on probation.
+    await intruder.network.dial({ addresses }, DIAL_TIMEOUT_MS);
     const { methods, topics } = peer.inventory();
     const asked = methods.map(async (method) => {
       const options = { timeoutMs: REQUEST_TIMEOUT_MS };
@@ -70,6 +68,9 @@ export class Intruders implements Workload {
     });
     const told = topics.map((topic) => intruder.publish(topic, this.#bytes()));
     await Promise.allSettled([...asked, ...told]);
+    if (peer.network.status().connections.some((connection) => connection.peer === intruder.id)) {
+      world.violation("unenrolled", `${machine.name} let somebody in who is no member`);
+    }
     await intruder.network.disconnect(machine.id);
   }
 

@@ -23,6 +23,22 @@ export const trustMutations: readonly Mutation[] = [
     hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
+    name: "trust-gater-refuses-new-members",
+    file: `${folder}/statements/member-gater.ts`,
+    find: "isUnknown: (peer) => !trust.view.revocations.has(peer),",
+    replace: "isUnknown: () => false,",
+    why: "A node that starts from an image of its first day accepts the members that were admitted since.",
+    invariant: "membership",
+    hunt: {
+      peers: 1,
+      minutes: 0.5,
+      scenario: "trust",
+      quietMs: 0,
+      faultsPerPeerMinute: 8,
+      weights: { "old-disk": 1 },
+    },
+  },
+  {
     name: "trust-revocation-of-the-entry-before",
     file: `${folder}/statements/signer-rules.ts`,
     find: "return revocation !== undefined && member.version <= revocation.memberVersion;",

@@ -4,6 +4,11 @@ import type { NodeId } from "@pi-controller/schema";
 /** Port: decides which peers may connect, send requests and gossip. */
 export interface ConnectionGater {
   allows(peer: NodeId): boolean;
+  /**
+   * Whether a peer that is not allowed may have been admitted without this one hearing of it. Such a peer gets as far as
+   * the introduction, after which `allows` decides. By default, no peer does.
+   */
+  isUnknown?(peer: NodeId): boolean;
   /** Calls back when a peer may have lost its permission, so that its connections can be closed. */
   observe(listener: () => void): Unsubscribe;
 }

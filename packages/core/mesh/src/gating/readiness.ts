@@ -116,8 +116,8 @@ export class Readiness {
 export type GatedRequests = (call: Call, readiness: Readiness) => Promise<Answer>;
 
 /**
- * The only path to the request handlers. Checks the gater on every request, and holds all but introduction
- * requests until the connection is ready.
+ * The only path to the request handlers. Checks the gater on every request, and holds requests until the connection
+ * is ready. Only an allowed peer's introduction requests are answered earlier.
  */
 export function gatedRequests(
   { clock, gater, introduction }: GatingComponents,
@@ -127,9 +127,8 @@ export function gatedRequests(
     handlers.add(INTRODUCTION_METHOD, ({ from, payload }) => introduction.answer(from, payload));
   }
   return (call, readiness) => {
-    if (!gater.allows(call.from)) return Promise.resolve(failed(notAllowed(call.from)));
-    if (readiness.isReady || call.method === INTRODUCTION_METHOD) return handlers.answer(call);
-    return answerOnceOpen(call, readiness);
+    const isDue = readiness.isReady || call.method === INTRODUCTION_METHOD;
+    return isDue && gater.allows(call.from) ? handlers.answer(call) : answerOnceOpen(call, readiness);
   };
 
   async function answerOnceOpen(call: Call, readiness: Readiness): Promise<Answer> {

@@ -15,7 +15,7 @@ async function openLink() {
   const stream = Object.assign(new EventTarget(), { send }) as unknown as Stream;
   const connection = { remotePeer: "other", newStream: async () => stream } as unknown as Connection;
   const link = new PeerLink(
-    { budget: new ByteBudget(1_000), clock, connection, logger: silentLogger },
+    { budget: new ByteBudget(() => 1_000), clock, connection, logger: silentLogger },
     "test",
   );
   const caller = await link.caller();

@@ -1,6 +1,6 @@
 import type { ConnectionGater as Libp2pGater, PeerId } from "@libp2p/interface";
 import { type Clock, type Logger, limitedLogger } from "@pi-controller/runtime";
-import type { ConnectionGater } from "../gating/ports.ts";
+import type { Probation } from "../gating/probation.ts";
 
 const LOG_PERIOD_MS = 60_000;
 /**
@@ -10,7 +10,7 @@ const LOG_PERIOD_MS = 60_000;
 const MAX_CONNECTIONS_OF_PEER = 8;
 
 interface Components {
-  readonly gater: ConnectionGater;
+  readonly probation: Pick<Probation, "admits">;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connectionsOf: (peer: PeerId) => number;
@@ -22,12 +22,12 @@ interface Components {
  * Consults the gater at every libp2p hook: before a dial, right after the handshake authenticates the peer
  * and before any negotiation, and again when the connection is ready. Keeps no state about rejected peers.
  */
-export function libp2pGater({ gater, clock, logger, connectionsOf, isCrowded }: Components): Libp2pGater {
+export function libp2pGater({ probation, clock, logger, connectionsOf, isCrowded }: Components): Libp2pGater {
   const limited = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
-  const denies = (peerId: PeerId) => !gater.allows(peerId.toString());
+  const denies = (peerId: PeerId) => !probation.admits(peerId.toString());
   const turnsAway = (peerId: PeerId) => {
     const peer = peerId.toString();
-    if (gater.allows(peer)) return false;
+    if (probation.admits(peer)) return false;
     limited.info({ peer }, "A peer that is not allowed in this mesh was turned away");
     return true;
   };

@@ -1,8 +1,9 @@
-import type { Connection, PrivateKey, Stream } from "@libp2p/interface";
+import type { Connection, PeerId, PrivateKey, Stream } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import {
   Emitter,
   type Logger,
+  limitedLogger,
   repeat,
   Subscriptions,
   senderOf,
@@ -11,6 +12,7 @@ import {
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { NetworkKeys } from "../gating/ports.ts";
+import { Probation } from "../gating/probation.ts";
 import { type GatedRequests, type GatingComponents, gatedRequests, notAllowed } from "../gating/readiness.ts";
 import type {
   DialResult,
@@ -50,6 +52,7 @@ export interface Libp2pNetworkComponents extends GatingComponents {
 const MAX_REQUEST_STREAMS = 4;
 /** Limit on the peers remembered as already logged for malformed frames. The set is cleared when full. */
 const MAX_REMEMBERED_OFFENDERS = 1_000;
+const STRANGER_LOG_PERIOD_MS = 60_000;
 
 interface Running {
   readonly node: Node;
@@ -70,6 +73,7 @@ class Libp2pNetwork implements Network {
   readonly #requests: GatedRequests;
   readonly #route: Route;
   readonly #events: Emitter<NetworkEvent>;
+  readonly #strangerLogger: Logger;
   readonly #offenders = new Set<NodeId>();
   readonly #subscriptions = new Subscriptions();
   #running: Running | undefined;
@@ -86,6 +90,7 @@ class Libp2pNetwork implements Network {
     this.#options = options;
     this.#gossip = components.gossip;
     this.#protocol = `/${protocolPrefix(options.meshName)}/request/1`;
+    this.#strangerLogger = limitedLogger(components, STRANGER_LOG_PERIOD_MS);
     this.#handlers = new RequestHandlers(components);
     this.#requests = gatedRequests(components, this.#handlers);
     this.#route = {
@@ -102,7 +107,8 @@ class Libp2pNetwork implements Network {
   async start(signal: AbortSignal): Promise<void> {
     const { clock, gater, logger } = this.#components;
     const { maxConnectionsOfHost = Number.POSITIVE_INFINITY } = this.#options;
-    const links = new PeerLinks(this.#components, this.self, this.#protocol, {
+    const probation = new Probation(this.#components);
+    const links = new PeerLinks({ ...this.#components, probation }, this.self, this.#protocol, {
       onReady: (link) => overlay.join(link),
       onConnected: (link) => this.#onConnected(link),
       onDisconnected: (peer) => this.#events.emit({ kind: "disconnected", peer }),
@@ -113,6 +119,7 @@ class Libp2pNetwork implements Network {
         ...this.#components,
         gater: libp2pGater({
           ...this.#components,
+          probation,
           connectionsOf: (peer) => node.getConnections(peer).length,
           isCrowded: (address) => this.#connectionsFrom(node, address) >= maxConnectionsOfHost,
         }),
@@ -124,6 +131,7 @@ class Libp2pNetwork implements Network {
     signal.throwIfAborted();
     const overlay = new GossipOverlay({ ...this.#components, node });
     node.addEventListener("connection:open", ({ detail }) => this.#onConnection(links, detail));
+    node.addEventListener("peer:disconnect", ({ detail }) => this.#forgetStranger(node, detail));
     await node.handle(
       this.#protocol,
       (stream, connection) => this.#onRequestStream(links, stream, connection),
@@ -206,8 +214,16 @@ class Libp2pNetwork implements Network {
       const peer = connection.remotePeer.toString();
       const reason = explainDialError(error).reason;
       const address = connection.remoteAddr.toString();
-      this.#components.logger.info({ peer, address, reason }, "A connection was closed before it was used");
+      const logger = this.#components.gater.allows(peer) ? this.#components.logger : this.#strangerLogger;
+      logger.info({ peer, address, reason }, "A connection was closed before it was used");
     });
+  }
+
+  /** libp2p remembers every peer that has opened a stream, and a stranger can use a new id each time. */
+  #forgetStranger(node: Node, peer: PeerId): void {
+    const { gater, logger } = this.#components;
+    if (gater.allows(peer.toString())) return;
+    node.peerStore.delete(peer).catch((error: unknown) => logger.debug({ error }, "Could not forget a peer"));
   }
 
   #onConnected(link: PeerLink): void {

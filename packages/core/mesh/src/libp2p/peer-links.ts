@@ -1,6 +1,7 @@
 import type { Connection } from "@libp2p/interface";
 import { type Logger, sleep } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { Probation } from "../gating/probation.ts";
 import { type GatingComponents, INTRODUCTION_METHOD, notAllowed, Readiness } from "../gating/readiness.ts";
 import { closeConnection, PeerLink, preferredLink } from "./peer-link.ts";
 import { ByteBudget } from "./request-assembly.ts";
@@ -8,6 +9,8 @@ import { ByteBudget } from "./request-assembly.ts";
 /** Limits on the bytes of incoming requests and responses: per peer, and in total. */
 const PEER_BUDGET_BYTES = 32 * 1024 * 1024;
 const TOTAL_BUDGET_BYTES = 96 * 1024 * 1024;
+/** The limit for a peer on probation, which only has to send a few statements. */
+const PROBATION_BUDGET_BYTES = 64 * 1024;
 /** How long the preferred one of two connections has to answer a ping. */
 const PROOF_TIMEOUT_MS = 2_000;
 const PROOF_POLL_MS = 100;
@@ -18,6 +21,7 @@ export const RETIRE_GRACE_MS = 500;
 
 interface Components extends GatingComponents {
   readonly logger: Logger;
+  readonly probation: Pick<Probation, "run">;
 }
 
 interface Listeners {
@@ -37,7 +41,7 @@ export class PeerLinks {
   readonly #protocol: string;
   readonly #ready = new Map<NodeId, PeerLink[]>();
   readonly #openings = new Map<Connection, Promise<PeerLink>>();
-  readonly #budget = new ByteBudget(TOTAL_BUDGET_BYTES);
+  readonly #budget = new ByteBudget(() => TOTAL_BUDGET_BYTES);
   readonly #budgets = new WeakMap<Connection, ByteBudget>();
   readonly #readiness = new WeakMap<Connection, Readiness>();
   /** The number of incoming requests that are being answered. */
@@ -62,7 +66,10 @@ export class PeerLinks {
 
   /** A connection's memory budget for incoming requests and responses. */
   budgetOf(connection: Connection): ByteBudget {
-    const budget = this.#budgets.get(connection) ?? new ByteBudget(PEER_BUDGET_BYTES, this.#budget);
+    const peer = connection.remotePeer.toString();
+    const limitBytes = () =>
+      this.#components.gater.allows(peer) ? PEER_BUDGET_BYTES : PROBATION_BUDGET_BYTES;
+    const budget = this.#budgets.get(connection) ?? new ByteBudget(limitBytes, this.#budget);
     this.#budgets.set(connection, budget);
     return budget;
   }
@@ -112,7 +119,7 @@ export class PeerLinks {
     const link = new PeerLink({ ...this.#components, connection, budget }, this.#protocol);
     connection.addEventListener("close", () => this.#onClose(link), { once: true });
     try {
-      await this.#introduce(link);
+      await this.#components.probation.run(link.peer, () => this.#introduce(link));
       // No await may come between this check and the registration, or a close in between would be missed.
       if (!link.open) throw new Error("the connection was closed at once");
     } catch (error) {
@@ -130,7 +137,6 @@ export class PeerLinks {
   }
 
   async #introduce(link: PeerLink): Promise<void> {
-    if (!this.#components.gater.allows(link.peer)) throw notAllowed(link.peer);
     const caller = await link.caller();
     await this.readinessOf(link.connection).introduce((payload, timeoutMs) =>
       caller.request(INTRODUCTION_METHOD, payload, { timeoutMs }),

@@ -2,19 +2,22 @@ import { MeshError } from "@pi-controller/schema";
 
 /** A limit on buffered bytes, optionally nested in a shared limit. */
 export class ByteBudget {
-  readonly #limitBytes: number;
+  readonly #limitBytes: () => number;
   readonly #parent: ByteBudget | undefined;
   #takenBytes = 0;
 
-  /** @param parent a larger budget that this one also draws on */
-  constructor(limitBytes: number, parent?: ByteBudget) {
+  /**
+   * @param limitBytes returns the current limit
+   * @param parent a larger budget that this one also draws on
+   */
+  constructor(limitBytes: () => number, parent?: ByteBudget) {
     this.#limitBytes = limitBytes;
     this.#parent = parent;
   }
 
   /** Reserves bytes. Returns false, reserving nothing, if a limit would be exceeded. */
   take(bytes: number): boolean {
-    if (this.#takenBytes + bytes > this.#limitBytes) return false;
+    if (this.#takenBytes + bytes > this.#limitBytes()) return false;
     if (this.#parent?.take(bytes) === false) return false;
     this.#takenBytes += bytes;
     return true;

@@ -5,7 +5,8 @@ import { multiaddr } from "@multiformats/multiaddr";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it } from "vitest";
 import type { NetworkKeys } from "../gating/ports.ts";
-import { createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
+import { createTestPeer, createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
+import { ReturningPeer } from "../testing/returning-peer.ts";
 import { createNode, type Node } from "./create-node.ts";
 import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts";
 
@@ -81,6 +82,24 @@ describe("libp2pNetwork among strangers", () => {
       home.friend.network.self,
     ]);
     await expectFriendServed(home);
+  });
+
+  it("buffers little for a peer on probation", async () => {
+    const returning = new ReturningPeer();
+    returning.decide("member");
+    const victim = await createTestPeer(returning);
+    const stranger = await createTestPeer({
+      introduction: {
+        introduce: async (_, ask) => void (await ask(new Uint8Array())),
+        answer: async () => new Uint8Array(100_000),
+      },
+    });
+    for (const { network } of [victim, stranger]) {
+      await network.start(new AbortController().signal);
+      closers.push(() => network.stop());
+    }
+    const { outcome } = await stranger.network.dial({ addresses: [addressOf(victim)] }, 15_000);
+    expect([outcome, returning.examined.length, returning.members.size]).toEqual(["unreachable", 1, 0]);
   });
 
   it("speaks nothing but Noise without a network cipher, either", async () => {

@@ -2,6 +2,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
+import { INTRODUCTION_METHOD } from "../gating/readiness.ts";
 import {
   ask,
   bytes,
@@ -18,6 +19,7 @@ import {
   text,
   until,
 } from "./network-contract-tools.ts";
+import { ReturningPeer } from "./returning-peer.ts";
 
 /** Allows all peers except those explicitly refused. */
 class ListedGater implements ConnectionGater {
@@ -342,6 +344,81 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       });
       await until(mesh, () => connections(one, other) === 0);
       expect(heard).not.toContain("one connected");
+    });
+  });
+
+  describe("probation", () => {
+    it.each(["inbound", "outbound"])("accepts an unknown peer that proves itself (%s)", async (direction) => {
+      const returning = new ReturningPeer();
+      returning.decide("member");
+      const { mesh, one, other, heard } = await startPair({ introduction: agreeable }, returning);
+      const addresses = one.network.status().addresses;
+      const dialling =
+        direction === "inbound" ? dial(one, other) : other.network.dial({ addresses }, TIMEOUT_MS);
+      expect((await settle(mesh, dialling)).outcome).toBe("connected");
+      await until(mesh, () => heard.length === 2);
+      const payload = new Uint8Array(200_000);
+      expect(await settle(mesh, ask(one, other, "test.echo", payload))).toHaveLength(payload.length);
+      await gossipReaches(mesh, one, [other]);
+    });
+
+    it("answers nothing to an unknown peer that fails to prove itself", async () => {
+      const returning = new ReturningPeer();
+      const eager: Introduction = { ...agreeable, introduce: async () => {} };
+      const { mesh, one, other, heard, asked } = await startPair({ introduction: eager }, returning);
+      const news: string[] = [];
+      other.gossip.subscribe("test.news", ({ payload }) => news.push(text(payload)));
+      await settle(mesh, dial(one, other));
+      const errors = ["test.echo", INTRODUCTION_METHOD].map((method) =>
+        ask(one, other, method, NOTHING, { timeoutMs: 60_000 }).catch((error: MeshError) => error.code),
+      );
+      await settle(mesh, one.gossip.publish("test.news", bytes("early")));
+      await mesh.passTime(100);
+      returning.decide("stranger");
+      expect(await settle(mesh, Promise.all(errors))).toEqual(["UNAVAILABLE", "UNAVAILABLE"]);
+      await until(mesh, () => connections(one, other) === 0);
+      expect([asked.count, returning.answers, news]).toEqual([0, 0, []]);
+      expect(heard).not.toContain("other connected");
+    });
+
+    it("takes one unknown peer at a time, and members meanwhile", async () => {
+      const returning = new ReturningPeer();
+      const visitor = { introduction: agreeable };
+      const { mesh, peers } = await startPeers(returning, visitor, visitor, visitor);
+      const [host, first, second, member] = peers as [ContractPeer, ContractPeer, ContractPeer, ContractPeer];
+      returning.members.add(member.network.self);
+      const firstDial = dial(first, host);
+      await until(mesh, () => returning.examined.length === 1);
+      expect((await settle(mesh, dial(second, host))).outcome).toBe("unreachable");
+      expect((await settle(mesh, dial(member, host))).outcome).toBe("connected");
+      returning.decide("member");
+      expect((await settle(mesh, firstDial)).outcome).toBe("connected");
+      await until(mesh, () => connections(host) === 2);
+      expect((await settle(mesh, dial(second, host))).outcome).toBe("connected");
+      expect(returning.examined).toEqual([first.network.self, second.network.self]);
+    });
+
+    it("ends when the introduction times out, so that the next peer gets its turn", async () => {
+      const returning = new ReturningPeer();
+      const silent: Introduction = { introduce: async () => {}, answer: () => new Promise(() => undefined) };
+      const { mesh, peers } = await startPeers(
+        returning,
+        { introduction: silent },
+        { introduction: agreeable },
+      );
+      const [host, stranger, member] = peers as [ContractPeer, ContractPeer, ContractPeer];
+      returning.decide("member");
+      await settle(mesh, dial(stranger, host));
+      await until(mesh, () => connections(stranger) === 0);
+      expect((await settle(mesh, dial(member, host))).outcome).toBe("connected");
+    }, 30_000);
+
+    it("is not offered to a revoked peer", async () => {
+      const returning = new ReturningPeer();
+      const { mesh, one, other } = await startPair({ introduction: agreeable }, returning);
+      returning.revoked.add(one.network.self);
+      expect((await settle(mesh, dial(one, other))).outcome).toBe("unreachable");
+      expect(returning.examined).toEqual([]);
     });
   });
 

@@ -1,12 +1,16 @@
 import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
+import { publicKeyOfSeed } from "../crypto/ed25519.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { signingKey } from "../crypto/signing-keys.ts";
 import { type TestMesh, testMesh } from "../testing/mesh.ts";
-import { testNode, testSeed } from "../testing/nodes.ts";
+import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { trustIntroduction } from "./introduction.ts";
 import type { Trust } from "./trust.ts";
+
+/** A member that every mesh here knows. */
+const FOUNDER = testNode(0).node;
 
 const meshes: TestMesh[] = [];
 afterEach(() => {
@@ -30,10 +34,10 @@ async function admit({ trust, authority }: TestMesh, count: number, to: Trust = 
 }
 
 /** Has `one` ask `other`; counts the requests. */
-async function introduce(one: Trust, other: Trust): Promise<number> {
+async function introduce(one: Trust, other: Trust, peer = FOUNDER): Promise<number> {
   const answerer = trustIntroduction({ trust: other });
   let requests = 0;
-  await trustIntroduction({ trust: one }).introduce("other", (payload) => {
+  await trustIntroduction({ trust: one }).introduce(peer, (payload) => {
     requests++;
     return answerer.answer("one", payload);
   });
@@ -90,7 +94,7 @@ describe("trustIntroduction", () => {
       if (bytes.length > 0) bytes[randomInteger(random, bytes.length)] = randomInteger(random, 256);
       try {
         await introduction.answer("one", bytes);
-        await introduction.introduce("one", async () => (round % 2 === 0 ? bytes : source));
+        await introduction.introduce(FOUNDER, async () => (round % 2 === 0 ? bytes : source));
       } catch (error) {
         expect(error, `seed ${seed}`).toBeInstanceOf(MeshError);
       }
@@ -106,7 +110,7 @@ describe("trustIntroduction", () => {
       { kind: "envelopes", answered: 4, envelopes: [] },
     ]) {
       let requests = 0;
-      const asked = introduction.introduce("one", async () => {
+      const asked = introduction.introduce(FOUNDER, async () => {
         const entries = ["a", "b", "c"].map((name) => [`member/${name}`, "d"]);
         return Buffer.from(JSON.stringify(requests++ === 0 ? { kind: "index", entries } : page));
       });
@@ -141,7 +145,7 @@ describe("trustIntroduction", () => {
     const { trust } = await newMesh();
     const introduction = trustIntroduction({ trust });
     let requests = 0;
-    const asked = introduction.introduce("one", async () => {
+    const asked = introduction.introduce(FOUNDER, async () => {
       const answers = [
         { kind: "index", entries: [["member/x", "d"]] },
         { kind: "envelopes", answered: 0, envelopes: [] },
@@ -150,5 +154,82 @@ describe("trustIntroduction", () => {
     });
     await expect(asked).rejects.toMatchObject({ code: "DATA_LOSS" });
     expect(requests).toBe(2);
+  });
+});
+
+describe("the introduction of an unknown peer", () => {
+  const [first, second] = [testNode("first"), testNode("second")];
+
+  /** Admits a node with a join token of its own. */
+  async function sponsor({ authority, trust }: TestMesh, joining: TestNode, by: TestNode): Promise<void> {
+    const id = joining.node.slice(-16).toLowerCase();
+    const seed = testSeed(id);
+    const token = {
+      id,
+      publicKey: toBase64Url(publicKeyOfSeed(seed)),
+      label: "",
+      createdAt: new Date(trust.now()).toISOString(),
+      createdBy: authority.user.user.id,
+      expiresAt: new Date(trust.now() + 60_000).toISOString(),
+      uses: 1,
+      revoked: false,
+    };
+    const entry = {
+      node: joining.node,
+      boxKey: toBase64Url(joining.key.box.publicKey),
+      admittedBy: { kind: "join-token", token: id, sponsor: by.node },
+    } as const;
+    const signers = [signingKey({ kind: "join-token", token: id }, seed), joining.key, by.key];
+    await trust.publish([
+      trust.sign({ kind: "join-token", ...token }, [authority]),
+      trust.sign({ kind: "member", ...entry }, signers),
+    ]);
+  }
+
+  it("accepts a member that the authority admitted", async () => {
+    const mesh = await newMesh();
+    const away = mesh.another();
+    await admit(mesh, 2);
+    await introduce(away, mesh.trust, testNode("member 1").node);
+    expect(away.hash).toBe(mesh.trust.hash);
+  });
+
+  it("follows sponsors that are unknown too, long after their tokens have expired", async () => {
+    const mesh = await newMesh();
+    const away = mesh.another();
+    await sponsor(mesh, first, mesh.node);
+    await sponsor(mesh, second, first);
+    await mesh.clock.advance(400 * 86_400_000);
+    await introduce(away, mesh.trust, second.node);
+    expect(away.view.members.size).toBe(3);
+  });
+
+  it("takes no statement from a peer that is no member", async () => {
+    const mesh = await newMesh();
+    const away = mesh.another();
+    const { hash } = away;
+    await admit(mesh, 2);
+    await expect(introduce(away, mesh.trust, first.node)).rejects.toMatchObject({
+      code: "PERMISSION_DENIED",
+    });
+    expect(away.hash).toBe(hash);
+  });
+
+  it("refuses a member of another mesh", async () => {
+    const [mesh, other] = [await newMesh(), await newMesh()];
+    await sponsor(other, first, other.node);
+    await expect(introduce(mesh.trust, other.trust, first.node)).rejects.toThrow("cannot prove");
+    expect(mesh.trust.view.members.size).toBe(1);
+  });
+
+  it("refuses an entry that a node sponsored after it had left", async () => {
+    const mesh = await newMesh();
+    await sponsor(mesh, first, mesh.node);
+    const departure = { node: first.node, by: first.node, memberVersion: 1, reason: "" };
+    await mesh.trust.publish([mesh.trust.sign({ kind: "revocation", ...departure }, [first.key])]);
+    const member = mesh.another();
+    await sponsor(mesh, second, first);
+    await expect(introduce(member, mesh.trust, second.node)).rejects.toThrow("cannot prove");
+    expect(member.view.members.has(second.node)).toBe(false);
   });
 });

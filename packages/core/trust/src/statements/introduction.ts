@@ -1,6 +1,8 @@
 import { decodeJson, encodeJson, type Introduction } from "@pi-controller/mesh";
-import { MeshError, parseInput } from "@pi-controller/schema";
+import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
+import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
+import { isKind } from "./signer-rules.ts";
 import { type Envelope, meshIdSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 
@@ -12,6 +14,10 @@ const MAX_ENTRIES = 25_000;
 const PAGE_CHARACTERS = 4 * 1024 * 1024;
 /** The size limit of one introduction. */
 const MAX_CHARACTERS = 32 * 1024 * 1024;
+/** The longest chain of unknown sponsors that is followed. */
+const MAX_SPONSORS = 32;
+
+type Ask = (payload: Uint8Array) => Promise<Uint8Array>;
 
 const keySchema = z.string().min(1).max(256);
 const hashSchema = z.string().max(64);
@@ -38,14 +44,18 @@ const answerSchema = z.discriminatedUnion("kind", [
 type Answer = z.infer<typeof answerSchema>;
 
 export interface TrustIntroductionComponents {
-  readonly trust: Pick<Trust, "meshId" | "hash" | "statement" | "statements" | "envelopes" | "merge">;
+  readonly trust: Pick<
+    Trust,
+    "meshId" | "hash" | "statement" | "statements" | "envelopes" | "merge" | "view"
+  >;
 }
 
 /** Synchronizes the statements of two members before any other traffic. Each side requests the ones that it lacks. */
 export function trustIntroduction({ trust }: TrustIntroductionComponents): Introduction {
   return {
-    /** @throws MeshError PERMISSION_DENIED if the peer is in another mesh; DATA_LOSS for an invalid response */
-    async introduce(_peer, ask) {
+    /** @throws MeshError PERMISSION_DENIED if the peer is no member of this mesh; DATA_LOSS for an invalid response */
+    async introduce(peer, ask) {
+      if (!trust.view.members.has(peer)) await verifyAdmission(peer, ask);
       const { meshId, hash } = trust;
       const index = await exchange(ask, { kind: "hello", meshId, hash });
       if (index.kind === "same") return;
@@ -74,6 +84,28 @@ export function trustIntroduction({ trust }: TrustIntroductionComponents): Intro
     },
   };
 
+  /**
+   * Fetches an unknown peer's member entry, and the join tokens and sponsors that lead from it to the authority or to a known
+   * member. Nothing else is taken from a peer that may be a stranger.
+   */
+  async function verifyAdmission(peer: NodeId, ask: Ask): Promise<void> {
+    const proof: Envelope[] = [];
+    let node = peer;
+    for (let depth = 0; !trust.view.members.has(node); depth++) {
+      // Leaving changes no secret, so the card of a node that left could otherwise sponsor its way back in.
+      if (depth > MAX_SPONSORS || trust.view.revocations.has(node)) throw noMember();
+      const entry = await fetchStatement(ask, `member/${node}`);
+      if (!isKind(entry, "member")) throw nonsense();
+      proof.push(entry.envelope);
+      const { admittedBy } = entry.statement;
+      if (admittedBy.kind === "authority") break;
+      proof.push((await fetchStatement(ask, `join-token/${admittedBy.token}`)).envelope);
+      node = admittedBy.sponsor;
+    }
+    await trust.merge(proof);
+    if (!trust.view.members.has(peer)) throw noMember();
+  }
+
   function greet({ meshId, hash }: Extract<Request, { kind: "hello" }>): Answer {
     if (meshId !== trust.meshId) {
       throw new MeshError("PERMISSION_DENIED", "This peer belongs to another mesh");
@@ -98,10 +130,17 @@ export function trustIntroduction({ trust }: TrustIntroductionComponents): Intro
   }
 }
 
-async function exchange(
-  ask: (payload: Uint8Array) => Promise<Uint8Array>,
-  request: Request,
-): Promise<Answer> {
+/** @returns the statement, unverified @throws MeshError if the peer lacks it or sends another one */
+async function fetchStatement(ask: Ask, key: string): Promise<SignedStatement> {
+  const page = await exchange(ask, { kind: "fetch", keys: [key] });
+  if (page.kind !== "envelopes") throw nonsense();
+  if (page.envelopes.length === 0) throw noMember();
+  const signed = readEnvelope(page.envelopes[0]);
+  if (signed.key !== key) throw nonsense();
+  return signed;
+}
+
+async function exchange(ask: Ask, request: Request): Promise<Answer> {
   const result = answerSchema.safeParse(readJson(await ask(encodeJson(request)), "DATA_LOSS"));
   if (!result.success) throw nonsense(result.error);
   return result.data;
@@ -115,6 +154,10 @@ function readJson(payload: Uint8Array, code: "INVALID_ARGUMENT" | "DATA_LOSS"): 
 
 function lengthOf(envelopes: readonly unknown[]): number {
   return JSON.stringify(envelopes).length;
+}
+
+function noMember(): MeshError {
+  return new MeshError("PERMISSION_DENIED", "The peer cannot prove that it is a member of this mesh");
 }
 
 function nonsense(cause?: unknown): MeshError {

@@ -210,6 +210,15 @@ describe("the introduction", () => {
     expect(hashes().size).toBe(2);
   });
 
+  it("connects a node that was away to a member that was admitted meanwhile", async () => {
+    fixture = await TrustFixture.create(2);
+    await fixture.finish(fixture.admit(testNode(2)));
+    const [away, added] = [fixture.peer(1), await fixture.start(testNode(2))];
+    await fixture.connect(added, away);
+    expect(away.network.status().connections).toMatchObject([{ peer: added.node.node }]);
+    expect(hashes().size).toBe(1);
+  });
+
   it("lets nobody in who was revoked", async () => {
     fixture = await TrustFixture.create(3);
     await revoke(2, 0);

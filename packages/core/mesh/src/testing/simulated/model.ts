@@ -1,6 +1,7 @@
 // Hosts, processes and connections refer to each other. These interfaces let each class do so without importing the others.
 import type { NodeId } from "@pi-controller/schema";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../../gating/ports.ts";
+import type { Probation } from "../../gating/probation.ts";
 import type { Readiness } from "../../gating/readiness.ts";
 import type { GossipMessage } from "../../network.ts";
 import type { RequestCalls } from "../../request-calls.ts";
@@ -34,6 +35,7 @@ export interface Peer {
   readonly host: Host;
   readonly clock: PausableClock;
   readonly trust: Trust;
+  readonly probation: Probation;
   readonly connections: Connections;
   readonly listening: boolean;
   readonly requestsUnderWay: number;

@@ -97,8 +97,8 @@ export function shakeHands(
 function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): string | undefined {
   if (!isKeyKnown(remote.trust.networkKeys, from.trust.networkKeys?.dialling(expected))) return TURNED_AWAY;
   if (expected !== undefined && remote.self !== expected) return "another peer answers there";
-  if (!from.trust.gater.allows(remote.self)) return notAllowed(remote.self).message;
-  if (!remote.trust.gater.allows(from.self)) return TURNED_AWAY;
+  if (!from.probation.admits(remote.self)) return notAllowed(remote.self).message;
+  if (!remote.probation.admits(from.self)) return TURNED_AWAY;
   return undefined;
 }
 

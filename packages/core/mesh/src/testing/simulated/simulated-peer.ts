@@ -2,6 +2,7 @@ import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import { openGater } from "../../gating/ports.ts";
+import { Probation } from "../../gating/probation.ts";
 import { gatedRequests, INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
 import {
   type DialResult,
@@ -57,6 +58,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
   readonly host: Host;
   readonly clock: PausableClock;
   readonly trust: Trust;
+  readonly probation: Probation;
   readonly connections: PeerConnections;
   readonly #addressBook: AddressBook;
   readonly #hub: Hub;
@@ -77,6 +79,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     this.#addressBook = addressBook;
     this.#hub = hub;
     this.trust = { gater, introduction, networkKeys };
+    this.probation = new Probation({ ...this.trust, clock });
     this.connections = new PeerConnections({ ...this.trust, addressBook, clock, links: hub.links }, this);
     this.#handlers = new RequestHandlers(components);
     const requests = gatedRequests({ ...this.trust, clock }, this.#handlers);
@@ -278,10 +281,10 @@ export class SimulatedPeer implements Network, Gossip, Peer {
 
   #introduce(connection: SimulatedConnection): void {
     const { self: peer } = connection.remote;
-    connection.introduced = connection.readiness
-      .introduce((payload, timeoutMs) =>
-        this.#ask(connection, INTRODUCTION_METHOD, payload, { timeoutMs }, true),
-      )
+    const ask = (payload: Uint8Array, timeoutMs: number) =>
+      this.#ask(connection, INTRODUCTION_METHOD, payload, { timeoutMs }, true);
+    connection.introduced = this.probation
+      .run(peer, () => connection.readiness.introduce(ask))
       .then(() => this.#beReady(connection))
       .catch((error: unknown) => {
         if (this.connections.of(peer) === connection) void this.disconnect(peer);

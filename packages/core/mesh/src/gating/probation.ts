@@ -1,0 +1,44 @@
+import { RateLimiter } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { type GatingComponents, notAllowed } from "./readiness.ts";
+
+/** Limits the work and the log lines that strangers with the network key can cause. */
+const RATE = { perSecond: 1, burst: 10, maxSenders: 1 } as const;
+
+/**
+ * Lets one unknown peer at a time stay connected for the introduction, in which it can prove that it was admitted
+ * while this peer was away. Its requests and gossip wait meanwhile; see `Readiness`.
+ */
+export class Probation {
+  readonly #components: GatingComponents;
+  readonly #rate = new RateLimiter(RATE);
+  #isTaken = false;
+
+  constructor(components: GatingComponents) {
+    this.#components = components;
+  }
+
+  /** Whether a new connection with this peer may proceed to the introduction. */
+  admits(peer: NodeId): boolean {
+    const { gater, introduction } = this.#components;
+    if (gater.allows(peer)) return true;
+    return !this.#isTaken && introduction !== undefined && gater.isUnknown?.(peer) === true;
+  }
+
+  /**
+   * Runs a connection's introduction, if its peer is allowed or can be put on probation.
+   *
+   * @throws MeshError PERMISSION_DENIED otherwise; the errors of `introduce`
+   */
+  run(peer: NodeId, introduce: () => Promise<void>): Promise<void> {
+    const { clock, gater } = this.#components;
+    if (gater.allows(peer)) return introduce();
+    if (!this.admits(peer) || this.#rate.take("", clock.monotonic()) > 0) {
+      return Promise.reject(notAllowed(peer));
+    }
+    this.#isTaken = true;
+    return introduce().finally(() => {
+      this.#isTaken = false;
+    });
+  }
+}

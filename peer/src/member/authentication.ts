@@ -16,11 +16,13 @@ import {
   TrustedProviders,
   Users,
 } from "@pi-controller/access";
+import type { Membership, Network } from "@pi-controller/mesh";
 import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Events } from "@pi-controller/telemetry";
 import {
   type AuthorityKey,
+  exchangeWithMajority,
   type Keyring,
   LoginLimit,
   limitedKeyring,
@@ -39,6 +41,8 @@ export interface AuthenticationComponents {
   readonly component: Component;
   readonly trust: Trust;
   readonly nodeKey: NodeKey;
+  readonly network: Network;
+  readonly membership: Pick<Membership, "member">;
   readonly events: Pick<Events, "emit">;
   /** Called while an admin's login has the mesh's authority key unsealed. */
   readonly onAuthorityUnlocked: (key: AuthorityKey) => Promise<void>;
@@ -68,7 +72,7 @@ export interface Authentication {
 
 /** @throws MeshError when the OIDC settings are invalid, or the client secret cannot be read */
 export function createAuthentication(config: Config, components: AuthenticationComponents): Authentication {
-  const { component, events, nodeKey, onAuthorityUnlocked, trust } = components;
+  const { component, events, membership, network, nodeKey, onAuthorityUnlocked, trust } = components;
   const { node } = nodeKey;
   const common = { ...component("sessions"), trust };
   const hasher = new PasswordHasher(component("users"));
@@ -94,6 +98,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
   });
   const provider = oidcProvider(config);
   const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node });
+  const isDown = (id: NodeId) => membership.member(id)?.state === "dead";
   const apiTokens = new ApiTokens({ trust, keyring }, { node });
   return {
     useCases: {
@@ -107,6 +112,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
         trust,
         keyring,
         hasher,
+        exchangeWithMajority: (keys) => exchangeWithMajority({ ...common, network, isDown }, keys),
         onUserChanged: (data, { correlationId }) =>
           events.emit("security.user.changed", { node, data, correlationId }),
       }),

@@ -23,6 +23,7 @@ export {
 } from "./discovery/pending.ts";
 export { pendingDiscovery } from "./discovery/pending-discovery.ts";
 export { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "./gating/ports.ts";
+export { INTRODUCTION_METHOD } from "./gating/readiness.ts";
 export { InFlight } from "./in-flight.ts";
 export { decodeJson, encodeJson, readPayload } from "./json-payload.ts";
 export { Membership, type MembershipChange, type MemberView } from "./membership/membership.ts";

@@ -46,6 +46,7 @@ export { LoginLimit, limitedKeyring } from "./limits/password-limits.ts";
 export {
   authorityContext,
   authorityStatement,
+  isKeeper,
   keepersOf,
   overdueStatements,
   publishOverdue,
@@ -57,6 +58,7 @@ export { credentialOf, newUser, resetUser } from "./statements/building/users.ts
 export { datedBy } from "./statements/dating.ts";
 export { trustIntroduction } from "./statements/introduction.ts";
 export { openAuthority, passwordKeyring, userByName } from "./statements/keyring.ts";
+export { exchangeWithMajority } from "./statements/majority-exchange.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { MeshSecrets } from "./statements/mesh-secrets.ts";
 export { OlderSecrets } from "./statements/older-secrets.ts";

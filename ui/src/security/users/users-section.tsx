@@ -24,6 +24,12 @@ export function UsersSection() {
     // The user may have changed their own roles.
     void identity.refresh();
   };
+  const remove = (id: string, password: string) =>
+    client.call(removeUser, { id, password }, CONFIRMED).catch((error: unknown) => {
+      // An admin may have been demoted all the same.
+      loaded.reload();
+      throw error;
+    });
   return (
     <Section
       title="Users"
@@ -82,13 +88,19 @@ export function UsersSection() {
           action="Remove user"
           busyText="Removing…"
           onClose={() => setRemoving(null)}
-          onSubmit={(password) => client.call(removeUser, { id: removing.id, password }, CONFIRMED)}
+          onSubmit={(password) => remove(removing.id, password)}
           onDone={loaded.reload}
         >
           <p>
             {removing.name} can no longer log in, and their sessions, API tokens and client certificates stop
             working on all nodes. Their actions stay in the audit log.
           </p>
+          {removing.roles.includes("admin") && (
+            <p>
+              Removing an admin needs more than half of the nodes. Without them, {removing.name} is only
+              disabled and loses the admin role.
+            </p>
+          )}
         </ConfirmDialog>
       )}
     </Section>

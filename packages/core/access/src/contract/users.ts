@@ -72,11 +72,15 @@ export const removeUser = procedure({
   ...confirmedByPassword,
   name: "users.remove",
   summary: "Remove a user permanently",
+  description:
+    "Removing an admin needs more than half of the nodes. Without them, the request fails after it has disabled the user and " +
+    "taken their admin role; repeat it later.",
   input: confirmationSchema.extend(user),
   output: z.null(),
   returns: "The user is removed",
   right: { verb: "delete", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  meanings: { FAILED_PRECONDITION: "The user is the last admin, or could only be demoted and disabled" },
   http: { method: "POST", path: `${users}/{id}/remove`, body: confirmationSchema },
 });
 

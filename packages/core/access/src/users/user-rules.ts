@@ -1,6 +1,7 @@
 import { builtInRoleNames, isBuiltInRole, MeshError, type UserChange } from "@pi-controller/schema";
 import {
   type AuthorityKey,
+  isKeeper,
   type Keyring,
   keepersOf,
   type StatementOf,
@@ -71,7 +72,7 @@ export function keepersChange(view: TrustView, changed: User): boolean {
 }
 
 /** Applies a change to a user, except for their keys. @param version the version of the new statement */
-export function changedUser(user: User, change: UserChange, version: number): User {
+export function changedUser(user: User, change: Omit<UserChange, "password">, version: number): User {
   const { roles, disabled, oidcSubject, newPassword } = change;
   const { displayName: before, ...rest } = user;
   const displayName = change.displayName === undefined ? before : (change.displayName ?? undefined);
@@ -87,6 +88,22 @@ export function changedUser(user: User, change: UserChange, version: number): Us
     ...(oidcSubject === undefined ? {} : { oidcSubject }),
     ...(endsSessions ? { sessionsSince: version } : {}),
   };
+}
+
+/** Marks a user who stops being an admin, and keeps the mark until they are one again. */
+export function markDemotion(before: User, { unconfirmedDemotion, ...after }: User): User {
+  const isMarked = !isKeeper(after) && (isKeeper(before) || unconfirmedDemotion === true);
+  return isMarked ? { ...after, unconfirmedDemotion: true } : after;
+}
+
+/**
+ * Whether a demotion has survived concurrent changes: the user is still no admin, and the caller still is one by their own
+ * statement. A caller who demotes themselves needs any other such admin.
+ */
+export function demotionStands(view: TrustView, demoted: string, caller: string): boolean {
+  const admins = keepersOf(view).map(({ id }) => id);
+  if (admins.includes(demoted) || (view.lastKeepers?.size ?? 0) > 0) return false;
+  return demoted === caller ? admins.length > 0 : admins.includes(caller);
 }
 
 /** Describes a change in words; empty if nothing changes. */

@@ -1,67 +1,25 @@
 import { seededRandom, shuffle } from "@pi-controller/runtime";
-import type { MeshError, UserChange, UserCreation } from "@pi-controller/schema";
+import type { UserChange, UserCreation } from "@pi-controller/schema";
 import { overdueStatements, type StatementOf, type Trust } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testMesh } from "@pi-controller/trust/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import type { Acting, Principal } from "../caller.ts";
-import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import { Users } from "./users.ts";
+import { origin } from "../testing/logins.ts";
+import { as, failure, meet, type Side, startSide } from "./users.fixture.ts";
 
 const BOB_PASSWORD = "bob's own password";
-
-interface Side {
-  readonly logins: TestLogins;
-  readonly users: Users;
-  readonly changes: string[];
-}
 
 let mesh: TestMesh;
 let here: Side;
 let ada: Acting;
-const sides: Side[] = [];
 beforeEach(async () => {
   mesh = await testMesh();
+  onTestFinished(() => mesh.dispose());
   here = await side(mesh.trust);
   ada = await as(here, "ada", TEST_PASSWORD);
 });
-afterEach(async () => {
-  for (const { logins } of sides.splice(0)) await logins.dispose();
-  mesh.dispose();
-});
 
-async function side(trust: Trust): Promise<Side> {
-  const logins = await testLogins(trust, mesh.clock, mesh.node.key);
-  const changes: string[] = [];
-  const users = new Users({
-    trust,
-    keyring: logins.keyring,
-    hasher: logins.hasher,
-    onUserChanged: ({ userName, change }) => void changes.push(`${userName}: ${change}`),
-  });
-  const made = { logins, users, changes };
-  sides.push(made);
-  return made;
-}
-
-async function as({ logins }: Side, userName: string, password: string): Promise<Acting> {
-  return acting((await logins.sessions.login({ userName, password }, origin())).principal);
-}
-
-/** What one side knows, to the other, and back. */
-async function meet(one: Side, other: Side): Promise<void> {
-  await one.logins.trust.merge(other.logins.trust.envelopes());
-  await other.logins.trust.merge(one.logins.trust.envelopes());
-}
-
-async function failure(run: Promise<unknown>): Promise<MeshError> {
-  return run.then(
-    () => {
-      throw new Error("expected an error");
-    },
-    (error: unknown) => error as MeshError,
-  );
-}
-
+const side = (trust: Trust) => startSide(mesh, trust);
 const create = (fields: Partial<UserCreation> = {}, at = here, by = ada) =>
   at.users.create(
     { name: "bob", roles: ["operator"], newPassword: BOB_PASSWORD, password: TEST_PASSWORD, ...fields },

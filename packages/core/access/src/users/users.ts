@@ -13,11 +13,15 @@ import {
   authorityStatement,
   type Envelope,
   type Hasher,
+  isKeeper,
   type Keyring,
   keepersOf,
+  keyOf,
   newUser,
+  overdueStatements,
   resetUser,
   type StatementOf,
+  type StatementSigner,
   type Trust,
 } from "@pi-controller/trust";
 import { keepsAuthority } from "../authentication/principal.ts";
@@ -25,8 +29,10 @@ import type { Acting } from "../caller.ts";
 import { listRoles, putRole, removeRole } from "./roles.ts";
 import {
   changedUser,
+  demotionStands,
   describeChange,
   keepersChange,
+  markDemotion,
   requireAdmin,
   requireFreeName,
   requireFreeSubject,
@@ -38,6 +44,8 @@ export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
   readonly hasher: Hasher;
+  /** Stores these statements on a majority of the members, and fetches theirs. @returns false without a majority */
+  readonly exchangeWithMajority: (keys: readonly string[]) => Promise<boolean>;
   /** Called with a description of each change. */
   readonly onUserChanged?: (
     changed: { readonly userName: string; readonly change: string },
@@ -49,6 +57,9 @@ const MAX_USERS = 500;
 
 type User = StatementOf<"user">;
 
+/** The lowest versions of the statements that a change signs. By default, each gets the next one. */
+type MinVersions = Readonly<Partial<Record<"authority" | "user", number>>>;
+
 /**
  * The mesh's users and roles. The authority signs every change, and is unsealed with the acting admin's password, so a right to
  * change users is not enough by itself.
@@ -56,6 +67,9 @@ type User = StatementOf<"user">;
  * A user is one statement. If both sides of a partition change it, the higher version wins as a whole, and then the greater
  * text; a removal beats any change. A keeper who is left without a share of the authority gets one when it is next unsealed
  * (`overdueStatements`).
+ *
+ * A removal cannot be undone, so an admin is removed only once a majority of the members has confirmed their demotion. Changes
+ * that take keys from an admin use the time as their version, so that they beat the other changes of a partition.
  */
 export class Users {
   readonly #components: UsersComponents;
@@ -111,29 +125,35 @@ export class Users {
     const { trust, keyring } = this.#components;
     return this.#serial.run(async () => {
       const before = this.#require(id);
-      const changed = changedUser(before, change, trust.nextVersion(`user/${id}`));
+      const changed = markDemotion(before, changedUser(before, change, trust.nextVersion(`user/${id}`)));
       const what = describeChange(before, changed, change.newPassword !== undefined);
       requireRoles(changed.roles, trust.view, before.roles);
       requireFreeSubject(change.oidcSubject ?? null, trust.view, id);
       requireAdmin(trust.view, changed);
       const user = await withOwnAuthority(keyring, acting, change.password, async (authority) =>
-        what === "" ? before : this.#restate(changed, change.newPassword, authority),
+        what === "" ? before : this.#apply(before, changed, change.newPassword, authority),
       );
       if (what !== "") this.#tell(user, what, acting);
       return this.#viewOf(user, acting);
     });
   }
 
-  /** @throws MeshError as `change` */
+  /**
+   * @throws MeshError as `change`; also FAILED_PRECONDITION if an admin could only be demoted and disabled, because no majority
+   *   answered or another admin made a conflicting change
+   */
   remove(id: string, { password }: Confirmation, acting: Acting): Promise<void> {
     const { trust, keyring } = this.#components;
     return this.#serial.run(async () => {
-      const removed = { ...this.#require(id), deleted: true, oidcSubject: null };
-      requireAdmin(trust.view, removed);
-      await withOwnAuthority(keyring, acting, password, (authority) =>
-        this.#restate(removed, undefined, authority),
-      );
-      this.#tell(removed, "removed", acting);
+      requireAdmin(trust.view, removed(this.#require(id)));
+      const user = await withOwnAuthority(keyring, acting, password, (authority) => {
+        // Read again, because the user may have become an admin during the password check.
+        const current = this.#require(id);
+        return isKeeper(current) || current.unconfirmedDemotion
+          ? this.#removeAdmin(current, authority, acting)
+          : this.#restate(removed(current), undefined, authority);
+      });
+      this.#tell(user, "removed", acting);
     });
   }
 
@@ -151,27 +171,118 @@ export class Users {
     return this.#serial.run(() => removeRole(this.#components, name, confirmation, acting));
   }
 
-  /** Publishes a user's next statement. A new password comes with new keys, which invalidates all their credentials. */
-  async #restate(user: User, newPassword: string | undefined, authority: AuthorityKey): Promise<User> {
-    const { trust, hasher } = this.#components;
-    if (newPassword !== undefined) {
-      const components = { signer: trust, hasher };
-      const { envelopes, key } = await resetUser(components, user, newPassword, authority);
-      return this.#publish(key.user, envelopes, authority);
+  /** Publishes a change. A demotion counts at once, and is confirmed if possible, so that a later removal needs no majority. */
+  async #apply(
+    before: User,
+    user: User,
+    newPassword: string | undefined,
+    authority: AuthorityKey,
+  ): Promise<User> {
+    const version = this.#timeVersion();
+    if (isKeeper(user) && newPassword !== undefined) {
+      // The new key and the box that is sealed to it have to win or lose together.
+      return this.#restate(user, newPassword, authority, { user: version, authority: version });
     }
-    const { version: _version, issuedAt: _issuedAt, ...draft } = user;
-    const envelope = trust.sign(draft, [authority]);
-    return this.#publish(JSON.parse(envelope.statement) as User, [envelope], authority);
+    if (isKeeper(user) || !isKeeper(before)) return this.#restate(user, newPassword, authority);
+    const demoted = await this.#restate(user, newPassword, authority, { user: version });
+    const confirmed = await this.#confirmDemotion(demoted, authority, (current) => current);
+    return typeof confirmed === "string" ? demoted : confirmed;
   }
 
-  /** Publishes a change of a user, and seals the authority again if its keepers change. */
-  async #publish(user: User, envelopes: readonly Envelope[], authority: AuthorityKey): Promise<User> {
+  async #removeAdmin(before: User, authority: AuthorityKey, acting: Acting): Promise<User> {
     const { trust } = this.#components;
-    const resealed = keepersChange(trust.view, user)
-      ? [await authorityStatement(trust, keepersOf(trust.view, [user]), authority)]
-      : [];
+    // The caller may be an admin only as a last keeper, which does not count below.
+    const overdue = await overdueStatements(trust, trust.view, authority, undefined);
+    if (overdue.length > 0) await trust.publish(overdue);
+    const change = { roles: before.roles.filter((role) => role !== "admin"), disabled: true };
+    const user = markDemotion(before, changedUser(before, change, trust.nextVersion(keyOf(before))));
+    const demoted = await this.#restate(user, undefined, authority, { user: this.#timeVersion() });
+    const confirmed = await this.#confirmDemotion(demoted, authority, removed);
+    if (typeof confirmed !== "string") return confirmed;
+    const what = describeChange(before, demoted, false);
+    if (what !== "") this.#tell(demoted, what, acting);
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      confirmed === "no majority"
+        ? `${before.name} is disabled and no longer an admin, but is not removed yet. Removing an admin needs more than half ` +
+            "of the nodes: try again when more of them are reachable"
+        : `${before.name} is not removed, because another admin changed the admins at the same time. Check who is an admin now`,
+    );
+  }
+
+  /**
+   * Makes sure that no concurrent change can confirm the opposite, and then publishes the user without the mark. The
+   * authority is sealed again, so that a statement from the minority cannot hand it back to the former admin alone.
+   *
+   * @param finish makes any further change to the user
+   */
+  async #confirmDemotion(
+    demoted: User,
+    authority: AuthorityKey,
+    finish: (user: User) => User,
+  ): Promise<User | "conflict" | "no majority"> {
+    const { exchangeWithMajority, trust } = this.#components;
+    const admins = [...trust.view.users.values()].filter(
+      (user) => isKeeper(user) || user.unconfirmedDemotion,
+    );
+    const keys = new Set(["authority", ...[demoted, ...admins].map(keyOf)]);
+    if (!(await exchangeWithMajority([...keys]))) return "no majority";
+    if (!demotionStands(trust.view, demoted.id, authority.user.user.id)) return "conflict";
+    const current = trust.view.users.get(demoted.id);
+    // Another admin has removed the user meanwhile.
+    if (current === undefined) return demoted;
+    const { unconfirmedDemotion: _, ...user } = current;
+    return this.#restate(finish(user), undefined, authority, { authority: this.#timeVersion() });
+  }
+
+  /** Publishes a user's next statement. A new password comes with new keys, which invalidates all their credentials. */
+  async #restate(
+    user: User,
+    newPassword: string | undefined,
+    authority: AuthorityKey,
+    minVersions: MinVersions = {},
+  ): Promise<User> {
+    const { hasher } = this.#components;
+    const signer = this.#signer(minVersions);
+    if (newPassword !== undefined) {
+      const { envelopes, key } = await resetUser({ signer, hasher }, user, newPassword, authority);
+      return this.#publish(key.user, envelopes, authority, minVersions);
+    }
+    const { version: _version, issuedAt: _issuedAt, ...draft } = user;
+    const envelope = signer.sign(draft, [authority]);
+    return this.#publish(JSON.parse(envelope.statement) as User, [envelope], authority, minVersions);
+  }
+
+  /** Publishes a change of a user, and seals the authority again if its keepers or its version have to change. */
+  async #publish(
+    user: User,
+    envelopes: readonly Envelope[],
+    authority: AuthorityKey,
+    minVersions: MinVersions = {},
+  ): Promise<User> {
+    const { trust } = this.#components;
+    const resealed =
+      minVersions.authority !== undefined || keepersChange(trust.view, user)
+        ? [await authorityStatement(this.#signer(minVersions), keepersOf(trust.view, [user]), authority)]
+        : [];
     await trust.publish([...envelopes, ...resealed]);
     return user;
+  }
+
+  #signer(minVersions: MinVersions): StatementSigner {
+    const { trust } = this.#components;
+    return {
+      sign(draft, keys) {
+        if (draft.kind !== "authority" && draft.kind !== "user") return trust.sign(draft, keys);
+        const next = trust.nextVersion(draft.kind === "user" ? `user/${draft.id}` : draft.kind);
+        return trust.sign({ ...draft, version: Math.max(next, minVersions[draft.kind] ?? 0) }, keys);
+      },
+    };
+  }
+
+  /** A version above any that counting reaches. */
+  #timeVersion(): number {
+    return Math.floor(this.#components.trust.now());
   }
 
   #require(id: string): User {
@@ -200,4 +311,8 @@ export class Users {
       self: acting.principal.userId === id,
     };
   }
+}
+
+function removed(user: User): User {
+  return { ...user, deleted: true, oidcSubject: null };
 }

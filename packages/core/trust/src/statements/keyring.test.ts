@@ -127,7 +127,9 @@ describe("passwordKeyring", () => {
     const reset = await resetUser({ signer: trust, hasher }, grace.key.user, "forgotten", authority);
     await trust.publish(reset.envelopes);
     const { id } = grace.key.user;
-    await expect(keyring.unlockAuthority(id, "forgotten")).rejects.toMatchObject({ code: "DATA_LOSS" });
+    await expect(keyring.unlockAuthority(id, "forgotten")).rejects.toMatchObject({
+      code: "PERMISSION_DENIED",
+    });
     await share();
     await expect(keyring.unlockAuthority(id, "forgotten")).resolves.toBeDefined();
     await expect(keyring.unlockUser({ id }, "password of grace")).rejects.toMatchObject({

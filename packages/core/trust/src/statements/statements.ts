@@ -56,6 +56,8 @@ export const genesisSchema = z.object({
 export const authoritySchema = statement("authority", {
   /** For each admin, the private keys sealed to their box key. */
   boxes: z.record(userIdSchema, boxSchema),
+  /** The key that each box is sealed to, which a concurrent password reset may have replaced. Earlier releases omit it. */
+  boxKeys: z.record(userIdSchema, bytes(32)).optional(),
 });
 
 export const memberSchema = statement("member", {
@@ -140,6 +142,8 @@ export const userSchema = statement("user", {
    * Defaults to 1.
    */
   sessionsSince: z.int().min(1).optional(),
+  /** Set on a former admin until a majority of the members has the demotion. Earlier releases ignore it. */
+  unconfirmedDemotion: z.literal(true).optional(),
 });
 
 export const credentialSchema = statement("credential", {

@@ -12,7 +12,7 @@ export interface TrustNewsComponents {
   readonly network: Pick<Network, "handle" | "request" | "status">;
 }
 
-const METHOD = "trust.news";
+export const NEWS_METHOD = "trust.news";
 const TIMEOUT_MS = 2_000;
 /** Number of peers notified directly. They propagate the statements as usual. */
 const MAX_LISTENERS = 8;
@@ -38,7 +38,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
 
   const service = backgroundService("trust news", (subscriptions) => {
     subscriptions.add(
-      network.handle(METHOD, async ({ from, payload }) => {
+      network.handle(NEWS_METHOD, async ({ from, payload }) => {
         await receive(payload, from);
         return new Uint8Array();
       }),
@@ -57,7 +57,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
     async tell(peer: NodeId, envelopes: readonly Envelope[]): Promise<void> {
       if (!network.status().connections.some((connection) => connection.peer === peer)) return;
       await network
-        .request(peer, METHOD, encodeNews(envelopes), { timeoutMs: TELL_WITHIN_MS })
+        .request(peer, NEWS_METHOD, encodeNews(envelopes), { timeoutMs: TELL_WITHIN_MS })
         .catch((error: unknown) => {
           if (!(error instanceof MeshError)) throw error;
         });
@@ -85,7 +85,9 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
     const inOrder = keys.sort((one, other) => rankOf(one) - rankOf(other));
     const payload = encodeNews(trust.envelopes(inOrder));
     const others = network.status().connections.filter(({ peer }) => peer !== from);
-    const told = others.map(({ peer }) => network.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS }));
+    const told = others.map(({ peer }) =>
+      network.request(peer, NEWS_METHOD, payload, { timeoutMs: TIMEOUT_MS }),
+    );
     await Promise.allSettled(told);
   }
 
@@ -99,7 +101,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
     const told = network
       .status()
       .connections.slice(0, MAX_LISTENERS)
-      .map(({ peer }) => network.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS }));
+      .map(({ peer }) => network.request(peer, NEWS_METHOD, payload, { timeoutMs: TIMEOUT_MS }));
     await Promise.any(told).catch((error: unknown) => {
       // No peer is connected or responding. They will get the statements later from other peers.
       if (!(error instanceof AggregateError)) throw error;
@@ -117,6 +119,7 @@ function rankOf(key: string): number {
   return isRevocation(key) ? 0 : key.startsWith("member/") ? 1 : 2;
 }
 
-function encodeNews(envelopes: readonly Envelope[]): Uint8Array {
+/** The payload of a news request, with as many of the envelopes as it may have. */
+export function encodeNews(envelopes: readonly Envelope[]): Uint8Array {
   return encodeJson({ envelopes: envelopes.slice(0, MAX_ENVELOPES) });
 }

@@ -27,6 +27,7 @@ export interface TrustView {
   readonly members: ReadonlyMap<NodeId, StatementOf<"member">>;
   /** Nodes whose membership was revoked or that left, and that were not enrolled anew. */
   readonly revocations: ReadonlyMap<NodeId, StatementOf<"revocation">>;
+  /** Without the boxes that are sealed to a key that their user no longer has. */
   readonly authorityBoxes: StatementOf<"authority"> | undefined;
   readonly certificateRequests: ReadonlyMap<NodeId, StatementOf<"certificate-request">>;
   readonly certificates: ReadonlyMap<NodeId, StatementOf<"certificate">>;
@@ -88,8 +89,8 @@ export function viewOf(
   }
   const isOfMember = ({ node }: { readonly node: NodeId }) => members.has(node);
 
-  const [authorityBoxes] = all("authority");
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
+  const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const apiTokens = all("api-token")
     .filter((token) => users.has(token.user) && !isOfRevokedNode(token, resolution))
     .map((token) => dated(token, find));
@@ -142,24 +143,31 @@ const ADMIN = "admin";
 
 type User = StatementOf<"user">;
 
+function withoutStaleBoxes(
+  authority: StatementOf<"authority">,
+  users: ReadonlyMap<UserId, User>,
+): StatementOf<"authority"> {
+  const { boxKeys } = authority;
+  if (boxKeys === undefined) return authority;
+  const boxes = Object.entries(authority.boxes).filter(([id]) => boxKeys[id] === users.get(id)?.boxKey);
+  return { ...authority, boxes: Object.fromEntries(boxes) };
+}
+
 /**
- * Fallback admins for a mesh that has none. Two admins on different nodes may demote or disable each other
- * concurrently, which would leave the mesh unchangeable. Every node then treats the users that the authority is sealed
+ * Fallback admins for a mesh in which no admin can unseal the authority. Concurrent changes on different nodes can cause
+ * that, as when two admins demote or disable each other. Every node then treats the users that the authority is sealed
  * to as admins, since they can open it anyway.
  *
  * @param users the users that are not deleted
- * @returns those users, enabled and with the admin role; empty in the usual case that an admin exists
+ * @returns those users, enabled and with the admin role; empty in the usual case that one of them is an admin
  */
 export function lastKeepers(
   users: ReadonlyMap<UserId, User>,
   authority: StatementOf<"authority"> | undefined,
 ): readonly User[] {
-  for (const { disabled, roles } of users.values()) if (!disabled && roles.includes(ADMIN)) return [];
-  return Object.keys(authority?.boxes ?? {}).flatMap((id) => {
-    const user = users.get(id);
-    if (user === undefined) return [];
-    return [{ ...user, disabled: false, roles: [...new Set([...user.roles, ADMIN])] }];
-  });
+  const holders = Object.keys(authority?.boxes ?? {}).flatMap((id) => users.get(id) ?? []);
+  if (holders.some(({ disabled, roles }) => !disabled && roles.includes(ADMIN))) return [];
+  return holders.map((user) => ({ ...user, disabled: false, roles: [...new Set([...user.roles, ADMIN])] }));
 }
 
 export interface VerifiedMesh {

@@ -15,6 +15,11 @@ export function authorityContext(user: UserId): BoxContext {
   return { purpose: "authority", subject: `authority ${user}` };
 }
 
+/** Whether a user is an admin who can log in. */
+export function isKeeper({ deleted, disabled, roles }: StatementOf<"user">): boolean {
+  return roles.includes(ADMIN) && !disabled && !deleted;
+}
+
 /**
  * The keepers of the authority: all admins who can log in.
  *
@@ -26,9 +31,7 @@ export function keepersOf(
 ): StatementOf<"user">[] {
   const users = new Map(view.users);
   for (const user of changed) users.set(user.id, user);
-  return [...users.values()].filter(
-    ({ roles, disabled, deleted }) => roles.includes(ADMIN) && !disabled && !deleted,
-  );
+  return [...users.values()].filter(isKeeper);
 }
 
 /**
@@ -49,7 +52,8 @@ export async function authorityStatement(
       const publicKey = fromBase64Url(boxKey, KEY_BYTES) ?? new Uint8Array();
       boxes[id] = await sealTo(publicKey, secret, authorityContext(id));
     }
-    return signer.sign({ kind: "authority", boxes }, [authority]);
+    const boxKeys = Object.fromEntries(keepers.map(({ boxKey, id }) => [id, boxKey]));
+    return signer.sign({ kind: "authority", boxes, boxKeys }, [authority]);
   } finally {
     secret.fill(0);
   }

@@ -19,7 +19,14 @@ export interface DeploymentsFeature extends Feature {
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
   const store = new LazyService("deployments", async () => {
     const { DeploymentStore } = await import("./registry/deployment-store.ts");
-    return new DeploymentStore(context);
+    return new DeploymentStore({
+      ...context,
+      onOverruled: ({ createdBy, kind, name, number }) =>
+        context.events.emit("deployments.change.overruled", {
+          node: context.nodes.self,
+          data: { deployment: name, revision: number, isDeletion: kind === "deletion", by: createdBy },
+        }),
+    });
   });
   const components = async (): Promise<DeploymentsComponents> => ({
     ...context,

@@ -1,4 +1,4 @@
-import { defineManifest, eventText, meshEvent, readableByAll } from "@pi-controller/schema";
+import { defineManifest, eventText, localEvent, meshEvent, readableByAll } from "@pi-controller/schema";
 import * as z from "zod";
 
 const unit = { deployment: z.string(), cluster: z.string() };
@@ -38,6 +38,13 @@ export const manifest = defineManifest({
       { deployment: z.string(), deletesObjects: z.boolean(), by: z.string() },
       ({ by, deletesObjects, deployment }) =>
         eventText.info(`deleted ${deployment}${deletesObjects ? " and its objects" : ""} for ${by}`),
+    ),
+    "deployments.change.overruled": localEvent(
+      { deployment: z.string(), revision: z.int(), isDeletion: z.boolean(), by: z.string() },
+      ({ by, deployment, isDeletion, revision }) =>
+        eventText.warning(
+          `dropped ${isDeletion ? "the deletion" : `revision ${revision}`} of ${deployment}, by ${by}, for a concurrent change`,
+        ),
     ),
     "deployments.revision.started": meshEvent(unitRevision, ({ cluster, deployment, revision }) =>
       eventText.info(`started revision ${revision} of ${deployment} in cluster ${cluster}`),

@@ -87,9 +87,10 @@ export async function undo(
   if (values.revision !== undefined && !/^[1-9]\d{0,8}$/.test(values.revision))
     throw new UsageError("--revision must be a number from pictl deployments history");
   const revision = values.revision === undefined ? undefined : Number(values.revision);
+  const overruledId = values["overruled-id"];
   const dryRun = values["dry-run"] === true;
   const goBack = async (client: Caller): Promise<number> => {
-    const applied = await client.call(undoDeployment, { id, revision, dryRun }, PLANNING);
+    const applied = await client.call(undoDeployment, { id, revision, overruledId, dryRun }, PLANNING);
     const plan = await appliedDeploymentText(applied, dryRun, terminal.columns);
     const text = lines(`Going back to the settings of revision ${applied.restores}`) + plan;
     await printAs(values.output, { data: applied, text }, terminal);

@@ -36,6 +36,7 @@ export const applyFlags = {
 
 export const undoFlags = {
   revision: { value: "NUMBER", help: "The revision to go back to (default: the last one that worked)" },
+  "overruled-id": { value: "ID", help: "Bring back a revision that a concurrent change has overruled" },
   ...waitFlags,
   ...commonFlags,
 } as const;

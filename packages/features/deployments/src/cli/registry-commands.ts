@@ -7,6 +7,7 @@ import {
   exportDeployment,
   getDeployment,
   getPackage,
+  historyRows,
   listDeployments,
   listPackages,
   listRevisions,
@@ -80,7 +81,7 @@ export const registryCli = {
     command(deletePackage, { example: "shop --version 1.0" }),
     command(listDeployments, { rows: ({ items }) => items, columns: deploymentColumns }),
     command(getDeployment, { text: deploymentText }),
-    command(listRevisions, { rows: ({ items }) => items, columns: revisionColumns }),
+    command(listRevisions, { rows: historyRows, columns: revisionColumns }),
     command(exportDeployment, { text: async ({ source }) => source }),
     command(deleteDeployment, {
       waitFor: removal,

@@ -4,7 +4,7 @@ import type {
   AppliedPackage,
   DeploymentSummary,
   DeploymentView,
-  HistoryEntry,
+  HistoryRow,
   PackageSummary,
   PackageView,
   Plan,
@@ -50,16 +50,20 @@ export const deploymentColumns: readonly Column<DeploymentSummary>[] = [
   { title: "Summary", isWide: true, of: ({ status }) => status.summary },
 ];
 
-export const revisionColumns: readonly Column<HistoryEntry>[] = [
+export const revisionColumns: readonly Column<HistoryRow>[] = [
   { title: "Revision", of: ({ number }) => number },
   { title: "State", of: ({ state }) => state },
   { title: "Runs in", of: ({ runsIn }) => runsIn.join(", ") },
-  { title: "Package", of: (revision) => `${revision.package}@${revision.version}` },
-  { title: "Images", of: ({ images }) => images.join(", ") },
-  { title: "Clusters", isWide: true, of: ({ clusters }) => clusters.join(", ") },
+  {
+    title: "Package",
+    of: ({ revision }) => (revision ? `${revision.package}@${revision.version}` : "(deletion)"),
+  },
+  { title: "Images", of: ({ revision }) => revision?.images.join(", ") },
+  { title: "Clusters", isWide: true, of: ({ revision }) => revision?.clusters.join(", ") },
   { title: "Age", of: ({ createdAt }) => ageText(createdAt) },
   { title: "By", of: ({ createdBy }) => createdBy },
-  { title: "Restores", isOptional: true, of: ({ restores }) => restores },
+  { title: "Restores", isOptional: true, of: ({ revision }) => revision?.restores },
+  { title: "Overruled id", isOptional: true, of: ({ id }) => id },
 ];
 
 const unitColumns: readonly Column<UnitView>[] = [

@@ -41,6 +41,42 @@ const historyEntrySchema = revisionViewSchema.extend({
 });
 export type HistoryEntry = z.infer<typeof historyEntrySchema>;
 
+/** A revision or deletion that lost to a concurrent change. */
+const overruledChangeSchema = z.object({
+  id: z.string(),
+  number: z.int(),
+  state: z.literal("overruled"),
+  /** Null for a deletion. */
+  revision: revisionViewSchema.nullable(),
+  createdBy: z.string(),
+  createdAt: timestampSchema,
+});
+export type OverruledChange = z.infer<typeof overruledChangeSchema>;
+
+/** Overruled changes are listed apart, because programs expect distinct numbers and known states in `items`. */
+const historySchema = z.object({
+  items: z.array(historyEntrySchema),
+  /** Earlier releases omit it. */
+  overruled: z.array(overruledChangeSchema).optional(),
+});
+export type History = z.infer<typeof historySchema>;
+
+/** One line of a history, as people see it. */
+export interface HistoryRow extends Omit<OverruledChange, "id" | "state"> {
+  readonly state: (HistoryEntry | OverruledChange)["state"];
+  readonly runsIn: readonly string[];
+  /** Only an overruled change has one. */
+  readonly id?: string;
+}
+
+/** Merges revisions and overruled changes, newest first. */
+export function historyRows({ items, overruled = [] }: History): HistoryRow[] {
+  return [
+    ...items.map((entry) => ({ ...entry, revision: entry })),
+    ...overruled.map((change) => ({ ...change, runsIn: [] })),
+  ].sort((a, b) => b.number - a.number);
+}
+
 const deploymentSummarySchema = z.object({
   id: z.string(),
   /** The latest revision; null while the deployment is being deleted. */
@@ -75,6 +111,12 @@ const appliedFileSchema = z.object({
 export type AppliedFile = z.infer<typeof appliedFileSchema>;
 
 const id = z.string().min(1).max(128).describe("The deployment's name");
+const overruledId = z
+  .string()
+  .min(1)
+  .max(64)
+  .optional()
+  .describe("The id of an overruled revision, instead of a number");
 const path = "/api/v1/deployments";
 const create = { verb: "create", resource: "deployments" } as const;
 
@@ -125,8 +167,9 @@ export const applyDeployments = procedure({
 export const listRevisions = procedure({
   name: "deployments.history",
   summary: "List a deployment's recent revisions, newest first",
+  description: "`overruled` lists the changes that lost to a concurrent one, as after a partition.",
   input: z.strictObject({ id }),
-  output: z.object({ items: z.array(historyEntrySchema) }),
+  output: historySchema,
   right: { verb: "get", resource: "deployments" },
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${path}/{id}/revisions` },
@@ -135,7 +178,11 @@ export const listRevisions = procedure({
 export const exportDeployment = procedure({
   name: "deployments.export",
   summary: "Show a deployment's settings as a file that can be edited and applied",
-  input: z.strictObject({ id, revision: z.int().min(1).optional().describe("The latest by default") }),
+  input: z.strictObject({
+    id,
+    revision: z.int().min(1).optional().describe("The latest by default"),
+    overruledId,
+  }),
   output: z.object({ source: z.string() }),
   right: { verb: "get", resource: "deployments" },
   errors: ["NOT_FOUND"],
@@ -149,6 +196,7 @@ export const undoDeployment = procedure({
   input: z.strictObject({
     id,
     revision: z.int().min(1).optional().describe("By default, the last one that worked"),
+    overruledId,
     dryRun: dryRunField,
   }),
   output: appliedDeploymentSchema.extend({ restores: z.int() }),

@@ -18,7 +18,7 @@ function classWith(binding: Partial<Binding>, state: { consistency: "none" } | n
 describe("resolveClass", () => {
   const stored = (name: string, key: string) =>
     ({ name, revisions: [{ request: sampleRequest({ name, key }) }] }) as unknown as StoredDeployment;
-  const deleted: StoredDeployment = { name: "old", revisions: [], deletion: undefined };
+  const deleted: StoredDeployment = { name: "old", revisions: [], deletion: undefined, overruled: [] };
 
   it.each(["record", "Record", "hello.hello"])("finds a deployment as %s", (spelled) => {
     expect(resolveClass([deleted, stored("record", "Record")], spelled)).toBe("record");

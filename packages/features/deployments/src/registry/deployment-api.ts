@@ -1,6 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type {
   AppliedDeployment,
@@ -10,7 +10,7 @@ import type {
   DeploymentView,
   deleteDeployment,
   exportDeployment,
-  HistoryEntry,
+  History,
   undoDeployment,
 } from "../contract/deployments.ts";
 import type { DeploymentStatus } from "../contract/status.ts";
@@ -36,7 +36,7 @@ import { findPackage } from "./package-rules.ts";
 import { requireRoom } from "./quota.ts";
 import { packagesCollection } from "./records.ts";
 import type { Revision, StoredDeployment } from "./revisions.ts";
-import { deploymentSummary, deploymentView, hasFailed, historyView } from "./views.ts";
+import { deploymentSummary, deploymentView, hasFailed, historyView, overruledView } from "./views.ts";
 
 export interface DeploymentApiComponents extends PackageApiComponents {
   readonly deployments: DeploymentStore;
@@ -82,14 +82,17 @@ export class DeploymentApi {
     return deploymentView(deployment, status);
   }
 
-  history(id: string): HistoryEntry[] {
-    const deployment = this.#findLive(id);
-    return historyView(deployment, this.#components.board.reports(deployment.name));
+  /** A deleted deployment has a history only if its deletion has overruled a revision. */
+  history(id: string): History {
+    const deployment = this.#find(id);
+    const items = historyView(deployment, this.#components.board.reports(deployment.name));
+    const overruled = overruledView(deployment);
+    if (items.length + overruled.length === 0) throw notFound(id);
+    return { items, overruled };
   }
 
-  async export({ id, revision }: z.output<typeof exportDeployment.input>): Promise<{ source: string }> {
-    const deployment = this.#findLive(id);
-    const { request } = numbered(deployment, revision ?? latestNumber(deployment));
+  async export(input: z.output<typeof exportDeployment.input>): Promise<{ source: string }> {
+    const { request } = this.#choose(input, (deployment) => numbered(deployment, latestNumber(deployment)));
     const stored = (await this.#components.packageStore.all()).find(
       ({ name, version }) => name === request.package.name && version === request.package.version,
     );
@@ -127,11 +130,11 @@ export class DeploymentApi {
   }
 
   undo(
-    { dryRun, id, revision }: z.output<typeof undoDeployment.input>,
+    { dryRun, ...choice }: z.output<typeof undoDeployment.input>,
     call: CallContext,
   ): Promise<AppliedDeployment & { restores: number }> {
     return this.#components.changes.run(async () => {
-      const restores = revisionToRestore(this.#findLive(id), revision);
+      const restores = this.#choose(choice, revisionToRestore);
       const proposal = await this.#propose(restores.request, call, { force: true, restores });
       await this.#carryOut(proposal, call, dryRun);
       return { ...proposal.outcome, restores: restores.number };
@@ -226,6 +229,22 @@ export class DeploymentApi {
     );
   }
 
+  /** The revision that a request names. @param byDefault picks one if it names none */
+  #choose(
+    { id, overruledId, revision }: z.output<typeof exportDeployment.input>,
+    byDefault: (deployment: StoredDeployment) => Revision,
+  ): Revision {
+    if (overruledId === undefined) {
+      const deployment = this.#findLive(id);
+      return revision === undefined ? byDefault(deployment) : numbered(deployment, revision);
+    }
+    if (revision !== undefined)
+      throw fieldError("Invalid request: overruledId", "overruledId", "cannot be combined with revision");
+    const entry = this.#find(id).overruled.find((each) => each.id === overruledId);
+    if (entry?.kind === "revision") return entry;
+    throw new MeshError("NOT_FOUND", `${id} has no overruled revision with the id ${overruledId}`);
+  }
+
   #statusOf(deployment: StoredDeployment): DeploymentStatus {
     return deploymentStatus(deployment, this.#components.board.reports(deployment.name));
   }
@@ -255,8 +274,8 @@ function numbered({ name, revisions }: StoredDeployment, number: number): Revisi
   throw new MeshError("NOT_FOUND", `${name} has no revision ${number}. Its history has: ${kept}`);
 }
 
-function revisionToRestore(deployment: StoredDeployment, number: number | undefined): Revision {
-  const target = number === undefined ? undoTarget(deployment) : numbered(deployment, number);
+function revisionToRestore(deployment: StoredDeployment): Revision {
+  const target = undoTarget(deployment);
   if (target !== undefined) return target;
   throw new MeshError("FAILED_PRECONDITION", `${deployment.name} has no earlier revision`);
 }

@@ -2,9 +2,17 @@ import { Emitter, Reconciler, type Service, Subscriptions, type Unsubscribe } fr
 import * as z from "zod";
 import { planSchema } from "../contract/plan.ts";
 import type { DeploymentsContext } from "../ports.ts";
-import { assembleDeployments, latestNumber, obsoleteDeletions, revisionsToKeep } from "./history.ts";
+import {
+  assembleDeployments,
+  type Entry,
+  latestNumber,
+  nextAncestors,
+  obsoleteDeletions,
+  overruledToKeep,
+  revisionsToKeep,
+} from "./history.ts";
 import { deploymentRequestSchema } from "./model.ts";
-import { deletionsCollection, revisionsCollection } from "./records.ts";
+import { type Ancestors, deletionsCollection, revisionsCollection } from "./records.ts";
 import type { Deletion, Deployments, Revision, StoredDeployment } from "./revisions.ts";
 import { authorShape, SignedRecords, type SignedRecordsComponents, type Signer } from "./signed-records.ts";
 
@@ -31,6 +39,8 @@ export interface DeploymentStoreComponents
   extends SignedRecordsComponents,
     Pick<DeploymentsContext, "clock" | "newId" | "now"> {
   readonly trust: Pick<DeploymentsContext["trust"], "observe">;
+  /** Called when an entry loses to a concurrent change, except for those that had lost before the start. */
+  readonly onOverruled: (entry: Entry) => void;
 }
 
 export interface NewRevision
@@ -48,7 +58,10 @@ export class DeploymentStore implements Deployments, Service {
   readonly #changes: Emitter<readonly string[]>;
   readonly #passes: Reconciler;
   readonly #subscriptions = new Subscriptions();
+  /** Kept by entry, because the latest entries count even after their records are gone. */
+  readonly #ancestors = new WeakMap<Entry, Ancestors | undefined>();
   #deployments: ReadonlyMap<string, StoredDeployment> = new Map();
+  #isStarted = false;
 
   constructor(components: DeploymentStoreComponents) {
     const warn = (error: unknown): void => components.logger.warn({ error }, "Could not read deployments");
@@ -76,6 +89,7 @@ export class DeploymentStore implements Deployments, Service {
       this.#components.trust.observe(trigger),
     );
     await this.#refresh();
+    this.#isStarted = true;
   }
 
   async stop(): Promise<void> {
@@ -120,9 +134,17 @@ export class DeploymentStore implements Deployments, Service {
     const revision: Revision = { kind: "revision", ...this.#nextEntry(name, call), ...content };
     const planned = content.plan.units.map(({ cluster }) => cluster);
     const clusters = [...new Set([...this.#clustersOf(name), ...planned])];
-    const kept = revisionsToKeep(this.get(name)?.revisions ?? [], [...inUse, content.fallback ?? 0]);
-    await this.#revisions.put(revision, call, { clusters });
+    const { overruled = [], revisions = [] } = this.get(name) ?? {};
+    const kept = [
+      ...revisionsToKeep(revisions, [...inUse, content.fallback ?? 0]),
+      ...overruledToKeep(overruled, revision.number),
+    ];
+    await this.#revisions.put(revision, call, { clusters, ancestors: this.#nextAncestors(name) });
     await this.#prune(revision, kept);
+    // An overruled deletion would count again once nothing shows that it has lost.
+    const expired = overruled.filter((entry) => !kept.includes(entry)).map(({ id }) => id);
+    const deletions = await this.#deletions.read();
+    await this.#deletions.delete(deletions.filter(({ id }) => expired.includes(id)));
     await this.#refresh();
     return revision;
   }
@@ -130,7 +152,8 @@ export class DeploymentStore implements Deployments, Service {
   /** @throws MeshError as `SignedRecords.put` */
   async delete(name: string, deletesObjects: boolean, call: Signer): Promise<void> {
     const deletion: Deletion = { kind: "deletion", ...this.#nextEntry(name, call), deletesObjects };
-    await this.#deletions.put(deletion, call, { clusters: this.#clustersOf(name) });
+    const hints = { clusters: this.#clustersOf(name), ancestors: this.#nextAncestors(name) };
+    await this.#deletions.put(deletion, call, hints);
     await this.#prune(deletion, []);
     await this.#deletions.delete(obsoleteDeletions(await this.#deletions.read()));
     await this.#refresh();
@@ -144,6 +167,10 @@ export class DeploymentStore implements Deployments, Service {
     return { name, number, id: newId(), createdBy: call.requester.userName, createdAtMs };
   }
 
+  #nextAncestors(name: string): Ancestors {
+    return nextAncestors(this.get(name), (entry) => this.#ancestors.get(entry));
+  }
+
   /** Every cluster that the deployment has used. */
   #clustersOf(name: string): string[] {
     const { deletion, revisions = [] } = this.get(name) ?? {};
@@ -154,8 +181,8 @@ export class DeploymentStore implements Deployments, Service {
     return [...new Set(records.flatMap((record) => record?.clusters ?? []))];
   }
 
-  /** Deletes the records of the revisions before an entry, including those that lost to a concurrent one. */
-  async #prune({ name, number }: Deletion | Revision, kept: readonly Revision[]): Promise<void> {
+  /** Deletes the records of the revisions before an entry, including overruled ones. */
+  async #prune({ name, number }: Entry, kept: readonly Entry[]): Promise<void> {
     const earlier = (await this.#revisions.read()).filter(
       (each) => each.name === name && each.number < number,
     );
@@ -169,9 +196,23 @@ export class DeploymentStore implements Deployments, Service {
 
   async #read(): Promise<void> {
     const before = this.#deployments;
-    const entries = [...(await this.#revisions.read()), ...(await this.#deletions.read())];
-    this.#deployments = assembleDeployments(entries, before);
+    const entries = [
+      ...(await this.#entriesOf(this.#revisions)),
+      ...(await this.#entriesOf(this.#deletions)),
+    ];
+    this.#deployments = assembleDeployments(entries, before, (entry) => this.#ancestors.get(entry));
     const changed = this.all().filter((deployment) => deployment !== before.get(deployment.name));
     if (changed.length > 0) this.#changes.emit(changed.map(({ name }) => name));
+    if (!this.#isStarted) return;
+    for (const { name, overruled } of changed) {
+      const reported = before.get(name)?.overruled.map(({ id }) => id) ?? [];
+      for (const entry of overruled) if (!reported.includes(entry.id)) this.#components.onOverruled(entry);
+    }
+  }
+
+  async #entriesOf<T extends Entry>(records: SignedRecords<T>): Promise<T[]> {
+    const entries = await records.read();
+    for (const entry of entries) this.#ancestors.set(entry, records.recordOf(entry)?.ancestors);
+    return entries;
   }
 }

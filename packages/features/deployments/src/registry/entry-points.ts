@@ -36,7 +36,7 @@ export function registryProcedures({ isEmpty, load }: LazyRegistry): Implementat
 
     implement(listDeployments, async () => ({ items: isEmpty() ? [] : (await load()).deployments.list() })),
     implement(getDeployment, async ({ id }) => (await load()).deployments.get(id)),
-    implement(listRevisions, async ({ id }) => ({ items: (await load()).deployments.history(id) })),
+    implement(listRevisions, async ({ id }) => (await load()).deployments.history(id)),
     implement(exportDeployment, async (input) => (await load()).deployments.export(input)),
     implement(applyDeployments, async (input, call) => {
       const applied = await (await load()).deployments.apply(input, call);

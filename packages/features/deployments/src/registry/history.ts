@@ -1,15 +1,19 @@
 // Pure rules for the histories of deployments.
+import type { Ancestors } from "./records.ts";
 import type { Deletion, Revision, StoredDeployment } from "./revisions.ts";
 
 /** The mesh document holds 8 MiB for all features, so histories are short. */
 const MAX_REVISIONS = 5;
 /** A cluster that is offline for more deletions than these misses the oldest. */
 const MAX_DELETIONS = 500;
+/** How far one side of a partition can get ahead, and still have the other side's changes recognised as overruled. */
+const MAX_ANCESTORS = 16;
 
-type Entry = Revision | Deletion;
+export type Entry = Revision | Deletion;
 
 /**
- * Groups verified entries into deployments, ordered by name.
+ * Groups verified entries into deployments, ordered by name. The latest entry has the highest number, and then the highest
+ * id. Each earlier number goes to the ancestor that a later entry names, or else to the highest id. All others are overruled.
  *
  * @param known the previous result. Its latest entries count even if their records are gone, so removing a record takes
  *   nothing back. A deployment that has not changed is returned as the same object
@@ -17,6 +21,7 @@ type Entry = Revision | Deletion;
 export function assembleDeployments(
   entries: readonly Entry[],
   known: ReadonlyMap<string, StoredDeployment>,
+  ancestorsOf: (entry: Entry) => Ancestors | undefined = () => undefined,
 ): Map<string, StoredDeployment> {
   const latestKnown = [...known.values()].flatMap(({ deletion, revisions }) => [
     ...(deletion ? [deletion] : []),
@@ -25,27 +30,43 @@ export function assembleDeployments(
   const groups = Map.groupBy([...entries, ...latestKnown], ({ name }) => name);
   const deployments = new Map<string, StoredDeployment>();
   for (const name of [...groups.keys()].toSorted()) {
-    const deployment = assemble(name, groups.get(name) ?? []);
+    const deployment = assemble(name, groups.get(name) ?? [], ancestorsOf);
     const before = known.get(name);
     deployments.set(name, before !== undefined && isSame(before, deployment) ? before : deployment);
   }
   return deployments;
 }
 
-function assemble(name: string, entries: readonly Entry[]): StoredDeployment {
-  const ordered = entries
-    .toSorted((a, b) => a.number - b.number || Number(a.id > b.id) - Number(a.id < b.id))
-    .filter((entry, index, all) => entry.number !== all[index + 1]?.number);
+function assemble(
+  name: string,
+  entries: readonly Entry[],
+  ancestorsOf: (entry: Entry) => Ancestors | undefined,
+): StoredDeployment {
+  const distinct = new Map(entries.map((entry) => [`${entry.number}/${entry.id}`, entry]));
+  const newestFirst = [...distinct.values()].sort(
+    (a, b) => b.number - a.number || Number(b.id > a.id) - Number(b.id < a.id),
+  );
+  const ordered: Entry[] = [];
+  const losers: Entry[] = [];
+  let winners: Ancestors = {};
+  for (const entry of newestFirst) {
+    if ((winners[entry.number] ?? entry.id) === entry.id) {
+      ordered.unshift(entry);
+      winners = { ...ancestorsOf(entry), ...winners, [entry.number]: entry.id };
+    } else losers.push(entry);
+  }
   const deletion = ordered.findLast((entry) => entry.kind === "deletion");
   const revisions = ordered
     .filter((entry) => entry.kind === "revision")
     .filter(({ number }) => number > (deletion?.number ?? 0));
-  return { name, revisions, deletion };
+  // Nothing is lost if both sides deleted the deployment.
+  const overruled = losers.filter(({ kind }) => kind === "revision" || revisions.length > 0);
+  return { name, revisions, deletion, overruled };
 }
 
 function isSame(a: StoredDeployment, b: StoredDeployment): boolean {
-  const ids = ({ deletion, revisions }: StoredDeployment): string =>
-    [deletion, ...revisions].map((entry) => entry?.id).join();
+  const ids = ({ deletion, overruled, revisions }: StoredDeployment): string =>
+    [deletion, ...revisions, undefined, ...overruled].map((entry) => entry?.id).join();
   return ids(a) === ids(b);
 }
 
@@ -62,6 +83,27 @@ export function latestNumber(deployment: StoredDeployment | undefined): number {
 export function revisionsToKeep(revisions: readonly Revision[], inUse: readonly number[]): Revision[] {
   const recent = revisions.slice(1 - MAX_REVISIONS);
   return revisions.filter((revision) => recent.includes(revision) || inUse.includes(revision.number));
+}
+
+/** The overruled entries that stay when the revision with this number is added. */
+export function overruledToKeep(overruled: readonly Entry[], number: number): Entry[] {
+  return overruled.filter((entry) => entry.number > number - MAX_REVISIONS);
+}
+
+/** The ancestors of a deployment's next entry. */
+export function nextAncestors(
+  deployment: StoredDeployment | undefined,
+  ancestorsOf: (entry: Entry) => Ancestors | undefined,
+): Ancestors {
+  const { deletion, revisions = [] } = deployment ?? {};
+  const pairs = [...(deletion ? [deletion] : []), ...revisions].flatMap((entry): [string, string][] => [
+    ...Object.entries(ancestorsOf(entry) ?? {}),
+    [String(entry.number), entry.id],
+  ]);
+  const latest = latestNumber(deployment);
+  return Object.fromEntries(
+    pairs.filter(([number]) => Number(number) <= latest && Number(number) > latest - MAX_ANCESTORS),
+  );
 }
 
 export function obsoleteDeletions(deletions: readonly Deletion[]): Deletion[] {

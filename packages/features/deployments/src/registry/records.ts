@@ -11,8 +11,14 @@ const signedRecordSchema = z.object({
   signature: z.string().max(8_192),
   /** Every cluster that the deployment has used. It is not signed, and only tells a node whether to load the rest. */
   clusters: z.array(z.string()).optional(),
+  /**
+   * The ids of the recent entries that this one follows, by number. It is outside `text`, because earlier releases refuse
+   * new fields there. Changing it can only hide a signed entry, as removing that entry's record would.
+   */
+  ancestors: z.record(z.string(), z.string()).optional(),
 });
 export type SignedRecord = z.infer<typeof signedRecordSchema>;
+export type Ancestors = NonNullable<SignedRecord["ancestors"]>;
 
 export interface SignedCollection extends CollectionDefinition<SignedRecord> {
   /** The right that the signer of a record needs. */

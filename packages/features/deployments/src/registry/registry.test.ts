@@ -6,13 +6,14 @@ import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { historyRows } from "../contract/deployments.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { ClusterReport } from "../rollout/unit-status.ts";
 import { Backup } from "./backup.ts";
 import { restorePackage, savedSchema } from "./backup-format.ts";
 import { DeploymentApi } from "./deployment-api.ts";
 import { DeploymentStore } from "./deployment-store.ts";
-import { revisionsToKeep } from "./history.ts";
+import { type Entry, revisionsToKeep } from "./history.ts";
 import type { DeploymentRequest } from "./model.ts";
 import { nameOf } from "./names.ts";
 import { PackageApi } from "./package-api.ts";
@@ -51,13 +52,16 @@ function planOf({ requirements, targetClusters }: DeploymentRequest): Plan {
   return { units, availability: 0.99, summary: "", calculations: [], nodes: [], warnings: [], obstacles };
 }
 
-/** @param collections those of another node, for one that joins its mesh */
-async function startNode(collections = new Map<string, Collection<object>>()) {
+/**
+ * @param collections those of another node, for one that joins its mesh
+ * @param lastId its ids count on from this one
+ */
+async function startNode(collections = new Map<string, Collection<object>>(), lastId = 0) {
   const collection = <T extends object>({ name }: { name: string }): Collection<T> => {
     if (!collections.has(name)) collections.set(name, memoryCollection());
     return collections.get(name) as Collection<T>;
   };
-  let ids = 0;
+  let ids = lastId;
   const reports: ClusterReport[] = [];
   const context = {
     clock: new VirtualClock(),
@@ -65,6 +69,7 @@ async function startNode(collections = new Map<string, Collection<object>>()) {
     now: () => 0,
     newId: () => String(++ids).padStart(4, "0"),
     documents: { mesh: { collection } },
+    onOverruled: vi.fn(),
     trust: { observe: () => () => {} },
     signatures: {
       accepted:
@@ -180,7 +185,7 @@ describe("deployments", () => {
     const { apply, deployments, store } = await startNode();
     for (let version = 1; version <= 6; version++) await apply(app(version));
     await deployments.undo({ id: "Hello", dryRun: false }, admin);
-    const history = deployments.history("hello");
+    const history = deployments.history("hello").items;
     expect(history.map(({ number }) => number)).toEqual([7, 6, 5, 4, 3]);
     expect(history[0]).toMatchObject({ version: "5", restores: 5 });
     expect(revisionsToKeep(store.get("hello")?.revisions ?? [], [3])).toHaveLength(5);
@@ -197,7 +202,7 @@ describe("deployments", () => {
     const status = { ...health, deployment: "hello", functions: [], revision: second, hasPassed: true };
     const failure = { revision: third, cluster: "home", message: "It crashed" };
     const states = () =>
-      deployments.history("hello").map(({ runsIn, state }) => [state, ...runsIn].join(" "));
+      deployments.history("hello").items.map(({ runsIn, state }) => [state, ...runsIn].join(" "));
     reports[0] = { cluster: "home", isReachable: true, status: { ...status, failure } };
     expect(states()).toEqual(["failed", "running home", "replaced"]);
     await apply(app(4));
@@ -292,20 +297,109 @@ describe("records that a member writes by itself", () => {
   });
 });
 
-it("agrees on one of two revisions that both sides of a partition gave the same number", async () => {
-  const [left, right] = [await startNode(), await startNode()];
-  await left.apply(app(1));
-  await right.apply("name: other\nimage: other");
-  await right.apply(app(2));
-  const [ofLeft, ofRight] = [left.records(revisionsCollection), right.records(revisionsCollection)];
-  await ofLeft.put("hello/1/0002", ofRight.get("hello/1/0002") as SignedRecord);
-  await ofRight.put("hello/1/0001", ofLeft.get("hello/1/0001") as SignedRecord);
-  for (const { context, deployments } of [left, right]) {
-    await context.clock.advance(1);
-    expect(deployments.history("hello")).toMatchObject([{ number: 1, version: "2" }]);
+describe("concurrent changes", () => {
+  type Node = Awaited<ReturnType<typeof startNode>>;
+
+  /** Two nodes with revision 1, between which no further records travel. Those of the second have the higher ids. */
+  async function partitioned(): Promise<[Node, Node]> {
+    const nodes: [Node, Node] = [await startNode(), await startNode(new Map(), 100)];
+    await nodes[0].apply(app(1));
+    await heal(...nodes);
+    return nodes;
   }
-  await left.apply(app(3));
-  expect(ofLeft.get("hello/1/0001")).toBeUndefined();
+
+  async function heal(one: Node, other: Node): Promise<void> {
+    for (const [from, to] of [
+      [one, other],
+      [other, one],
+    ] as const) {
+      for (const collection of [revisionsCollection, deletionsCollection]) {
+        for (const record of from.records(collection).all()) {
+          const { id, kind, name, number } = JSON.parse(record.text) as Entry;
+          await to.records(collection).put(kind === "revision" ? `${name}/${number}/${id}` : name, record);
+        }
+      }
+      await to.context.clock.advance(1);
+    }
+  }
+
+  const lines = ({ deployments }: Node): string[] =>
+    historyRows(deployments.history("hello")).map(
+      ({ number, revision, state }) => `${number} ${revision?.version ?? "deletion"} ${state}`,
+    );
+  const remove = ({ deployments }: Node) => deployments.delete({ id: "hello", deleteObjects: true }, admin);
+
+  it("show the loser as overruled on both sides, and report it once", async () => {
+    const [left, right] = await partitioned();
+    await left.apply(app(20));
+    await right.apply(app(21));
+    await heal(left, right);
+    await left.apply(app(3));
+    await heal(left, right);
+    for (const node of [left, right]) {
+      expect(lines(node)).toEqual(["3 3 waiting", "2 21 replaced", "2 20 overruled", "1 1 replaced"]);
+      expect(node.context.onOverruled.mock.calls).toMatchObject([[{ kind: "revision", number: 2 }]]);
+    }
+    expect((await startNode(left.collections)).context.onOverruled).not.toHaveBeenCalled();
+  });
+
+  it.each([2, 10])(
+    "overrule the side with fewer changes despite its higher id, against %i",
+    async (count) => {
+      const [left, right] = await partitioned();
+      for (let index = 0; index < count; index++) await left.apply(app(20 + index));
+      await right.apply(app(99));
+      await heal(left, right);
+      expect(lines(right).filter((line) => line.endsWith("overruled"))).toEqual(["2 99 overruled"]);
+    },
+  );
+
+  it("are decided by their ids if an earlier release made them", async () => {
+    const [left, right] = await partitioned();
+    await left.apply(app(20));
+    await right.apply(app(21));
+    const record = right.records(revisionsCollection).get("hello/2/0101") as SignedRecord;
+    await left
+      .records(revisionsCollection)
+      .put("hello/2/0101", { text: record.text, signature: record.signature });
+    await left.context.clock.advance(1);
+    expect(lines(left)).toEqual(["2 21 waiting", "2 20 overruled", "1 1 replaced"]);
+  });
+
+  it("keep a revision that a deletion has overruled, which can be exported and brought back", async () => {
+    const [left, right] = await partitioned();
+    await left.apply(app(2));
+    await remove(right);
+    await heal(left, right);
+    expect(lines(left)).toEqual(["2 2 overruled"]);
+    const choice = { id: "hello", overruledId: "0002", dryRun: false };
+    expect((await left.deployments.export(choice)).source).toContain("hello:2");
+    await expect(left.deployments.undo({ ...choice, revision: 2 }, admin)).rejects.toMatchObject({
+      details: { fields: [{ field: "overruledId" }] },
+    });
+    await expect(left.deployments.export({ ...choice, overruledId: "0001" })).rejects.toThrow("no overruled");
+    await left.deployments.undo(choice, admin);
+    expect(left.deployments.get("hello").revision).toMatchObject({ number: 3, version: "2" });
+  });
+
+  it("never let an overruled deletion count, however many revisions follow", async () => {
+    const [left, right] = await partitioned();
+    for (const version of [2, 3]) await left.apply(app(version));
+    await remove(right);
+    await heal(left, right);
+    expect(lines(right)).toContain("2 deletion overruled");
+    for (let version = 4; version < 25; version++) await left.apply(app(version));
+    expect(left.store.get("hello")).toMatchObject({ deletion: undefined, overruled: [] });
+  });
+
+  it("drop an overruled revision once it is no longer among the last five", async () => {
+    const [left, right] = await partitioned();
+    await left.apply(app(20));
+    await right.apply(app(21));
+    await heal(left, right);
+    for (const version of [3, 4, 5, 6, 7]) await left.apply(app(version));
+    expect(left.records(revisionsCollection).all()).toHaveLength(5);
+  });
 });
 
 it("tells observers only about the deployments that changed", async () => {

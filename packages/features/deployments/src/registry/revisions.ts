@@ -8,7 +8,7 @@ interface Entry {
   readonly name: string;
   /** Counts from 1, and continues after a deletion. */
   readonly number: number;
-  /** A ULID. The two sides of a partition can both use a number; then the entry with the higher id replaces the other. */
+  /** A ULID. The two sides of a partition can both use a number; see `assembleDeployments` for which entry counts. */
   readonly id: string;
   readonly createdBy: string;
   /** Unix time in ms. Later than the previous entry's, even if the signers' clocks differ. */
@@ -39,6 +39,8 @@ export interface StoredDeployment {
   readonly revisions: readonly Revision[];
   /** The latest deletion. It stays after the name is used again, for clusters that were offline in between. */
   readonly deletion: Deletion | undefined;
+  /** The recent entries that lost to a concurrent change, newest first. */
+  readonly overruled: readonly (Deletion | Revision)[];
 }
 
 /**

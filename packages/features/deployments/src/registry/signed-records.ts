@@ -72,7 +72,7 @@ export class SignedRecords<T> {
    *
    * @throws MeshError PERMISSION_DENIED if other nodes would not accept the signature; the errors of `Collection.put`
    */
-  async put(value: T, call: Signer, hints: Pick<SignedRecord, "clusters"> = {}): Promise<void> {
+  async put(value: T, call: Signer, hints: Pick<SignedRecord, "ancestors" | "clusters"> = {}): Promise<void> {
     const { collection, idOf, schema } = this.#options;
     const text = JSON.stringify(parseInput(schema, value, "record"));
     const signature = await call.signIntent(digestOf(collection, text), SIGNED_FOR_MS);

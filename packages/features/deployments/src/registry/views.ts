@@ -3,6 +3,7 @@ import type {
   DeploymentSummary,
   DeploymentView,
   HistoryEntry,
+  OverruledChange,
   RevisionView,
 } from "../contract/deployments.ts";
 import type { PackageSummary, PackageView } from "../contract/packages.ts";
@@ -90,6 +91,18 @@ export function historyView(
     if (runsIn.length > 0) return { ...view, state: "running" };
     return { ...view, state: age === 0 ? "waiting" : "replaced" };
   });
+}
+
+/** @returns newest first */
+export function overruledView({ overruled }: StoredDeployment): OverruledChange[] {
+  return overruled.map((entry) => ({
+    id: entry.id,
+    number: entry.number,
+    state: "overruled",
+    revision: entry.kind === "revision" ? revisionView(entry) : null,
+    createdBy: entry.createdBy,
+    createdAt: new Date(entry.createdAtMs).toISOString(),
+  }));
 }
 
 export function deploymentSummary(

@@ -85,7 +85,7 @@ export class Rollout implements Service {
   async #reconcile(name: string): Promise<boolean> {
     const { clock, deployments, runtimes } = this.#components;
     const cluster = this.#cluster;
-    const deployment = deployments.get(name) ?? { name, revisions: [], deletion: undefined };
+    const deployment = deployments.get(name) ?? { name, revisions: [], deletion: undefined, overruled: [] };
     const runtime = runtimes.get({ namespace: NAMESPACE, name });
     const progress = progressOf(runtime, this.#statuses.get(name));
     const others = this.#board.reports(name).filter((report) => report.cluster !== cluster);

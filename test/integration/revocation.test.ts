@@ -5,6 +5,7 @@ import type { ApiTokenView, EventPage, NodePage, SessionStatus } from "@pi-contr
 import { afterEach, describe, expect, it } from "vitest";
 import { createJoinToken, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import {
+  addUser,
   approve,
   asStranger,
   bearerOf,
@@ -282,5 +283,18 @@ describe("a peer that was admitted by a revoked one", () => {
     const known = await nodeOf(first);
     await waitFor("it says so", async () => (await orphan.mesh()).unknownTo?.includes(known));
     expect(orphan.log).toContain("The mesh does not know this node");
+  });
+});
+
+it("removes an admin only while more than half of the nodes answer", async () => {
+  const [first, second] = await startMesh(cleanup, 2);
+  const [bob, eve] = [await addUser(first, "bob", ["admin"]), await addUser(first, "eve", ["admin"])];
+  const remove = ({ id }: typeof bob) =>
+    first.send("POST", `/api/v1/users/${id}/remove`, { password: first.access.password });
+  expect((await remove(bob)).status).toBe(204);
+  await second.kill("SIGKILL");
+  expect(await remove(eve)).toMatchObject({
+    status: 412,
+    body: { detail: expect.stringContaining("eve is disabled and no longer an admin") },
   });
 });

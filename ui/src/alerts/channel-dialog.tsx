@@ -11,6 +11,7 @@ import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
 import { Checkbox, choicesOf, Field, SelectField, useDraft } from "../forms/fields.tsx";
+import { withDecimalPoint } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { destinationOf, newDestinationDraft } from "./destination-draft.ts";
@@ -41,7 +42,7 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
   const { hasNewDestination, kind, name, paused, topics } = draft;
   const save = async () => {
     const delaySeconds =
-      draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : Number(draft.delaySeconds);
+      draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : Number(withDecimalPoint(draft.delaySeconds));
     const input = {
       name,
       topics,

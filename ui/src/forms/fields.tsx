@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { useIdentity } from "../context.ts";
+import { separatorAdvice } from "./filled-in.ts";
 import { useProblems } from "./submission.tsx";
 
 interface Labelled {
@@ -13,6 +14,8 @@ interface Labelled {
 }
 
 interface FrameProperties extends Labelled {
+  /** The text in the control. If it is refused and is an ambiguous number, the error says how to write it. */
+  readonly typed?: string;
   /** Renders the control. The attributes link it to its label, hint and error. */
   readonly children: (attributes: ControlAttributes) => ComponentChildren;
 }
@@ -24,10 +27,11 @@ interface ControlAttributes {
 }
 
 /** A control with its label, hint and error. */
-export function FieldFrame({ label, hint, name, problem: known, children }: FrameProperties) {
+export function FieldFrame({ label, hint, name, problem: known, typed = "", children }: FrameProperties) {
   const id = useId();
   // Errors for a list name its items, such as `ports[0]`.
   const problem = useProblems(name).problemUnder(name ?? "") ?? known;
+  const advice = problem?.includes("number") ? separatorAdvice(typed) : undefined;
   const hintId = `${id}-hint`;
   const problemId = `${id}-problem`;
   const describedBy = [hint === undefined ? "" : hintId, problem === undefined ? "" : problemId];
@@ -46,7 +50,7 @@ export function FieldFrame({ label, hint, name, problem: known, children }: Fram
       )}
       {problem !== undefined && (
         <p class="problem" id={problemId}>
-          {problem}
+          {advice === undefined ? problem : `This number is ambiguous. ${advice}`}
         </p>
       )}
     </div>
@@ -59,7 +63,8 @@ export interface FieldProperties extends Labelled {
   readonly autoFocus?: boolean;
   readonly placeholder?: string;
   readonly autoComplete?: string;
-  readonly inputMode?: "text" | "numeric" | "email";
+  /** On a phone, `numeric` has no decimal separator, and neither it nor `decimal` has a minus. */
+  readonly inputMode?: "text" | "numeric" | "decimal" | "email";
   /** Uses a monospace font, for codes and ids. */
   readonly code?: boolean;
   readonly onBlur?: () => void;
@@ -78,7 +83,7 @@ export function Field({
 }: FieldProperties) {
   const input = useAutoFocus<HTMLInputElement>(autoFocus);
   return (
-    <FieldFrame {...frame}>
+    <FieldFrame {...frame} typed={value}>
       {(attributes) => (
         <input
           {...attributes}

@@ -1,9 +1,28 @@
 import { describe, expect, it } from "vitest";
-import { filledIn } from "./filled-in.ts";
+import { filledIn, numberIn, separatorAdvice } from "./filled-in.ts";
 
 describe("filledIn", () => {
   it("leaves out what is empty, and keeps zero and false", () => {
     const values = { name: "pi", label: "", cursor: null, outcome: undefined, limit: 0, all: false };
     expect(filledIn(values)).toStrictEqual({ name: "pi", limit: 0, all: false });
   });
+});
+
+it.each([
+  ["21,5", 21.5],
+  [" 21.5\u00a0", 21.5],
+  ["−18,5", -18.5],
+  ["２１．５", 21.5],
+  ["0,001", 0.001],
+  ["1,000", "1,000"],
+  ["1.000,5", "1.000,5"],
+  ["1,2,3", "1,2,3"],
+  ["Infinity", "Infinity"],
+  [" ", ""],
+])("numberIn reads %j as %j", (text, expected) => {
+  expect(numberIn(text)).toBe(expected);
+});
+
+it("offers both meanings of an ambiguous number", () => {
+  expect(["1,500", "1,5"].map(separatorAdvice)).toEqual(["Write 1500 or 1.5.", undefined]);
 });

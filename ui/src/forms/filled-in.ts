@@ -11,8 +11,23 @@ export function textsIn<Name extends string>(query: URLSearchParams, ...names: N
   return Object.fromEntries(names.map((name) => [name, query.get(name) ?? ""])) as Record<Name, string>;
 }
 
-/** Parses a number. Other input stays a string, so that validation reports it. */
+const THOUSANDS_COMMA = /^-?[1-9]\d{0,2},\d{3}(?!\d)/;
+
+/** Replaces the decimal comma that many phones offer, and a typographic minus. `1,000` is ambiguous and keeps its comma. */
+export function withDecimalPoint(typed: string): string {
+  const text = typed.normalize("NFKC").trim().replace(/^[−–]/, "-");
+  return THOUSANDS_COMMA.test(text) ? text : text.replace(",", ".");
+}
+
+/** Parses a number, with a decimal point or comma. Other input stays a string, so that validation reports it. */
 export function numberIn(text: string): number | string {
-  const number = Number(text);
-  return text.trim() === "" || Number.isNaN(number) ? text : number;
+  if (text.trim() === "") return "";
+  const number = Number(withDecimalPoint(text));
+  return Number.isFinite(number) ? number : text;
+}
+
+/** How to correct a number such as `1,500`, whose separator may mark thousands or decimals. Undefined for other text. */
+export function separatorAdvice(text: string): string | undefined {
+  const [, whole, rest] = /^(-?[1-9]\d{0,2})[.,](\d{3})$/.exec(text.trim()) ?? [];
+  return whole === undefined ? undefined : `Write ${whole}${rest} or ${Number(`${whole}.${rest}`)}.`;
 }

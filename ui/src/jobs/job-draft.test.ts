@@ -14,7 +14,7 @@ it("splits a command at spaces, except within quotes", () => {
 });
 
 it("converts units, and ignores fields that are hidden", () => {
-  expect(spec({ memoryMib: "64", timeLimitMinutes: "0.5", env: "A=b=c\n\n" })).toMatchObject({
+  expect(spec({ memoryMib: "64", timeLimitMinutes: "0,5", env: "A=b=c\n\n" })).toMatchObject({
     needs: { memoryBytes: 64 * 1024 ** 2 },
     timeLimitMs: 30_000,
     env: { A: "b=c" },
@@ -34,7 +34,7 @@ it("reads variables that are pasted from a .env file, and labels with spaces bet
 it.each<[Partial<JobDraft>, string, string]>([
   [{ command: "df | tail" }, "command", "“|” needs a shell"],
   [{ command: "echo 'a" }, "command", "a quote is not closed"],
-  [{ cpuCores: "0,5" }, "needs.cpuCores", "must be a number"],
+  [{ cpuCores: "1,500" }, "needs.cpuCores", "must be a number"],
   [{ env: "A=1\nB" }, "env", "line 2 must be NAME=VALUE"],
   [{ env: "A=1 # one" }, "env", "line 1 has a #"],
   [{ where: "nodes" }, "placement.nodes", "choose at least one node"],

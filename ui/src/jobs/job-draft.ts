@@ -1,5 +1,6 @@
 import { type JobSpec, jobSpecSchema, type Placement, type Schedule } from "@pi-controller/jobs/contract";
 import { fieldError, parseInput } from "@pi-controller/schema";
+import { withDecimalPoint } from "../forms/filled-in.ts";
 
 /** The form for a new job, as typed. */
 export interface JobDraft {
@@ -137,9 +138,10 @@ function selectorOf(text: string): string {
 }
 
 /** @param unit converts to the API's unit, in which it is a whole number */
-function numberOf(field: string, text: string, unit?: number): number | undefined {
-  if (text.trim() === "") return undefined;
-  if (!/^\d*\.?\d+$/.test(text.trim())) throw invalid(field, "must be a number, such as 2 or 0.5");
+function numberOf(field: string, typed: string, unit?: number): number | undefined {
+  const text = withDecimalPoint(typed);
+  if (text === "") return undefined;
+  if (!/^\d*\.?\d+$/.test(text)) throw invalid(field, "must be a number, such as 2 or 0.5");
   return unit === undefined ? Number(text) : Math.round(Number(text) * unit);
 }
 

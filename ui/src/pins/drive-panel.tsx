@@ -5,7 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { usePinRights } from "../context.ts";
 import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
-import { filledIn } from "../forms/filled-in.ts";
+import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { problemsOf } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 import { latestWrite } from "./latest-write.ts";
@@ -88,8 +88,8 @@ function PwmControl({ view, mode, signal, disabled, writer }: PwmControlProperti
   const hertz = signal.frequencyHz ?? mode.frequencyHz;
   const pulse = hertz <= MAX_SERVO_HZ ? ` (${((percent * 10) / hertz).toFixed(2)} ms)` : "";
   const [frequency, setFrequency] = useState(String(hertz));
-  const frequencyHz = Number(frequency);
-  const isNumber = frequency.trim() !== "" && !Number.isNaN(frequencyHz);
+  const frequencyHz = numberIn(frequency);
+  const isNumber = typeof frequencyHz === "number";
   return (
     <>
       <FieldFrame label={`Duty cycle: ${percent} %${pulse}`} problem={writer.problemOf("dutyCycle")}>
@@ -120,7 +120,7 @@ function PwmControl({ view, mode, signal, disabled, writer }: PwmControlProperti
           label="Frequency in Hz"
           value={frequency}
           onInput={setFrequency}
-          inputMode="numeric"
+          inputMode="decimal"
           hint={`Applies to ${view.resource} and all pins on the same PWM channel.`}
           problem={isNumber ? writer.problemOf("frequencyHz") : "Enter a number"}
         />

@@ -73,7 +73,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
       <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
       {isTaken && (
-        <Field label="Maximum wait, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
+        <Field label="Maximum wait, in seconds" {...field("waitSeconds", "waitMs")} inputMode="decimal" />
       )}
       <MoreFields field={field} isTaken={isTaken} isDriven={isDriven} hasSafeState={hasSafeState} />
     </FormDialog>
@@ -132,7 +132,7 @@ function InputFields({ field }: FormPart) {
       <Field
         label="Debounce, in ms"
         {...field("debounceMs", "mode.debounceMs")}
-        inputMode="numeric"
+        inputMode="decimal"
         hint="Ignores changes shorter than this. 0 reports every change."
       />
       <Checkbox {...field("activeLow")}>Active low: report low as high</Checkbox>
@@ -165,13 +165,13 @@ function PwmFields({ field, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] })
       <Field
         label="Frequency in Hz"
         {...field("frequencyHz", "mode.frequencyHz")}
-        inputMode="numeric"
+        inputMode="decimal"
         hint="50 for most servos; 100 or more for a dimmed LED."
       />
       <Field
         label="Initial duty cycle, in %"
         {...field("dutyPercent", "mode.dutyCycle")}
-        inputMode="numeric"
+        inputMode="decimal"
       />
       <Checkbox {...field("inverted")}>Inverted: the duty cycle is the time the pin is low</Checkbox>
     </>
@@ -296,14 +296,14 @@ function MoreFields({ field, isTaken, isDriven, hasSafeState }: MoreFieldsProper
           <Field
             label="Maximum wait if it is in use, in seconds"
             {...field("waitSeconds", "waitMs")}
-            inputMode="numeric"
+            inputMode="decimal"
             hint="0 means do not wait."
           />
         )}
         <Field
           label="Power of the connected load, in mW"
           {...field("powerMilliwatts")}
-          inputMode="numeric"
+          inputMode="decimal"
           hint="Counts towards the power budgets of the board and the namespace."
         />
         {isDriven && (

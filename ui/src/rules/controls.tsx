@@ -3,6 +3,7 @@ import type { DeviceInfo } from "@pi-controller/device-model";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { FieldFrame, type FieldProperties, SelectField } from "../forms/fields.tsx";
+import { numberIn } from "../forms/filled-in.ts";
 import { useNameOf, useNodes } from "../session/session-context.ts";
 import type { RuleDraft } from "./draft.ts";
 
@@ -97,15 +98,11 @@ export function DurationField({ onChange, value, ...frame }: ChoiceProperties & 
   });
   const change = (text: string, size: number) => {
     setEntry({ text, size });
-    const amount = Number(text.replace(",", "."));
-    onChange(
-      text.trim() === "" || Number.isNaN(amount)
-        ? text.trim()
-        : String(Math.round(amount * size * 1_000) / 1_000),
-    );
+    const amount = numberIn(text);
+    onChange(typeof amount === "string" ? amount : String(Math.round(amount * size * 1_000) / 1_000));
   };
   return (
-    <FieldFrame {...frame}>
+    <FieldFrame {...frame} typed={entry.text}>
       {(attributes) => (
         <span class="rule-duration">
           <input

@@ -1,6 +1,6 @@
 import { type RuleInput, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { expect, it } from "vitest";
-import { draftOf, newDraft, requestOf } from "./draft.ts";
+import { draftOf, newAction, newDraft, requestOf } from "./draft.ts";
 
 const actions: RuleInput["actions"] = [
   { type: "set", device: "lamp", value: 0 },
@@ -36,4 +36,16 @@ it("does not turn an empty threshold into zero", () => {
   const draft = { ...newDraft("reading"), name: "rule", device: "air" };
   const paths = ruleSpecSchema.safeParse(requestOf(draft)).error?.issues.map(({ path }) => path.join("."));
   expect(paths).toContain("when.above");
+});
+
+it("takes a decimal comma in the numbers of a thermostat, a trigger and an action", () => {
+  const typed = { threshold: "21,5", hysteresis: "0,5" };
+  expect(requestOf({ ...newDraft("thermostat"), ...typed })).toMatchObject({
+    thermostat: { target: 21.5, hysteresis: 0.5 },
+  });
+  const action = { ...newAction(0), command: "number", number: "12,5" } as const;
+  expect(requestOf({ ...newDraft("reading"), ...typed, actions: [action] })).toMatchObject({
+    when: { above: 21.5, hysteresis: 0.5 },
+    actions: [{ value: 12.5 }],
+  });
 });

@@ -1,6 +1,7 @@
 import { type Quota, setQuota } from "@pi-controller/workloads/contract";
 import { useClient } from "../context.ts";
 import { Checkbox, Field, useDraft } from "../forms/fields.tsx";
+import { withDecimalPoint } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 
@@ -46,7 +47,7 @@ export function QuotaDialog({ cluster, quota, ...dialog }: Properties) {
   const submit = () => {
     const { createNamespace, namespace, pods, ...amounts } = draft;
     const filledIn = Object.entries(amounts).flatMap(([name, text]) =>
-      text.trim() === "" ? [] : [[name, text.trim()] as const],
+      text.trim() === "" ? [] : [[name, withDecimalPoint(text)] as const],
     );
     return client.call(setQuota, {
       ...Object.fromEntries(filledIn),

@@ -36,7 +36,7 @@ function StateCell({ device }: { readonly device: ListedDevice }) {
     <span class={`device-${look}`}>
       <b style={{ color: "var(--trouble)" }}>{text}</b>{" "}
       <small>
-        <StateNote state={state} />
+        <StateNote kind={device.kind} state={state} />
       </small>
     </span>
   );

@@ -1,3 +1,4 @@
+import type { DeviceState } from "@pi-controller/device-model";
 import type { Device } from "@pi-controller/devices/contract";
 
 /** A switch that is off, unless `changes` say otherwise. */
@@ -14,3 +15,14 @@ export function device(name: string, changes: Partial<Device> = {}): Device {
     ...changes,
   };
 }
+
+export const IN_DEAD_TIME: DeviceState = {
+  status: "ok",
+  values: { on: 0 },
+  reason: {
+    source: "interlock",
+    text: "its interlock's dead time",
+    until: new Date(1_000).toISOString(),
+    overruled: { text: "ann wants it on", value: 1 },
+  },
+};

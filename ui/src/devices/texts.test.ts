@@ -1,8 +1,8 @@
-import type { DeviceState } from "@pi-controller/device-model";
+import type { DeviceKind, DeviceState } from "@pi-controller/device-model";
 import { describe, expect, it } from "vitest";
-import { device } from "./devices.fixture.ts";
+import { device, IN_DEAD_TIME } from "./devices.fixture.ts";
 import { byRoom, matching } from "./rooms.ts";
-import { offInText, summaryOf } from "./texts.ts";
+import { clockText, noteOf, remainingText, summaryOf } from "./texts.ts";
 
 const thermometer = device("air", {
   kind: "sensor",
@@ -13,6 +13,7 @@ describe("summaryOf", () => {
   it.each<[DeviceState, string]>([
     [{ status: "ok", values: { on: 1 } }, "active On"],
     [{ status: "ok", values: { on: 0 } }, "idle Off"],
+    [IN_DEAD_TIME, "pending Switching on…"],
     [{ status: "ok", values: {} }, "unknown Unknown"],
     [{ status: "stopped", values: { on: 0 } }, "stopped Stopped"],
     [{ status: "failed", values: { on: 0 } }, "failed Failed"],
@@ -37,13 +38,67 @@ it("tells a servo that is not driven from one that is out of reach", () => {
 });
 
 it.each([
-  [1_797_000, "off in 30 min"],
-  [3_599_000, "off in 1 h"],
-  [61_000, "off in 1 min"],
-  [44_200, "off in 45 s"],
-  [-2_000, "off in 0 s"],
+  [1_797_000, "30 min"],
+  [3_599_000, "1 h"],
+  [61_000, "1 min"],
+  [44_200, "45 s"],
+  [-2_000, "0 s"],
 ])("shows %d ms of a timer as %s", (remainingMs, text) => {
-  expect(offInText(remainingMs)).toBe(text);
+  expect(remainingText(remainingMs)).toBe(text);
+});
+
+describe("noteOf", () => {
+  const off = { status: "ok", values: { on: 0 }, at: "A" } as const;
+  const byAnn = { source: "command", text: "set by ann" };
+  const overruled = { text: "thermostat frost wants it on", value: 1 };
+  const note = (kind: DeviceKind, state: DeviceState, isBrief: boolean): string =>
+    noteOf(kind, state, isBrief)
+      .map((part) => (typeof part === "string" ? part : `${part.time} ${part.at}`))
+      .join("");
+
+  it.each<[DeviceState, string, string]>([
+    [
+      { ...off, changedAt: "C", reason: { ...byAnn, until: "U", overruled } },
+      "set by ann until U",
+      "set by ann until U; thermostat frost wants it on",
+    ],
+    [
+      { ...off, until: "T", reason: { ...byAnn, until: "U" } },
+      "set by ann until U",
+      "set by ann until U · off-in T",
+    ],
+    [
+      { ...off, until: "T", reason: { ...byAnn, until: "T" } },
+      "set by ann · off-in T",
+      "set by ann · off-in T",
+    ],
+    [{ ...off, changedAt: "C", reason: byAnn }, "set by ann · since C", "set by ann · since C"],
+    [
+      { ...off, status: "stopped", reason: { source: "stop", text: "a safety stop holds it", overruled } },
+      "a safety stop holds it",
+      "a safety stop holds it; thermostat frost wants it on",
+    ],
+  ])("gives an output's reason briefly and in full (%#)", (state, brief, full) => {
+    expect([note("switch", state, true), note("switch", state, false)]).toEqual([brief, full]);
+  });
+
+  it("says who switched an output whose node gives no reason", () => {
+    const state = { ...off, changedBy: { type: "user", name: "ann" }, changedAt: "C" } as const;
+    expect(note("switch", state, true)).toBe("by ann · ago C");
+  });
+
+  it("shows the age of a reading, but a contact's time only if its last change is known", () => {
+    expect(note("sensor", off, true)).toBe("ago A");
+    expect(note("sensor", { ...off, warning: "It keeps failing" }, true)).toBe("unreliable · ago A");
+    expect(note("contact", off, true)).toBe("");
+    expect(note("contact", { ...off, changedAt: "C" }, true)).toBe("ago C");
+  });
+});
+
+it("adds the date to a time on another day", () => {
+  const at = (day: number, hour: number): Date => new Date(2030, 2, day, hour, 30);
+  expect(clockText(at(4, 14).toISOString(), at(4, 9).getTime())).toBe("14:30");
+  expect(clockText(at(5, 0).toISOString(), at(4, 23).getTime())).toBe("5 Mar 00:30");
 });
 
 describe("rooms", () => {

@@ -1,5 +1,12 @@
-import type { Actor, Channel, DeviceInfo, DeviceKind, DeviceState } from "@pi-controller/device-model";
-import { formatValue } from "@pi-controller/devices/contract";
+import type {
+  Actor,
+  Channel,
+  DeviceInfo,
+  DeviceKind,
+  DeviceState,
+  Reason,
+} from "@pi-controller/device-model";
+import { formatValue, pendingOn } from "@pi-controller/devices/contract";
 import { formatDuration } from "../format/time.ts";
 
 export const kindNames: Readonly<Record<DeviceKind, string>> = {
@@ -28,19 +35,25 @@ function capitalized(text: string): string {
 }
 
 /** The value of a device's first channel. Undefined unless the device is working. */
-export function mainValue({ channels: [main] }: DeviceInfo, state: DeviceState): number | undefined {
+function mainValue({ channels: [main] }: DeviceInfo, state: DeviceState): number | undefined {
   return state.status === "ok" && main !== undefined ? state.values[main.name] : undefined;
 }
 
-/** How a device's state is summarized. Only `active` and `idle` come with values. */
+/** What an output's controls show: its value, or the one that it is about to have. */
+export function chosenValue(device: DeviceInfo, state: DeviceState): number | undefined {
+  return pendingOn(state)?.value ?? mainValue(device, state);
+}
+
+/** How a device's state is summarized. Only `active` and `idle` come with values. A `pending` output is about to go on. */
 export interface Summary {
-  readonly look: "active" | "idle" | "failed" | "stopped" | "unknown";
+  readonly look: "active" | "idle" | "pending" | "failed" | "stopped" | "unknown";
   readonly text: string;
 }
 
 export function summaryOf(device: DeviceInfo, state: DeviceState): Summary {
   if (state.status === "failed") return { look: "failed", text: "Failed" };
   if (state.status === "stopped") return { look: "stopped", text: "Stopped" };
+  if (pendingOn(state) !== undefined) return { look: "pending", text: "Switching on…" };
   const [main] = device.channels;
   const value = mainValue(device, state);
   if (device.kind === "servo" && state.status === "ok" && value === undefined)
@@ -56,14 +69,14 @@ function isActive(kind: DeviceKind, value: number): boolean {
   return (kind === "switch" || kind === "dimmer" || kind === "button") && value > 0;
 }
 
-/** The time until an output switches itself off, such as `off in 30 min` or `off in 45 s`. */
-export function offInText(remainingMs: number): string {
+/** The time until an output switches, such as `30 min` or `45 s`. */
+export function remainingText(remainingMs: number): string {
   const ms = Math.ceil(remainingMs / 1_000) * 1_000;
-  return `off in ${formatDuration(ms < 60_000 ? ms : Math.round(ms / 60_000) * 60_000)}`;
+  return formatDuration(ms < 60_000 ? ms : Math.round(ms / 60_000) * 60_000);
 }
 
 /** Completes "Switched …", such as `by ann` or `after a restart`. */
-export function actorText({ type, name }: Actor): string {
+function actorText({ type, name }: Actor): string {
   const texts: Readonly<Record<Actor["type"], string>> = {
     user: `by ${name ?? "a user"}`,
     rule: name === undefined ? "by a rule" : `by rule ${name}`,
@@ -73,4 +86,54 @@ export function actorText({ type, name }: Actor): string {
     stop: "by a safety stop",
   };
   return texts[type];
+}
+
+/** A part of the note below a device's value. The page words the times, because they depend on the current one. */
+export type NotePart =
+  | string
+  | { readonly time: "ago" | "since" | "until" | "on-in" | "off-in"; readonly at: string };
+
+/**
+ * What is wrong with a device, why an output has its value, or how old a reading is.
+ *
+ * @param isBrief for a tile, which leaves out what is overruled, and has room for one time
+ */
+export function noteOf(kind: DeviceKind, state: DeviceState, isBrief: boolean): readonly NotePart[] {
+  const { at, changedAt, changedBy, problem, reason, status, until } = state;
+  if (status === "failed" || status === "unknown") return [problem ?? "No current state"];
+  if (reason !== undefined) return reasonNote(reason, state, isBrief);
+  if (status === "stopped") return [actorText({ type: "stop" })];
+  // For other kinds, `at` may only be when their node started.
+  const time = kind === "sensor" || kind === "counter" ? at : changedAt;
+  const label = state.warning !== undefined ? "unreliable" : changedBy && actorText(changedBy);
+  const start = label === undefined ? [] : [label, " · "];
+  if (until !== undefined) return [...start, { time: "off-in", at: until }];
+  return time === undefined ? start.slice(0, 1) : [...start, { time: "ago", at: time }];
+}
+
+function reasonNote(reason: Reason, state: DeviceState, isBrief: boolean): readonly NotePart[] {
+  const { overruled, source, text, until } = reason;
+  const pending = pendingOn(state);
+  if (pending !== undefined) return ["waits for its interlock · ", { time: "on-in", at: pending.at }];
+  const parts: NotePart[] = [text];
+  // The end of a timer is shown as a countdown.
+  const endsEarlier = until !== undefined && until !== state.until;
+  if (endsEarlier) parts.push(" ", { time: "until", at: until });
+  if (overruled !== undefined && !isBrief) parts.push(`; ${overruled.text}`);
+  if (endsEarlier && isBrief) return parts;
+  if (state.until !== undefined) return [...parts, " · ", { time: "off-in", at: state.until }];
+  const showsSince = !endsEarlier && (!isBrief || source === "command");
+  return showsSince && state.changedAt !== undefined
+    ? [...parts, " · ", { time: "since", at: state.changedAt }]
+    : parts;
+}
+
+const clockFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
+const dayFormat = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+
+/** Such as `14:30`, in the browser's time zone. It has the date on another day. */
+export function clockText(timestamp: string, nowMs: number): string {
+  const time = new Date(timestamp);
+  const isToday = time.toDateString() === new Date(nowMs).toDateString();
+  return `${isToday ? "" : `${dayFormat.format(time)} `}${clockFormat.format(time)}`;
 }

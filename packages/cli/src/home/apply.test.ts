@@ -250,3 +250,44 @@ describe("export", () => {
     expect(await apply(await exportHome(mesh))).toBe("Nothing to change.\n");
   });
 });
+
+describe("interlocks in a home file", () => {
+  const SHUTTER = `devices:
+  - { name: down, node: pi-a, kind: switch, gpio: 5, interlock: shutter, deadTime: 1s }
+  - { name: up, node: pi-a, kind: switch, gpio: 6, interlock: shutter, afterRestart: on }
+`;
+
+  it("are saved, exported and shown in the plan", async () => {
+    const { apply, mesh, stored } = createMesh();
+    await apply(SHUTTER);
+    expect(stored.devices.get("down")).toMatchObject({ interlock: "shutter", deadTimeMs: 1_000 });
+    expect(await apply(await exportHome(mesh))).toBe("Nothing to change.\n");
+    expect(await apply(SHUTTER.replace("1s", "1.5s"))).toBe(
+      "update device down\n  deadTimeMs: 1000 -> 1500\n",
+    );
+  });
+
+  it.each([
+    ["1s", "1", "line 2: device down: deadTime needs a unit"],
+    [
+      "interlock: shutter, dead",
+      "dead",
+      "line 2: device down: deadTimeMs: applies only to an output with an",
+    ],
+    ["deadTime: 1s", "afterRestart: on", "line 3: device up: afterRestart: only one output of an interlock"],
+    ["up, node: pi-a", "up, node: pi-b", "line 3: device up: interlock: down on pi-a is in the interlock"],
+  ])("are refused before any change if %j becomes %j", async (right, wrong, message) => {
+    const { apply, writes } = createMesh();
+    await expect(apply(SHUTTER.replace(right, wrong))).rejects.toThrow(message);
+    expect(writes).toEqual([]);
+  });
+
+  it.each([
+    ["shutter", "shuter", "The interlock shuter has no effect: down is its only output."],
+    ["deadTime: 1s", "deadTimeMs: 1.000", "The dead time of down is only 1 ms"],
+  ])("get a warning if %j is mistyped as %j", async (right, wrong, warning) => {
+    const notes: string[] = [];
+    await createMesh().apply(SHUTTER.replace(right, wrong), {}, { note: (text) => void notes.push(text) });
+    expect(notes.join("")).toContain(warning);
+  });
+});

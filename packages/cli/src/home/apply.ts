@@ -1,8 +1,9 @@
 import { type Caller, type Environment, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import { askYesOrNo } from "../terminal.ts";
-import { brokenRulesText } from "./broken-rules.ts";
+import { brokenRulesText, suspendedRulesText } from "./broken-rules.ts";
 import { checkPlan } from "./check.ts";
+import { deviceWarningsText } from "./device-warnings.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { makePlan, type Plan, planText } from "./plan.ts";
 import { Problems } from "./problems.ts";
@@ -47,7 +48,7 @@ export async function applyHome(
   const others = [...file.keys()].flatMap((section) => plan.of(section).others).length;
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} that the file does not have; --prune deletes such items.\n`);
-  const warning = await brokenRulesText(caller, plan);
+  const warning = deviceWarningsText(plan) + (await brokenRulesText(caller, plan));
   if (warning !== "") terminal.note(warning);
   if (steps.length === 0) return exitCodes.done;
   if (dryRun) {
@@ -64,7 +65,7 @@ export async function applyHome(
     }
   }
   await carryOut(steps);
-  terminal.note(`Made ${count(steps.length, "change")}.\n`);
+  terminal.note(`Made ${count(steps.length, "change")}.\n${await suspendedRulesText(caller, plan)}`);
   return exitCodes.done;
 }
 

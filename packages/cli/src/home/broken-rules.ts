@@ -1,5 +1,7 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Caller, plainText } from "@pi-controller/cli-kit";
-import { inputOf, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
+import { ruleProblemsAfterEdit } from "@pi-controller/rules/after-edit";
+import { inputOf, listRules, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
 import { devices, type Item, jobs, rules } from "./sections.ts";
@@ -26,6 +28,15 @@ export async function brokenRulesText(mesh: Caller, plan: Plan): Promise<string>
     if (!(error instanceof MeshError)) throw error;
     return `Could not check whether rules use the deleted items: ${plainText(error.message)}\n`;
   }
+}
+
+/** Names the rules that do not work after the plan has changed their devices. */
+export async function suspendedRulesText(mesh: Caller, plan: Plan): Promise<string> {
+  const updated = plan.of(devices).saves.flatMap(({ before, spec }) => (before === undefined ? [] : [spec]));
+  if (updated.length === 0) return "";
+  const list = async () => (await mesh.call(listRules, {})).items;
+  const lines = await ruleProblemsAfterEdit({ listRules: list, sleep }, updated);
+  return lines.map((line) => `${plainText(line)}\n`).join("");
 }
 
 function itemsUsedBy(rule: RuleSpec): string[] {

@@ -1,7 +1,7 @@
 // Finds what the nodes would refuse, with the features' own checks, against the mesh as it will be after the plan.
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Caller } from "@pi-controller/cli-kit";
-import { checkWiring, planDevice } from "@pi-controller/devices/checks";
+import { checkInterlockAmong, checkWiring, planDevice } from "@pi-controller/devices/checks";
 import { jobKindOf, planJob } from "@pi-controller/jobs/contract";
 import { checkRule } from "@pi-controller/rules/checks";
 import { inputOf, outputsOf } from "@pi-controller/rules/contract";
@@ -37,15 +37,20 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
 
 async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): Promise<PlannedDevice[]> {
   const planned: PlannedDevice[] = [];
+  const saved = new Set(plan.of(devices).saves.map(({ spec }) => spec.name));
+  const nameOf = (id: string): string => nodes.find((node) => node.id === id)?.name ?? id;
   for (const { place, spec } of resultOf(plan.of(devices))) {
     const { name, node, ...settings } = spec;
     const add = async (): Promise<void> => {
       const device = await planDevice(settings, sensors);
-      if (place !== undefined)
-        checkWiring(
-          device,
-          planned.filter((other) => other.node === node),
-        );
+      const others = planned.filter((other) => other.node === node);
+      if (place !== undefined) checkWiring(device, others);
+      if (saved.has(name) && settings.interlock !== undefined) {
+        const elsewhere = planned
+          .filter((other) => other.node !== node)
+          .map((other) => ({ ...other, nodeName: nameOf(other.node) }));
+        checkInterlockAmong(settings, others, elsewhere);
+      }
       planned.push({ ...device, name, node });
     };
     await (place === undefined ? add() : problems.attempt(place, add));

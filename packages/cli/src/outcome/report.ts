@@ -53,7 +53,8 @@ async function printResult(command: Command, output: unknown, reporting: Reporti
   terminal.print(text);
   const notes = isForPeople(format) ? await notesOf(command, output, reporting) : [];
   const problems = optionsOf(command.name).problems?.(output, format) ?? [];
-  const lines = [...notes, ...problems];
+  const sideEffects = (await optionsOf(command.name).sideEffects?.(reporting.client, output)) ?? [];
+  const lines = [...notes, ...problems, ...sideEffects];
   if (lines.length === 0 && text === "") lines.push(emptyText(command, reporting));
   for (const line of lines) terminal.note(`${plainText(await withNames(line, names))}\n`);
   return problems.length === 0 ? exitCodes.done : exitCodes.failed;

@@ -26,3 +26,12 @@ export function dataText(data: MeshEvent["data"]): string {
 export function marked(text: string, simulated: boolean | undefined): string {
   return simulated === true ? `${text} (simulated)` : text;
 }
+
+/** Formats a time in the local zone, such as `14:30:05`, with the date unless it is today. */
+export function clockText(timestamp: string, nowMs = Date.now()): string {
+  const time = new Date(timestamp);
+  const clock = time.toTimeString().slice(0, 8);
+  if (time.toDateString() === new Date(nowMs).toDateString()) return clock;
+  const date = [time.getFullYear(), time.getMonth() + 1, time.getDate()];
+  return `${date.map((part) => String(part).padStart(2, "0")).join("-")} ${clock}`;
+}

@@ -43,6 +43,8 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
   readonly moreTables?: readonly Table<Output>[];
   /** A remark to print below the table. */
   note?(output: Output): string | null;
+  /** Looks up what else a change has caused. The lines are printed last, with any `-o`, and do not affect the exit code. */
+  sideEffects?(client: Caller, output: Output): Promise<readonly string[]>;
   /** The ids of the nodes whose hardware is shown, so that simulated boards can be pointed out. */
   boards?(output: Output): readonly string[];
   /** The message to print when there is no output. */

@@ -1,7 +1,7 @@
 export { didYouMean } from "@pi-controller/runtime";
 export { allPages, type Page } from "./all-pages.ts";
 export type { Caller, CallOptions } from "./caller.ts";
-export { ageText, dataText, marked } from "./cells.ts";
+export { ageText, clockText, dataText, marked } from "./cells.ts";
 export {
   type BackgroundWork,
   type CommandEntry,

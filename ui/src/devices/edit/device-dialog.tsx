@@ -1,4 +1,4 @@
-import { createDevice, deviceSettingsSchema, updateDevice } from "@pi-controller/devices/contract";
+import { createDevice, deviceSettingsSchema } from "@pi-controller/devices/contract";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import { useClient } from "../../context.ts";
 import { FormDialog } from "../../forms/form.tsx";
@@ -10,11 +10,13 @@ import { connectionOf } from "../wiring/connection.ts";
 import { WiringDiagram } from "../wiring/wiring-diagram.tsx";
 import { settingsOf } from "./draft.ts";
 import { HardwareFields } from "./hardware-fields.tsx";
+import { InterlockFields } from "./interlock-fields.tsx";
 import { KindChoice } from "./kind-choice.tsx";
 import { NameFields } from "./name-fields.tsx";
 import { OptionFields } from "./option-fields.tsx";
 import { optionsOf } from "./options.ts";
 import { type DeviceDraft, useDeviceDraft } from "./use-device-draft.ts";
+import { useDeviceUpdate } from "./use-device-update.tsx";
 import "./edit.css";
 
 interface Properties {
@@ -29,6 +31,7 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
   const client = useClient();
   const store = useDeviceStore();
   const draft = useDeviceDraft(device, firstNode);
+  const { notice, outcome, update } = useDeviceUpdate(device?.name, onClose);
   const { kind, node, values } = draft;
   const input = { name: draft.name.trim(), node, ...settingsOf(kind, values) };
   const add = async (): Promise<void> => {
@@ -37,15 +40,17 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
     // That is where the user can try the wiring.
     navigate(devicePath(added.name));
   };
-  const save = async ({ settings: { chip, calibration } }: ListedDevice): Promise<void> => {
+  const save = ({ settings: { chip, calibration, startCount } }: ListedDevice): Promise<void> => {
     // A calibration belongs to its chip.
     const kept = calibration !== undefined && chip === values.chip ? { calibration } : {};
-    await client.call(
-      updateDevice,
-      parseInput(updateDevice.input, { ...input, ...kept, replace: true }, "device"),
-    );
-    onClose();
+    // Any start count but the current one would set the counter, and it may have changed since the dialog was opened.
+    return update({ ...input, ...kept, startCount, replace: true }, "device");
   };
+  // An existing counter has "Set count" instead.
+  const options = optionsOf(kind, values.pull).filter(
+    ({ setting }) => device === undefined || setting !== "startCount",
+  );
+  if (outcome !== null) return outcome;
   return (
     <FormDialog
       title={device === undefined ? "Add device" : `Edit ${device.displayName}`}
@@ -56,6 +61,7 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
       onClose={onClose}
     >
       {device === undefined && <KindChoice value={kind} onChange={draft.setKind} />}
+      {notice}
       <div class="device-form">
         <div class="stack">
           <NameFields draft={draft} isNew={device === undefined} />
@@ -65,12 +71,9 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
           <Drawing draft={draft} />
         </div>
         <div class="stack">
-          <OptionFields
-            key={kind}
-            options={optionsOf(kind, values.pull)}
-            values={values}
-            onChange={draft.change}
-          />
+          <OptionFields key={kind} options={options} values={values} onChange={draft.change}>
+            <InterlockFields draft={draft} />
+          </OptionFields>
         </div>
       </div>
     </FormDialog>

@@ -5,6 +5,7 @@ import { derivedName, onChip, settingsOf, valuesOf } from "./draft.ts";
 describe("a device's draft", () => {
   it.each<DeviceSettings>([
     { kind: "switch", displayName: "42", room: "1", gpio: 0, activeLow: false, afterRestart: "last" },
+    { kind: "dimmer", gpio: 12, interlock: "1", deadTimeMs: 0 },
     { kind: "counter", gpio: 5, unit: "10", unitsPerPulse: 0.001, pull: "none", ratePer: "hour" },
     { kind: "sensor", chip: "ina219", bus: 1, address: 0x40, shuntOhms: 0.01 },
   ])("returns settings unchanged: %j", (settings) => {
@@ -21,6 +22,23 @@ describe("a device's draft", () => {
     ["10 ms", "10 ms"],
   ])("reads the number %j as %j", (text, maxOnSeconds) => {
     expect(settingsOf("switch", { maxOnSeconds: text })).toEqual({ kind: "switch", maxOnSeconds });
+  });
+
+  it.each([
+    ["750", 750],
+    ["750 ms", 750],
+    ["1s", 1_000],
+    ["1,5 s", 1_500],
+    ["2m", 120_000],
+    ["1.000", "1.000"],
+    ["1,000ms", "1,000ms"],
+    ["ms", "ms"],
+  ])("reads the dead time %j as %j", (text, deadTimeMs) => {
+    expect(settingsOf("switch", { interlock: "fan", deadTimeMs: text })).toMatchObject({ deadTimeMs });
+  });
+
+  it("drops the dead time with the interlock", () => {
+    expect(settingsOf("switch", { interlock: " ", deadTimeMs: "750" })).toEqual({ kind: "switch" });
   });
 
   it("drops the location of the previous chip", () => {

@@ -1,7 +1,8 @@
 import { type DeviceKind, type SensorSource, sensorSourceSchema } from "@pi-controller/device-model";
 import { type DeviceSettings, type SettingName, settingsOfKind } from "@pi-controller/devices/contract";
+import { numberIn } from "../../forms/filled-in.ts";
 import { slugOf } from "../../forms/name-problem.ts";
-import { typedNumber, typedSeconds } from "./typed-number.ts";
+import { typedMilliseconds, typedSeconds } from "./typed-duration.ts";
 
 /** Settings as they are typed. A missing or empty one is left to its default. */
 export type Values = { readonly [Name in SettingName]?: string | undefined };
@@ -13,6 +14,7 @@ const TEXT_SETTINGS: readonly SettingName[] = [
   "serial",
   "unit",
   "afterRestart",
+  "interlock",
   "pull",
   "ratePer",
 ];
@@ -33,6 +35,8 @@ export function onChip(source: SensorSource): Values {
 export function settingsOf(kind: DeviceKind, values: Values): Readonly<Record<string, unknown>> {
   const entries = settingsOfKind[kind].flatMap((name) => {
     const text = values[name]?.trim() ?? "";
+    // Its field is hidden without an interlock.
+    if (name === "deadTimeMs" && !values.interlock?.trim()) return [];
     return text === "" ? [] : [[name, parsed(name, text)] as const];
   });
   return { ...Object.fromEntries(entries), kind };
@@ -41,7 +45,8 @@ export function settingsOf(kind: DeviceKind, values: Values): Readonly<Record<st
 function parsed(name: SettingName, text: string): unknown {
   if (name === "activeLow") return text === "true";
   if (name === "maxOnSeconds" || name === "intervalSeconds") return typedSeconds(text);
-  return TEXT_SETTINGS.includes(name) ? text : typedNumber(text);
+  if (name.endsWith("Ms")) return typedMilliseconds(text);
+  return TEXT_SETTINGS.includes(name) ? text : numberIn(text);
 }
 
 /** A name that is not taken, such as `garden-pump` for "Garden pump". A second "Lamp" gets its room or a number. */

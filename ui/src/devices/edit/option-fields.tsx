@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Field, SelectField } from "../../forms/fields.tsx";
 import { useProblems } from "../../forms/submission.tsx";
@@ -8,10 +9,12 @@ interface Properties {
   readonly options: readonly Option[];
   readonly values: Values;
   readonly onChange: (changed: Values) => void;
+  /** More fields, above the folded ones. */
+  readonly children?: ComponentChildren;
 }
 
 /** The fields of a device's options, with the rarely needed ones folded away. */
-export function OptionFields({ options, values, onChange }: Properties) {
+export function OptionFields({ options, values, onChange, children }: Properties) {
   const { problemOf } = useProblems(undefined);
   const advanced = options.filter((option) => option.advanced);
   const [open, setOpen] = useState(() => advanced.some(({ setting }) => values[setting] !== undefined));
@@ -30,6 +33,7 @@ export function OptionFields({ options, values, onChange }: Properties) {
   return (
     <>
       {fields(options.filter((option) => !option.advanced))}
+      {children}
       {advanced.length > 0 && (
         <details
           class="more"

@@ -2,8 +2,8 @@ import type { Client, ProcedureStreamHandlers } from "@pi-controller/client";
 import type { DeviceState } from "@pi-controller/device-model";
 import type { DeviceChange } from "@pi-controller/devices/contract";
 import { MeshError } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
-import { device } from "../devices.fixture.ts";
+import { describe, expect, it, vi } from "vitest";
+import { device, IN_DEAD_TIME } from "../devices.fixture.ts";
 import { DeviceStore } from "./device-store.ts";
 
 const on: DeviceState = { status: "ok", values: { on: 1 } };
@@ -82,6 +82,16 @@ describe("DeviceStore", () => {
     answer.resolve(on);
     await store.operate("pump", { value: "on" });
     expect(store.stateOf("pump")).toEqual(on);
+  });
+
+  it("tells that a command waits for a dead time before it is answered", () => {
+    const { store, send } = start();
+    const onWaiting = vi.fn();
+    void store.operate("pump", { value: "on" }, onWaiting);
+    send({ states: { pump: off } });
+    expect(onWaiting).not.toHaveBeenCalled();
+    send({ states: { pump: IN_DEAD_TIME } });
+    expect(onWaiting).toHaveBeenCalledOnce();
   });
 
   it("does not let a late answer undo the end of a pulse", async () => {

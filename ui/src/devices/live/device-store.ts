@@ -4,6 +4,7 @@ import {
   type Device,
   type DeviceChange,
   type DeviceValue,
+  pendingOn,
   setDevice,
   watchDevices,
 } from "@pi-controller/devices/contract";
@@ -104,12 +105,16 @@ export class DeviceStore {
   /**
    * Sets an output, and shows its new state.
    *
+   * @param onWaiting called if the node has taken the command, and holds back its answer for an interlock's dead time
    * @throws MeshError from the peer
    */
-  async operate(name: string, command: Command): Promise<void> {
+  async operate(name: string, command: Command, onWaiting?: () => void): Promise<void> {
     const state = this.#signalOf(name);
     const before = state.peek();
-    const after = await this.#components.client.call(setDevice, { name, ...command });
+    const unsubscribe = state.subscribe((latest) => {
+      if (latest !== before && pendingOn(latest) !== undefined) onWaiting?.();
+    });
+    const after = await this.#components.client.call(setDevice, { name, ...command }).finally(unsubscribe);
     // What the stream has delivered meanwhile may be newer, such as the end of a short pulse.
     if (state.peek() === before) state.value = after;
   }

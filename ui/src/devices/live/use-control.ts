@@ -12,7 +12,7 @@ export interface Control {
   readonly busy: boolean;
   /** Why the last command failed. */
   readonly problem: string | null;
-  /** Resolves once this command, or a later one that replaced it, has been answered. */
+  /** Resolves once this command, or a later one that replaced it, has been answered or waits for an interlock. */
   readonly send: (command: Command) => Promise<void>;
 }
 
@@ -24,11 +24,18 @@ export function useControl({ name, kind }: ListedDevice): Control {
   const [problem, setProblem] = useState<string | null>(null);
   const write = useMemo(
     () =>
-      latestWrite((command: Command) =>
-        store.operate(name, command).then(
-          () => setProblem(null),
-          (error: unknown) => setProblem(error instanceof MeshError ? error.message : String(error)),
-        ),
+      latestWrite(
+        (command: Command) =>
+          // An "off" must not queue behind an "on" that waits for a dead time, or the output would go on first.
+          new Promise<void>((proceed) => {
+            void store
+              .operate(name, command, proceed)
+              .then(
+                () => setProblem(null),
+                (error: unknown) => setProblem(error instanceof MeshError ? error.message : String(error)),
+              )
+              .then(proceed);
+          }),
       ),
     [store, name],
   );

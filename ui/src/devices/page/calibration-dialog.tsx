@@ -1,12 +1,10 @@
 import type { Channel } from "@pi-controller/device-model";
-import { type Calibration, updateDevice } from "@pi-controller/devices/contract";
-import { parseInput } from "@pi-controller/schema";
+import type { Calibration } from "@pi-controller/devices/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../../context.ts";
 import { Field, fieldsOf } from "../../forms/fields.tsx";
-import { filledIn } from "../../forms/filled-in.ts";
+import { filledIn, numberIn } from "../../forms/filled-in.ts";
 import { FormDialog } from "../../forms/form.tsx";
-import { typedNumber } from "../edit/typed-number.ts";
+import { useDeviceUpdate } from "../edit/use-device-update.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
 import { channelTitle, valueText } from "../texts.ts";
@@ -22,7 +20,7 @@ export function CalibrationDialog({
   device: { name, displayName, channels, settings },
   onClose,
 }: Properties) {
-  const client = useClient();
+  const { notice, outcome, update } = useDeviceUpdate(name, onClose);
   const state = useDeviceStore().stateOf(name);
   const [edits, setEdits] = useState<Readonly<Record<string, Draft>>>({});
   const draftFor = (channel: Channel): Draft =>
@@ -33,9 +31,9 @@ export function CalibrationDialog({
       .filter(([, correction]) => Object.keys(correction).length > 0);
     const change =
       entries.length > 0 ? { calibration: Object.fromEntries(entries) } : { unset: ["calibration"] };
-    await client.call(updateDevice, parseInput(updateDevice.input, { name, ...change }, "calibration"));
-    onClose();
+    await update({ name, ...change }, "calibration");
   };
+  if (outcome !== null) return outcome;
   return (
     <FormDialog
       title={`Calibrate ${displayName}`}
@@ -48,6 +46,7 @@ export function CalibrationDialog({
         Each reading is multiplied by the scale, and then the offset is added. For a thermometer that reads
         0.5 °C too high, enter the offset -0.5.
       </p>
+      {notice}
       {channels.map((channel) => {
         const draft = draftFor(channel);
         const field = fieldsOf(draft, (next) => setEdits({ ...edits, [channel.name]: next }));
@@ -81,8 +80,8 @@ function draftOf({ scale, offset, unit }: Calibration = {}): Draft {
 /** Not validated yet: text that is not a number stays text. */
 function correctionOf({ scale, offset, unit }: Draft) {
   return filledIn({
-    scale: typedNumber(scale.trim()),
-    offset: typedNumber(offset.trim()),
+    scale: numberIn(scale.trim()),
+    offset: numberIn(offset.trim()),
     unit: unit.trim(),
   });
 }

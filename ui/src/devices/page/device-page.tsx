@@ -12,6 +12,7 @@ import { DEVICES_PATH } from "../paths.ts";
 import { useFavourites } from "../tiles/favourites.ts";
 import { CalibrationDialog } from "./calibration-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
+import { SetCountDialog } from "./set-count-dialog.tsx";
 import { SettingsPanel, WiringPanel } from "./setup-panels.tsx";
 import { StatePanel } from "./state-panel.tsx";
 import "./page.css";
@@ -46,7 +47,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
   const may = useMay();
   const mayEdit = may("update", "devices", name);
   const [favourites, toggleFavourite] = useFavourites();
-  const [open, setOpen] = useState<"edit" | "calibrate" | "delete" | null>(null);
+  const [open, setOpen] = useState<"edit" | "calibrate" | "count" | "delete" | null>(null);
   const close = () => setOpen(null);
   return (
     <>
@@ -62,6 +63,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
           />
           {mayEdit && <Button text="Edit" icon="pencil" onClick={() => setOpen("edit")} />}
           {mayEdit && kind === "sensor" && <Button text="Calibrate" onClick={() => setOpen("calibrate")} />}
+          {mayEdit && kind === "counter" && <Button text="Set count" onClick={() => setOpen("count")} />}
         </div>
       </div>
       <DuplicatesWarning device={device} />
@@ -81,6 +83,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       )}
       {open === "edit" && <DeviceDialog device={device} onClose={close} />}
       {open === "calibrate" && <CalibrationDialog device={device} onClose={close} />}
+      {open === "count" && <SetCountDialog device={device} onClose={close} />}
       {open === "delete" && <DeleteDialog device={device} onClose={close} />}
     </>
   );

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { Problem } from "../../components/loaded-content.tsx";
 import { Field } from "../../forms/fields.tsx";
-import { typedNumber } from "../edit/typed-number.ts";
+import { numberIn } from "../../forms/filled-in.ts";
 import type { ListedDevice } from "../live/device-store.ts";
 import { useControl } from "../live/use-control.ts";
 import { channelTitle } from "../texts.ts";
@@ -13,7 +13,7 @@ import { LevelSlider } from "../tiles/level-slider.tsx";
 interface Properties {
   readonly device: ListedDevice;
   readonly status: DeviceState["status"];
-  /** Undefined unless the output is working. */
+  /** What it is set to, even if it still waits for its interlock. Undefined unless the output is working. */
   readonly value: number | undefined;
 }
 
@@ -87,7 +87,7 @@ const DEFAULT_MINUTES = 10;
 function TimerForm({ maxSeconds, disabled, onStart }: TimerProperties) {
   const maxMinutes = Math.floor((maxSeconds / 60) * 100) / 100;
   const [text, setText] = useState(String(Math.min(DEFAULT_MINUTES, maxMinutes)));
-  const minutes = typedNumber(text);
+  const minutes = numberIn(text);
   const isValid = typeof minutes === "number" && minutes >= 0.01 && minutes <= maxMinutes;
   if (maxMinutes === 0) return null;
   return (
@@ -103,7 +103,7 @@ function TimerForm({ maxSeconds, disabled, onStart }: TimerProperties) {
         label="Minutes"
         value={text}
         onInput={setText}
-        inputMode="numeric"
+        inputMode="decimal"
         problem={isValid || text === "" ? undefined : `Enter a number from 0.01 to ${maxMinutes}.`}
       />
       <button type="submit" disabled={disabled || !isValid}>

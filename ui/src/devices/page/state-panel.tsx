@@ -2,9 +2,10 @@ import type { DeviceState } from "@pi-controller/device-model";
 import { Facts } from "../../components/panel.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
-import { channelTitle, mainValue, summaryOf, valueText } from "../texts.ts";
+import { channelTitle, chosenValue, summaryOf, valueText } from "../texts.ts";
 import { DeviceIcon } from "../tiles/device-icon.tsx";
 import { StateNote } from "../tiles/state-note.tsx";
+import { InterlockNote } from "./interlock-note.tsx";
 import { OutputControls } from "./output-controls.tsx";
 
 /** A device's state, with all its readings or its controls. */
@@ -18,13 +19,15 @@ export function StatePanel({ device }: { readonly device: ListedDevice }) {
         <div>
           <p class="device-value">{text}</p>
           <p class="muted">
-            <StateNote state={state} />
+            <StateNote kind={device.kind} state={state} />
           </p>
         </div>
       </div>
       {state.status === "stopped" && <p class="muted">{state.problem}</p>}
+      {state.warning !== undefined && <p class="warning">{state.warning}</p>}
       <Readings device={device} state={state} />
-      <OutputControls device={device} status={state.status} value={mainValue(device, state)} />
+      <OutputControls device={device} status={state.status} value={chosenValue(device, state)} />
+      <InterlockNote device={device} />
     </section>
   );
 }

@@ -5,7 +5,7 @@ import type { ListedDevice } from "../live/device-store.ts";
 import { useControl } from "../live/use-control.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
 import { devicePath } from "../paths.ts";
-import { channelTitle, mainValue, summaryOf, valueText } from "../texts.ts";
+import { channelTitle, chosenValue, summaryOf, valueText } from "../texts.ts";
 import { DeviceIcon } from "./device-icon.tsx";
 import { LevelSlider } from "./level-slider.tsx";
 import { StateNote } from "./state-note.tsx";
@@ -30,9 +30,10 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
   const state = useDeviceStore().stateOf(name);
   const control = useControl(device);
   const { look, text } = summaryOf(device, state);
-  const value = mainValue(device, state);
+  const value = chosenValue(device, state);
   const [channel] = device.channels;
-  const isOn = look === "active";
+  // A second tap cancels a command that is still waiting.
+  const isOn = look === "active" || look === "pending";
   const operable = control.allowed && (isOn || look === "idle");
   const toggle = () => void control.send({ value: isOn && !momentary ? "off" : "on" });
   return (
@@ -68,7 +69,7 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
         />
       )}
       <p class="device-note">
-        <StateNote state={state} />
+        <StateNote kind={kind} state={state} brief />
       </p>
       <Problem text={control.problem} />
     </li>

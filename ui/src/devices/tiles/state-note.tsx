@@ -1,23 +1,32 @@
-import type { DeviceState } from "@pi-controller/device-model";
-import { Ago } from "../../components/time.tsx";
+import type { DeviceKind, DeviceState } from "@pi-controller/device-model";
+import { Ago, Moment } from "../../components/time.tsx";
 import { usePeerNow } from "../../context.ts";
-import { actorText, offInText } from "../texts.ts";
+import { clockText, type NotePart, noteOf, remainingText } from "../texts.ts";
 
-/** One line about a state: what is wrong, or who set it and when, or how old the reading is. */
-export function StateNote({ state }: { readonly state: DeviceState }) {
-  const { status, problem, changedBy, changedAt, at, until } = state;
-  if (status === "stopped") return <>{actorText({ type: "stop" })}</>;
-  if (status !== "ok") return <>{problem ?? "No current state"}</>;
-  const time = changedBy === undefined ? at : (changedAt ?? at);
+interface Properties {
+  readonly kind: DeviceKind;
+  readonly state: DeviceState;
+  readonly brief?: boolean;
+}
+
+/** One line about a state; see `noteOf`. */
+export function StateNote({ kind, state, brief = false }: Properties) {
   return (
     <>
-      {changedBy !== undefined && `${actorText(changedBy)} · `}
-      {until !== undefined ? <Countdown until={until} /> : time !== undefined && <Ago timestamp={time} />}
+      {noteOf(kind, state, brief).map((part) =>
+        typeof part === "string" ? part : <NoteTime key={part.time} {...part} />,
+      )}
     </>
   );
 }
 
-function Countdown({ until }: { readonly until: string }) {
+function NoteTime({ at, time }: Exclude<NotePart, string>) {
   const now = usePeerNow();
-  return now === null ? null : <time dateTime={until}>{offInText(Date.parse(until) - now)}</time>;
+  if (time === "ago") return <Ago timestamp={at} />;
+  if (now === null) return null;
+  const text =
+    time === "since" || time === "until"
+      ? `${time} ${clockText(at, now)}`
+      : `${time === "on-in" ? "on" : "off"} in ${remainingText(Date.parse(at) - now)}`;
+  return <Moment timestamp={at} text={text} />;
 }

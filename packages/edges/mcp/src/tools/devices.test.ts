@@ -21,12 +21,18 @@ const thermometer: Device = {
   state: { status: "failed", values: {}, problem: "It does not answer" },
 };
 
-async function start() {
+const SWITCHED_ON: Device["state"] = {
+  status: "ok",
+  values: { on: 1 },
+  changedBy: { type: "user", name: "ada" },
+};
+
+async function start(answer = SWITCHED_ON) {
   const { changes, connect, standIn } = await startEdge();
   const devices = [{ ...pump, name: "lamp", room: "Hall" }, pump, thermometer];
   standIn(listDevices, () => ({ items: devices }));
   standIn(getDevice, ({ name }) => devices.find((each) => each.name === name));
-  standIn(setDevice, () => ({ status: "ok", values: { on: 1 }, changedBy: { type: "user", name: "ada" } }));
+  standIn(setDevice, () => answer);
   const questions: string[] = [];
   const reply = (question: string) => {
     questions.push(question);
@@ -54,6 +60,19 @@ it("has the user confirm the state that a toggle leads to, and its time limit", 
   expect(questions.join()).toMatch(/Set pump on shed to on.*within 600 s/s);
   expect(changes).toEqual([{ name: "devices.set", input: { name: "pump", value: "on" } }]);
   expect(data).toMatchObject({ values: { on: "on" }, changedBy: "ada" });
+});
+
+it("says why and until when a command waits", async () => {
+  const until = new Date(10_000).toISOString();
+  const overruled = { text: "ada wants it on", value: 1 };
+  const reason = { source: "interlock", text: "its interlock's dead time", until, overruled };
+  const { call } = await start({ status: "ok", values: { on: 0 }, reason });
+  const { data } = await call("set_device", { name: "pump", value: "on" });
+  expect(data).toMatchObject({
+    status: "ok",
+    reason: `its interlock's dead time until ${until}; ada wants it on`,
+    goesOnAt: until,
+  });
 });
 
 it("sets neither a sensor nor a device outside the role", async () => {

@@ -1,11 +1,13 @@
 import {
   type Device,
   describeActor,
+  describeReason,
   deviceValueSchema,
   formatValue,
   getDevice,
   isOutput,
   listDevices,
+  pendingOn,
   setDevice,
 } from "@pi-controller/devices/contract";
 import { MeshError } from "@pi-controller/schema";
@@ -43,11 +45,13 @@ export const operateDevice = tool({
       throw new MeshError("INVALID_ARGUMENT", `${name} is a ${device.kind}, which cannot be set`);
     }
     // The user confirms a state, which a toggle would no longer guarantee by the time it is applied.
-    const isOn = Object.values(device.state.values).some((each) => each !== 0);
+    const isOn =
+      pendingOn(device.state) !== undefined || Object.values(device.state.values).some((each) => each !== 0);
     const target = value === "toggle" ? (isOn ? "off" : "on") : value;
     return {
       title: `Set ${name} on ${device.nodeName} to ${target}`,
-      details: target === "off" || target === 0 ? [] : [durationText(device, seconds)],
+      details:
+        target === "off" || target === 0 ? [] : [durationText(device, seconds), ...interlockTexts(device)],
       async apply(mesh) {
         const state = await mesh.call(setDevice, { name, value: target, forSeconds: seconds });
         return deviceSummary({ ...device, state });
@@ -66,7 +70,20 @@ function durationText(
     : `It turns off within ${seconds} s.`;
 }
 
-function deviceSummary({ channels, displayName, kind, name, nodeName, room, state }: Device): object {
+function interlockTexts({ settings: { interlock } }: Device): string[] {
+  return interlock === undefined ? [] : [`The other outputs of the interlock ${interlock} go off first.`];
+}
+
+function deviceSummary({
+  channels,
+  displayName,
+  kind,
+  name,
+  nodeName,
+  room,
+  settings,
+  state,
+}: Device): object {
   const values = channels.flatMap((channel) => {
     const value = state.values[channel.name];
     return value === undefined ? [] : [[channel.name, formatValue(channel, value)] as const];
@@ -79,9 +96,13 @@ function deviceSummary({ channels, displayName, kind, name, nodeName, room, stat
     node: nodeName,
     status: state.status,
     problem: state.problem,
+    warning: state.warning,
     values: Object.fromEntries(values),
     at: state.at,
     changedBy: state.changedBy && describeActor(state.changedBy),
     offAt: state.until,
+    reason: state.reason && describeReason(state.reason, (at) => at),
+    goesOnAt: pendingOn(state)?.at,
+    interlock: settings.interlock,
   };
 }

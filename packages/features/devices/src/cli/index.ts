@@ -1,13 +1,15 @@
-import { ageText, type Column, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
+import { ageText, type Column, clockText, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
 import type { DeviceState } from "@pi-controller/device-model";
 import {
   createDevice,
   type Device,
   deleteDevice,
   describeActor,
+  describeReason,
   describeState,
   getDevice,
   listDevices,
+  pendingOn,
   setDevice,
   updateDevice,
   watchDevices,
@@ -29,17 +31,30 @@ const columns: readonly Column<Device>[] = [
   { title: "GPIO", of: ({ settings }) => settings.gpio, isWide: true },
   { title: "Display name", of: ({ displayName }) => displayName, isWide: true },
   { title: "Problem", of: problemOf, isOptional: true },
+  {
+    title: "Reason",
+    of: ({ state }) => state.reason && describeReason(state.reason, clockText),
+    isOptional: true,
+  },
+  { title: "Interlock", of: ({ settings }) => settings.interlock, isWide: true },
 ];
 
 export const cli: FeatureCli = {
   commands: [
     command(listDevices, { rows: ({ items }) => items, columns, example: "--room Garden" }),
     command([createDevice, updateDevice], { rows: (device) => [device], columns }),
-    command(getDevice, { example: "pump" }),
+    command(getDevice, {
+      example: "pump",
+      note: (device) => reasonNote(describeState(device), device.state),
+    }),
     command(createDevice, { example: "pump kitchen switch --gpio 17 --room Garden --max-on 10m" }),
     command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds" }),
     command(deleteDevice, { example: "pump" }),
-    command(setDevice, { example: "pump on --for 5m", text: async (state) => `${stateText(state)}\n` }),
+    command(setDevice, {
+      example: "pump on --for 5m",
+      text: async (state) => `${stateText(state)}\n`,
+      note: (state) => reasonNote(valueText(state), state),
+    }),
     command(watchDevices, { example: "--room Garden" }),
   ],
   catalogs: {
@@ -61,12 +76,27 @@ export const cli: FeatureCli = {
 };
 
 function problemOf({ duplicates, state }: Device): string | undefined {
-  return duplicates === undefined ? state.problem : `The name is also used on ${duplicates.join(", ")}`;
+  return duplicates === undefined
+    ? (state.problem ?? state.warning)
+    : `The name is also used on ${duplicates.join(", ")}`;
 }
 
-/** Such as `on until 2026-05-01T10:00:00.000Z`, or `level 40`. */
-function stateText({ until, values }: DeviceState): string {
-  const [channel = "", value] = Object.entries(values)[0] ?? [];
-  const text = channel === "on" ? (value === 1 ? "on" : "off") : `${channel} ${value}`;
-  return plainText(until === undefined ? text : `${text} until ${until}`);
+/** Such as `on until 2026-05-01T10:00:00.000Z`, `switching on at 2026-05-01T10:00:00.000Z` or `level 40`. */
+function stateText(state: DeviceState): string {
+  const text = valueText(state);
+  const pending = pendingOn(state);
+  if (pending !== undefined) return plainText(`${text} at ${pending.at}`);
+  return plainText(state.until === undefined ? text : `${text} until ${state.until}`);
+}
+
+function valueText(state: DeviceState): string {
+  if (pendingOn(state) !== undefined) return "switching on";
+  const [channel = "", value] = Object.entries(state.values)[0] ?? [];
+  return channel === "on" ? (value === 1 ? "on" : "off") : `${channel} ${value}`;
+}
+
+/** Such as `Off: set by ann until 14:30:00; thermostat frost-guard wants it on`. */
+function reasonNote(value: string, { reason }: DeviceState): string | null {
+  if (reason === undefined) return null;
+  return `${value.charAt(0).toUpperCase()}${value.slice(1)}: ${describeReason(reason, clockText)}`;
 }

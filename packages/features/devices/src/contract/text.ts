@@ -38,12 +38,22 @@ export function describeReason(
   return overruled === undefined ? main : `${main}; ${overruled.text}`;
 }
 
+/** For an output that only waits for its interlock's dead time: the value that it is about to have, and when. */
+export function pendingOn({
+  reason,
+}: DeviceState): { readonly value: number; readonly at: string } | undefined {
+  if (reason?.source !== "interlock" || reason.overruled === undefined || reason.until === undefined)
+    return undefined;
+  return { value: reason.overruled.value, at: reason.until };
+}
+
 /** All values of a device, such as `21.5 °C, 40 %`, or else its status. */
 export function describeState({
   channels,
   state,
 }: Pick<DeviceInfo, "channels"> & { state: DeviceState }): string {
   if (state.status !== "ok") return state.status;
+  if (pendingOn(state) !== undefined) return "switching on";
   const values = channels.flatMap((channel) => {
     const value = state.values[channel.name];
     return value === undefined ? [] : formatValue(channel, value);

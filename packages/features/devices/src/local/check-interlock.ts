@@ -14,11 +14,33 @@ interface Options {
   readonly movedFrom: NodeId | undefined;
 }
 
-/** Refuses an interlock that could not do what it seems to. @throws MeshError INVALID_ARGUMENT that names the field */
+type Named = Pick<DeviceRecord, "name" | "settings">;
+
+/** Applies `checkInterlockAmong` to a device of this node. */
 export function checkInterlock(
   { catalog, membership, network }: Components,
-  { settings: { afterRestart, interlock } }: DeviceRecord,
+  { settings }: DeviceRecord,
   { movedFrom, others }: Options,
+): void {
+  if (settings.interlock === undefined) return;
+  const elsewhere = [...catalog.all().values()]
+    .flat()
+    .filter(({ node }) => ![network.self, movedFrom].includes(node))
+    .map(({ node, record }) => ({ ...record, nodeName: membership.nameOf(node) }));
+  checkInterlockAmong(settings, others, elsewhere);
+}
+
+/**
+ * Refuses an interlock that could not do what it seems to.
+ *
+ * @param others the other devices of the same node
+ * @param elsewhere the devices of other nodes
+ * @throws MeshError INVALID_ARGUMENT that names the field
+ */
+export function checkInterlockAmong(
+  { afterRestart, interlock }: DeviceRecord["settings"],
+  others: readonly Named[],
+  elsewhere: readonly (Named & { readonly nodeName: string })[],
 ): void {
   if (interlock === undefined) return;
   const partners = others.filter(({ settings }) => settings.interlock === interlock);
@@ -27,18 +49,8 @@ export function checkInterlock(
     const message = `only one output of an interlock can go on after a restart, and ${rival.name} does`;
     throw fieldError("Invalid device", "afterRestart", message);
   }
-  if (partners.length > 0) return;
-  const elsewhere = [...catalog.all().values()]
-    .flat()
-    .find(
-      ({ node, record }) =>
-        record.settings.interlock === interlock && ![network.self, movedFrom].includes(node),
-    );
-  if (elsewhere === undefined) return;
-  const user = `${elsewhere.record.name} on ${membership.nameOf(elsewhere.node)}`;
-  throw fieldError(
-    "Invalid device",
-    "interlock",
-    `${user} is in the interlock ${interlock}, and an interlock cannot span nodes`,
-  );
+  const remote = elsewhere.find(({ settings }) => settings.interlock === interlock);
+  if (partners.length > 0 || remote === undefined) return;
+  const message = `${remote.name} on ${remote.nodeName} is in the interlock ${interlock}, and an interlock cannot span nodes`;
+  throw fieldError("Invalid device", "interlock", message);
 }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   ageText,
   type Caller,
@@ -8,6 +9,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
+import { ruleProblemsAfterEdit, usedByText } from "../after-edit.ts";
 import {
   createRule,
   deleteRule,
@@ -39,6 +41,11 @@ const columns: Column<Rule>[] = [
 
 /** Features do not import each other's contracts. */
 const deleteDevice = { name: "devices.delete", input: z.object({ name: z.string() }) };
+const updateDevice = {
+  name: "devices.update",
+  input: deleteDevice.input,
+  output: z.object({ name: z.string(), node: z.string() }),
+};
 
 export const cli: FeatureCli = {
   catalogs: {
@@ -57,6 +64,15 @@ export const cli: FeatureCli = {
     }),
     command(updateRule, { example: "greenhouse --file request.yaml" }),
     command(deleteRule, { example: "greenhouse" }),
+    command(updateDevice, {
+      async plan(client, { name }) {
+        // An error is reported afterwards, by `sideEffects`.
+        const names = (await rulesOf(client, name).catch(() => [])).map((rule) => rule.name);
+        return names.length === 0 ? "" : `${usedByText(names)}\n`;
+      },
+      sideEffects: (client, device) =>
+        ruleProblemsAfterEdit({ listRules: () => rulesOf(client, device.name), sleep }, [device]),
+    }),
     command(deleteDevice, {
       plan: async (client, { name }) =>
         `Deleting the device ${plainText(name)} releases its pins.\n${await rulesWarning(client, name)}`,
@@ -64,9 +80,13 @@ export const cli: FeatureCli = {
   ],
 };
 
+async function rulesOf(client: Caller, device: string): Promise<readonly Rule[]> {
+  return (await client.call(listRules, { device })).items;
+}
+
 async function rulesWarning(client: Caller, device: string): Promise<string> {
   try {
-    const names = (await client.call(listRules, { device })).items.map(({ name }) => name);
+    const names = (await rulesOf(client, device)).map(({ name }) => name);
     return names.length === 0 ? "" : `These rules use it, and will stop working: ${names.join(", ")}.\n`;
   } catch (error) {
     // Deleting a device does not need the right to list rules.

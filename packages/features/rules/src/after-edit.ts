@@ -1,0 +1,43 @@
+// What the page and pictl say about rules when a device is edited.
+import { MeshError } from "@pi-controller/schema";
+import { inputOf, outputsOf, type Rule } from "./contract/index.ts";
+
+interface Components {
+  readonly listRules: () => Promise<readonly Rule[]>;
+  readonly sleep: (ms: number) => Promise<void>;
+}
+
+/** Time for an edit to reach a rule on another node. One that is suspended later still causes an alert. */
+const SPREAD_MS = 1_000;
+
+/** The warning before an edit. @param names of the rules that use the device */
+export function usedByText(names: readonly string[]): string {
+  return `These rules use it: ${names.join(", ")}. A rule is suspended if the change alters what it means, as another unit does.`;
+}
+
+/** One sentence for each rule of these devices that does not work after their edit, or one that says why that is not known. */
+export async function ruleProblemsAfterEdit(
+  { listRules, sleep }: Components,
+  devices: readonly { readonly name: string; readonly node: string }[],
+): Promise<string[]> {
+  const devicesOf = (rule: Rule) =>
+    devices.filter(({ name }) => inputOf(rule) === name || outputsOf(rule).includes(name));
+  const mayLag = (rule: Rule) =>
+    rule.status === "active" && devicesOf(rule).some(({ node }) => node !== rule.runsOn);
+  try {
+    let rules = await listRules();
+    if (rules.some(mayLag)) rules = await sleep(SPREAD_MS).then(listRules);
+    return rules.filter((rule) => devicesOf(rule).length > 0).flatMap(problemOf);
+  } catch (error) {
+    // The edit has succeeded, and needs no right to list rules.
+    if (!(error instanceof MeshError)) throw error;
+    return [`Could not check whether rules were suspended: ${error.message}`];
+  }
+}
+
+function problemOf({ enabled, name, problem, status }: Rule): string[] {
+  if (!enabled) return [];
+  if (status === "unknown") return [`The rule ${name} may be suspended: its node does not answer`];
+  if (status !== "suspended" && status !== "failing") return [];
+  return [`The rule ${name} is ${status}${problem === null ? "" : `: ${problem}`}`];
+}

@@ -1,0 +1,66 @@
+import { updateDevice } from "@pi-controller/devices/contract";
+import { ruleProblemsAfterEdit, usedByText } from "@pi-controller/rules/after-edit";
+import { listRules, type Rule } from "@pi-controller/rules/contract";
+import { parseInput } from "@pi-controller/schema";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { List } from "../../components/panel.tsx";
+import { useClient, useMay } from "../../context.ts";
+import { useLoaded } from "../../session/session-context.ts";
+
+interface DeviceUpdater {
+  /** Names the rules that use the device; null if none does. */
+  readonly notice: VNode | null;
+  /** Replaces the form if rules do not work after the update. */
+  readonly outcome: VNode | null;
+  /**
+   * Updates the device, and closes the dialog unless there is an outcome to show.
+   *
+   * @param what names the input in errors
+   * @throws MeshError
+   */
+  readonly update: (input: object, what: string) => Promise<void>;
+}
+
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Saves a device from a dialog, and tells what that does to its rules. @param device its name; undefined for a new one */
+export function useDeviceUpdate(device: string | undefined, onClose: () => void): DeviceUpdater {
+  const client = useClient();
+  const mayListRules = useMay()("list", "rules");
+  const list = async (): Promise<readonly Rule[]> =>
+    mayListRules && device !== undefined ? (await client.call(listRules, { device })).items : [];
+  const names = (useLoaded(list).value ?? []).map((rule) => rule.displayName ?? rule.name);
+  const [problems, setProblems] = useState<readonly string[]>([]);
+  return {
+    notice: names.length === 0 ? null : <p class="notice">{usedByText(names)}</p>,
+    outcome: problems.length === 0 ? null : <RuleProblems problems={problems} onClose={onClose} />,
+    async update(input, what) {
+      const saved = await client.call(updateDevice, parseInput(updateDevice.input, input, what));
+      const found = await ruleProblemsAfterEdit({ listRules: list, sleep }, [saved]);
+      if (found.length === 0) onClose();
+      else setProblems(found);
+    },
+  };
+}
+
+function RuleProblems({
+  problems,
+  onClose,
+}: {
+  readonly problems: readonly string[];
+  readonly onClose: () => void;
+}) {
+  return (
+    <Dialog title="Saved, but check its rules" onClose={onClose}>
+      <div class="warning" role="status">
+        <List look="bullets" items={problems} />
+      </div>
+      <div class="actions">
+        <Button text="Done" look="primary" autoFocus onClick={onClose} />
+      </div>
+    </Dialog>
+  );
+}

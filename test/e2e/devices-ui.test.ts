@@ -1,4 +1,4 @@
-// Features: devices, sensors, pins
+// Features: devices, rules, sensors, pins
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -174,6 +174,124 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await button("Delete device").click();
     await page.getByRole("heading", { name: "Devices", level: 1 }).waitFor();
     expect(await deviceOf("lamp")()).toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("interlocks two relays, and lets a tap cancel a command that waits for the dead time", async () => {
+    const node = await nodeOf(house);
+    const down = {
+      name: "down",
+      displayName: "Shutter down",
+      node,
+      kind: "switch",
+      gpio: 5,
+      interlock: "shutter",
+    };
+    expect(await house.send("POST", "/api/v1/devices", down)).toMatchObject({ status: 201 });
+    await page.goto(`${house.url}/nodes/${node}`);
+    await tile("Shutter down").waitFor();
+    await button("Add device").click();
+    await field("Display name").fill("Shutter up");
+    await page.getByText("This node has: shutter.").waitFor();
+    await field("Interlock (optional)").fill("shutter");
+    await page.getByText("Never on together with Shutter down.").waitFor();
+    await field("Dead time (ms)").fill("9,5m");
+    await expectUsable(page, "add-interlocked");
+    await button("Add").click();
+    await region("State").getByRole("link", { name: "Shutter down" }).waitFor();
+    await expect.poll(deviceOf("shutter-up")).toMatchObject({ settings: { deadTimeMs: 570_000 } });
+
+    // The other relay was switched off when it was added, so the dead time is still running.
+    await button("On").click();
+    await region("State").getByText("Switching on…").waitFor();
+    await expectUsable(page, "dead-time");
+    await page.goto(house.url);
+    await page.getByRole("switch", { name: "Shutter up", checked: true }).click();
+    await tile("Shutter up").getByText("set by admin").waitFor();
+    await page.getByRole("switch", { name: "Shutter up", checked: false }).waitFor();
+    for (const name of ["down", "shutter-up"])
+      await house.send("DELETE", `/api/v1/devices/${name}`, undefined);
+  });
+
+  it("takes a thermostat's target with a decimal comma, and says until when a command overrides it", async () => {
+    const heater = {
+      name: "heater",
+      displayName: "Heater",
+      node: await nodeOf(house),
+      kind: "switch",
+      gpio: 22,
+    };
+    expect(await house.send("POST", "/api/v1/devices", heater)).toMatchObject({ status: 201 });
+    await page.goto(`${house.url}/rules`);
+    await button("Add thermostat").click();
+    await field("Name").fill("frost-guard");
+    await field("Sensor").selectOption("air");
+    await field("Heater or cooler").selectOption("heater");
+    await field("Shortest time off").fill("0");
+    await field("Target (°C)").fill("21,500");
+    await button("Save").click();
+    await page.getByText("Write 21500 or 21.5.").waitFor();
+    await field("Target (°C)").fill("21,5");
+    await button("Save").click();
+    await page.getByRole("listitem").getByText("21.5 °C").first().waitFor();
+
+    await page.goto(house.url);
+    await tile("Heater").getByText("thermostat frost-guard wants it on").waitFor();
+    await page.getByRole("switch", { name: "Heater", checked: true }).click();
+    await tile("Heater")
+      .getByText(/set by admin until .*\d\d:\d\d$/)
+      .waitFor();
+    await expectUsable(page, "overridden-tile");
+    await page.getByRole("link", { name: "Details of Heater" }).click();
+    await region("State")
+      .getByText(/set by admin until .*; thermostat frost-guard wants it on/)
+      .waitFor();
+    await expectUsable(page, "overridden");
+  });
+
+  it("lists the outputs that will go on again before it clears a stop", async () => {
+    // The override would outlast the stop, and keep the heater off.
+    for (const step of ["disable", "enable"])
+      await house.send("POST", `/api/v1/rules/frost-guard/${step}`, {});
+    await page.goto(house.url);
+    await page.getByRole("switch", { name: "Heater", checked: true }).waitFor();
+    await stopButton(page).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Stop all outputs" }).click();
+    await button("Clear for all nodes").click();
+    await page.getByRole("dialog").getByText("Heater on pi-a: thermostat frost-guard wants it on").waitFor();
+    expect(await page.getByRole("dialog").getByRole("listitem").count()).toBe(1);
+    await expectUsable(page, "clear-stop");
+    await button("Clear stop").click();
+    await page.getByRole("switch", { name: "Heater", checked: true }).waitFor();
+  });
+
+  it("names a sensor's rules before a calibration, and those that it has suspended afterwards", async () => {
+    await page.goto(`${house.url}/devices/air`);
+    await button("Calibrate").click();
+    await page.getByText("These rules use it: frost-guard.").waitFor();
+    await page.getByRole("group", { name: "Temperature" }).getByLabel("Unit").fill("°F");
+    await button("Save").click();
+    await page.getByRole("dialog").getByText("The rule frost-guard is suspended: air was").waitFor();
+    await expectUsable(page, "suspended-rules");
+    await button("Done").click();
+    await house.send("DELETE", "/api/v1/rules/frost-guard", undefined);
+    await house.send("DELETE", "/api/v1/devices/heater", undefined);
+    await house.send("PUT", "/api/v1/devices/air", { unset: ["calibration"] });
+  });
+
+  it("sets a counter, and keeps a count that was set while its form was open", async () => {
+    const water = { name: "water", node: await nodeOf(house), kind: "counter", gpio: 23, unit: "L" };
+    expect(await house.send("POST", "/api/v1/devices", water)).toMatchObject({ status: 201 });
+    await page.goto(`${house.url}/devices/water`);
+    await button("Set count").click();
+    await field("Count (L)").fill("1234,5");
+    await button("Set").click();
+    await expect.poll(deviceOf("water")).toMatchObject({ state: { values: { count: 1_234.5 } } });
+    await button("Edit").click();
+    await house.send("PUT", "/api/v1/devices/water", { startCount: 7 });
+    await region("Settings").getByText("7", { exact: true }).waitFor();
+    await field("Room (optional)").fill("Cellar");
+    await button("Save").click();
+    await expect.poll(deviceOf("water")).toMatchObject({ room: "Cellar", state: { values: { count: 7 } } });
   });
 
   it("shows neither a number for a failed sensor, nor off for a relay that is stopped or out of reach", async () => {

@@ -1,5 +1,5 @@
 // pictl apply, export and sensors, against two peers with simulated boards.
-// Features: devices, jobs, rules, sensors
+// Features: devices, jobs, pins, rules, sensors
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
@@ -90,4 +90,29 @@ it("updates items, and prunes only after a confirmation", async () => {
   expect(await pictl("apply -f - --prune", empty)).toMatchObject({ code: 2 });
   expect((await succeed("apply -f - --prune --yes", empty)).match(/^delete/gm)).toHaveLength(5);
   await expect.poll(() => succeed("export"), SLOWLY).toBe(empty);
+});
+
+it("says that a command waits for a dead time, which outputs a cleared stop frees, and which rules an edit suspends", async () => {
+  setSensors(owner, "bme280 temperature=12");
+  await succeed("devices create air pi-b sensor --chip bme280 --interval 1s");
+  await succeed("devices create heater pi-b switch --gpio 17");
+  await succeed("devices create up pi-b switch --gpio 5 --interlock shutter --dead-time 10m");
+  await succeed("devices create down pi-b switch --gpio 6 --interlock shutter");
+  expect(await succeed("devices set up on")).toMatch(/^switching on at /);
+
+  const thermostat = "thermostat: { sensor: air, output: heater, target: 20, minOffSeconds: 0 }";
+  await succeed("apply -f -", `rules: [{ name: frost, ${thermostat} }]`);
+  await expect
+    .poll(() => succeed("devices list"), SLOWLY)
+    .toMatch(/heater .* on .*thermostat frost wants it on/);
+  expect((await pictl("devices get heater")).stderr).toContain("On: thermostat frost wants it on");
+
+  await succeed("pins stop pi-b");
+  expect(await pictl("pins clear-stop pi-b")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("will go on again:\n  heater on pi-b: thermostat frost wants it on\n"),
+  });
+
+  const { stderr } = await pictl("devices update air --calibration temperature=32,scale=1.8,unit=°F");
+  expect(stderr).toMatch(/These rules use it: frost\..*The rule frost is suspended: air was/s);
 });

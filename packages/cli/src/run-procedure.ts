@@ -1,6 +1,7 @@
 import { type Environment, exitCodes, type Format, formatOf, UsageError } from "@pi-controller/cli-kit";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { Reservations } from "@pi-controller/pins/cli";
+import { clearStop, clearStopOfAll } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { callWhole } from "./call-whole.ts";
@@ -107,6 +108,13 @@ async function confirmedInput({
     terminal: { ...terminal, askSecret: (question) => confirmation.askSecret(question) },
     beforeSecrets: (partial) => confirmation.showPlan(partial),
   });
+  if (procedure.name === clearStop.name || procedure.name === clearStopOfAll.name) {
+    // It joins two features, and other commands need not load the devices.
+    const { confirmClearing } = await import("./clearing-stops.ts");
+    const node = typeof input["id"] === "string" ? input["id"] : undefined;
+    const components = { client: await mesh.client(), terminal };
+    if (!(await confirmClearing(components, { node, yes: line.common.yes === true }))) return undefined;
+  }
   return (await confirmation.confirm(input)) ? input : undefined;
 }
 

@@ -1,13 +1,12 @@
-import { clearStop, clearStopOfAll } from "@pi-controller/pins/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Banner } from "../components/notices.tsx";
+import { lazyPage } from "../components/pages.tsx";
 import { Moment } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { shownName } from "../format/names.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
-import { FormDialog } from "../forms/form.tsx";
 import { useAge, useDisplayNames, useNameOf, useSession } from "../session/session-context.ts";
 import {
   type ActiveStop,
@@ -18,6 +17,9 @@ import {
   useStops,
 } from "./active-stops.ts";
 import { UnprotectedDevices } from "./unprotected-devices.tsx";
+
+// It needs the contract of devices, which the first load does without.
+const ClearStopDialog = lazyPage(async () => (await import("./clear-stop-dialog.tsx")).ClearStopDialog);
 
 /** Shown while any emergency stop is active: which outputs are off, who stopped them, when and why. */
 export function StopBanner() {
@@ -87,37 +89,6 @@ function StopText({ stop }: { readonly stop: ActiveStop }) {
       <Moment timestamp={stop.since} text={ageMs === null ? formatMoment(stop.since) : formatAgo(ageMs)} />
       {stop.reason === "" ? "" : `: ${stop.reason}`}. Outputs are in their safe state and cannot be changed.
     </p>
-  );
-}
-
-interface ClearStopProperties {
-  readonly stop: ActiveStop;
-  readonly onClose: () => void;
-}
-
-/** Warns, then clears the stops of a node or of the mesh. */
-function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
-  const { client } = useSession();
-  const stops = useStops();
-  return (
-    <FormDialog
-      title={`Clear emergency stop of ${outputsOf(stop.nodeName)}?`}
-      action="Clear stop"
-      busyText="Clearing…"
-      danger
-      onSubmit={() =>
-        stop.node === null ? client.call(clearStopOfAll, {}) : client.call(clearStop, { id: stop.node })
-      }
-      onDone={stops.replace}
-      onClose={onClose}
-    >
-      <p>
-        It was set by {stopCause(stop)}
-        {stop.reason === "" ? "" : `: ${stop.reason}`}. Before you clear it, make sure that connected devices
-        can safely move again.
-      </p>
-      <p>Outputs stay in their safe state until they are set again. Programs may do so immediately.</p>
-    </FormDialog>
   );
 }
 

@@ -1,0 +1,80 @@
+import type { Terminal } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import type { Client } from "@pi-controller/client";
+import { familyRules } from "@pi-controller/devices/contract";
+import { MeshError } from "@pi-controller/schema";
+import { expect, it, vi } from "vitest";
+import { confirmClearing } from "./clearing-stops.ts";
+
+const held = { source: "stop", text: "a safety stop holds it" };
+const wanted = { ...held, overruled: { text: "thermostat frost wants it on", value: 1 } };
+const output = (name: string, node: string, state: object) => ({
+  name,
+  node,
+  nodeName: node,
+  kind: "switch",
+  state,
+});
+const heater = output("heater", "pi-a", { status: "stopped", reason: wanted });
+const lamp = output("lamp", "pi-a", { status: "stopped", reason: held });
+
+interface Situation {
+  readonly devices?: readonly object[] | MeshError;
+  readonly stops?: object;
+  readonly names?: readonly string[];
+  readonly node?: string;
+  readonly yes?: boolean;
+  readonly isInteractive?: boolean;
+}
+
+async function clear({
+  devices = [heater, lamp],
+  isInteractive = true,
+  names,
+  node,
+  stops,
+  yes = false,
+}: Situation) {
+  const client = {
+    async call({ name }: { name: string }) {
+      if (name !== "devices.list") return { mesh: [], nodes: [], ...stops };
+      if (devices instanceof MeshError) throw devices;
+      return { items: devices };
+    },
+    session: { status: async () => ({ principal: { rules: familyRules(names) } }) },
+  } as unknown as Client;
+  const ask = vi.fn<Terminal["ask"]>(async () => "n");
+  const { notes, terminal } = testTerminal({ ask, isInteractive });
+  const isCleared = await confirmClearing({ client, terminal }, { node, yes });
+  return { isCleared, text: notes.join("") };
+}
+
+const LIST = "These outputs will go on again:\n  heater on pi-a: thermostat frost wants it on\n";
+
+it("lists the outputs that will go on, and keeps the stop if the user declines", async () => {
+  expect(await clear({})).toEqual({ isCleared: false, text: expect.stringContaining(LIST) });
+});
+
+it.each([{ isInteractive: false }, { yes: true }])("lists them without asking with %j", async (situation) => {
+  expect(await clear(situation)).toEqual({ isCleared: true, text: LIST });
+});
+
+it.each<[string, Situation]>([
+  ["no rule wants an output on", { devices: [lamp] }],
+  ["the node has a stop of its own", { stops: { nodes: [{ node: "pi-a", stops: [{}] }] } }],
+  ["the mesh-wide stop remains", { node: "pi-a", stops: { mesh: [{}] } }],
+])("says and asks nothing if %s", async (_, situation) => {
+  expect(await clear(situation)).toEqual({ isCleared: true, text: "" });
+});
+
+it.each<[Situation, string]>([
+  [{ devices: [output("fan", "pi-b", { status: "unknown" })] }, "Outputs of pi-b may go on"],
+  [{ devices: [output("fan", "pi-old", { status: "stopped" })] }, "Outputs of pi-old may go on"],
+  [{ devices: [lamp], names: ["lamp"] }, "devices that you may not see"],
+  [{ devices: new MeshError("PERMISSION_DENIED", "No right") }, "Could not check which outputs will go on"],
+])("says what it cannot know, and lets a script go on (%#)", async (situation, text) => {
+  expect(await clear({ ...situation, isInteractive: false })).toEqual({
+    isCleared: true,
+    text: expect.stringContaining(text),
+  });
+});

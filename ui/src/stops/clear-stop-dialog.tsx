@@ -1,0 +1,97 @@
+import { afterStop, unknownNodesText } from "@pi-controller/devices/after-stop";
+import { type Device, listDevices } from "@pi-controller/devices/contract";
+import { clearStop, clearStopOfAll, type StopList } from "@pi-controller/pins/contract";
+import { rulesAllow } from "@pi-controller/schema";
+import { List } from "../components/panel.tsx";
+import { useMay, usePrincipal } from "../context.ts";
+import { FormDialog } from "../forms/form.tsx";
+import { useChanges, useSession } from "../session/session-context.ts";
+import { usePolled } from "../session/use-polled.ts";
+import { type ActiveStop, isStopped, outputsOf, stopCause, useStops } from "./active-stops.ts";
+
+interface Properties {
+  readonly stop: ActiveStop;
+  readonly onClose: () => void;
+}
+
+/** Lists the outputs that will go on again, then clears the stops of a node or of the mesh. */
+export function ClearStopDialog({ stop, onClose }: Properties) {
+  const { client } = useSession();
+  const stops = useStops();
+  const seesAny = rulesAllow(usePrincipal().rules, { verb: "list", resource: "devices", anyName: true });
+  const { error, value: devices } = usePolled(
+    async (peer, call) =>
+      seesAny
+        ? (await peer.call(listDevices, stop.node === null ? {} : { node: stop.node }, call)).items
+        : [],
+    useChanges(() => false, 1),
+  );
+  const isChecking = devices === null && error === null;
+  return (
+    <FormDialog
+      title={`Clear emergency stop of ${outputsOf(stop.nodeName)}?`}
+      action="Clear stop"
+      busyText="Clearing…"
+      danger
+      disabled={isChecking}
+      onSubmit={() =>
+        stop.node === null ? client.call(clearStopOfAll, {}) : client.call(clearStop, { id: stop.node })
+      }
+      onDone={stops.replace}
+      onClose={onClose}
+    >
+      <p>
+        It was set by {stopCause(stop)}
+        {stop.reason === "" ? "" : `: ${stop.reason}`}. Before you clear it, make sure that connected devices
+        can safely move again.
+      </p>
+      <div class="stack" role="status">
+        {isChecking && <p class="muted">Checking which outputs will go on…</p>}
+        {error !== null && <p class="warning">Could not check which outputs will go on: {error.message}</p>}
+        {error === null && devices !== null && (
+          <Consequences devices={devices} remaining={remainingStops(stops.value, stop)} />
+        )}
+      </div>
+      <p>Other outputs stay in their safe state until they are set again. Programs may do so immediately.</p>
+    </FormDialog>
+  );
+}
+
+function remainingStops(list: StopList | null, { node }: ActiveStop): StopList {
+  const { mesh = [], nodes = [] } = list ?? {};
+  return {
+    mesh: node === null ? [] : mesh,
+    nodes: nodes.filter((each) => each.node !== node),
+    unconfirmed: [],
+  };
+}
+
+function Consequences({
+  devices,
+  remaining,
+}: {
+  readonly devices: readonly Device[];
+  readonly remaining: StopList;
+}) {
+  const seesAll = useMay()("list", "devices");
+  if (remaining.mesh.length > 0) return <p>Nothing goes on yet: the stop of all outputs still applies.</p>;
+  const { resuming, unknownNodes } = afterStop(devices.filter(({ node }) => !isStopped(remaining, node)));
+  return (
+    <>
+      {resuming.length > 0 && (
+        <div class="warning">
+          <strong>These outputs will go on again:</strong>
+          <List
+            look="bullets"
+            items={resuming.map(({ device, why }) => `${device.displayName} on ${device.nodeName}: ${why}`)}
+          />
+        </div>
+      )}
+      {unknownNodes.length > 0 && <p class="warning">{unknownNodesText(unknownNodes)}</p>}
+      {!seesAll && <p class="warning">Rules may switch on devices that you may not see.</p>}
+      {seesAll && resuming.length + unknownNodes.length === 0 && (
+        <p>No rule or thermostat will switch an output on right away.</p>
+      )}
+    </>
+  );
+}

@@ -202,7 +202,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
 
     // The other relay was switched off when it was added, so the dead time is still running.
     await button("On").click();
-    await region("State").getByText("Switching on…").waitFor();
+    await region("State").getByText("Starting…").waitFor();
     await expectUsable(page, "dead-time");
     await page.goto(house.url);
     await page.getByRole("switch", { name: "Shutter up", checked: true }).click();

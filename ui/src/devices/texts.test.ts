@@ -13,7 +13,7 @@ describe("summaryOf", () => {
   it.each<[DeviceState, string]>([
     [{ status: "ok", values: { on: 1 } }, "active On"],
     [{ status: "ok", values: { on: 0 } }, "idle Off"],
-    [IN_DEAD_TIME, "pending Switching on…"],
+    [IN_DEAD_TIME, "pending Starting…"],
     [{ status: "ok", values: {} }, "unknown Unknown"],
     [{ status: "stopped", values: { on: 0 } }, "stopped Stopped"],
     [{ status: "failed", values: { on: 0 } }, "failed Failed"],

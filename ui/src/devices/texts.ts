@@ -53,7 +53,7 @@ export interface Summary {
 export function summaryOf(device: DeviceInfo, state: DeviceState): Summary {
   if (state.status === "failed") return { look: "failed", text: "Failed" };
   if (state.status === "stopped") return { look: "stopped", text: "Stopped" };
-  if (pendingOn(state) !== undefined) return { look: "pending", text: "Switching on…" };
+  if (pendingOn(state) !== undefined) return { look: "pending", text: "Starting…" };
   const [main] = device.channels;
   const value = mainValue(device, state);
   if (device.kind === "servo" && state.status === "ok" && value === undefined)
@@ -114,7 +114,7 @@ export function noteOf(kind: DeviceKind, state: DeviceState, isBrief: boolean): 
 function reasonNote(reason: Reason, state: DeviceState, isBrief: boolean): readonly NotePart[] {
   const { overruled, source, text, until } = reason;
   const pending = pendingOn(state);
-  if (pending !== undefined) return ["waits for its interlock · ", { time: "on-in", at: pending.at }];
+  if (pending !== undefined) return ["interlock · ", { time: "on-in", at: pending.at }];
   const parts: NotePart[] = [text];
   // The end of a timer is shown as a countdown.
   const endsEarlier = until !== undefined && until !== state.until;

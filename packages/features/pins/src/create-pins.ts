@@ -1,5 +1,6 @@
 import { catchUpWithMesh, type Documents, type MeshCatchUpComponents } from "@pi-controller/document";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
+import type { NewerCopy, OldCardPart } from "@pi-controller/feature/old-card";
 import {
   type HardwareEventType,
   type Machine,
@@ -11,7 +12,7 @@ import type { Implementation } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
-import { reservationsIn } from "./collections.ts";
+import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
@@ -42,6 +43,8 @@ export interface PinsComponents
     Pick<AgreedSettingsComponents, "evidence" | "signer" | "isMember">,
     Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;
+  /** See `MeshContext.isCardChanged`. */
+  readonly isCardChanged: boolean;
   readonly board: () => Promise<Board>;
   readonly documents: Pick<Documents, "mesh" | "node" | "own">;
   readonly documentSync: Pick<Documents, "wasLost"> & MeshCatchUpComponents["documents"];
@@ -56,6 +59,7 @@ export interface MemberPins
   readonly own: Pick<OwnPins, "changes" | "owner">;
   readonly procedures: readonly Implementation[];
   readonly metrics: MetricsCollector;
+  readonly oldCardPart: OldCardPart;
   /** Reads the stored reservations and settings, before the network can change the documents. */
   readonly storageServices: readonly Service[];
   /** Drives the valid reservations again, and makes the expired ones safe. */
@@ -83,6 +87,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     { ...components, mesh, own, otherDocuments: () => others().map((id) => documents.node(id)) },
     { self },
   );
+  let newerCopy: NewerCopy | undefined;
   const pins = new OwnPins({
     logger,
     async open() {
@@ -102,6 +107,10 @@ export function createPins(components: PinsComponents, options: { readonly bootE
             nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind),
           catchUp: (withinMs, signal) =>
             catchUpWithMesh({ clock, documents: documentSync, otherMembers: others }, withinMs, signal),
+          checkCard: () => ({
+            isUnconfirmedCopy: components.isCardChanged && documentSync.syncedPeers.size === 0,
+            newerCopy,
+          }),
           leasePage: machine.leasePage,
           saveBootEpoch: machine.saveBootEpoch,
           trustedNow: () => components.now(),
@@ -117,6 +126,15 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     useCases,
     own: pins,
     metrics: pinMetrics,
+    oldCardPart: {
+      name: "pins",
+      collections: [reservationsCollection, stopsCollection],
+      applyNewerCopy(copy) {
+        newerCopy = copy;
+        return pins.settleOldCard(copy);
+      },
+      applyChangedCard: () => pins.settleOldCard(),
+    },
     procedures: [
       ...ownerProcedures(
         () => pins.owner(),

@@ -71,7 +71,8 @@ export type EndReason =
   | "preempted"
   | "forced"
   | "gave up waiting"
-  | "not restored";
+  | "not restored"
+  | "old card";
 
 /** One moment on both clocks of a machine. */
 export interface Instant {

@@ -1,4 +1,5 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { PinHardware } from "@pi-controller/hardware";
 import type { UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random, UnsyncedPage } from "@pi-controller/runtime";
@@ -50,6 +51,8 @@ export interface PinOwnerComponents {
   readonly alarms: () => Promise<readonly AlarmKind[]>;
   /** See `catchUpWithMesh`. Called at startup, before outputs are restored. Omitted for an owner without a mesh. */
   readonly catchUp?: (withinMs: number, signal: AbortSignal) => Promise<boolean>;
+  /** Asked at startup, after `catchUp`. Omitted for an owner without a mesh. */
+  readonly checkCard?: () => CardCheck;
   /** Persists renewed lease deadlines and emergency stops. Exclusive to this owner. */
   readonly leasePage: UnsyncedPage;
   /** Raises the stored count of starts, so that the next run has a higher boot epoch. It is on disk when this resolves. */
@@ -59,6 +62,14 @@ export interface PinOwnerComponents {
   readonly logger: Logger;
   /** Unix time in ms, never earlier than any known event. Used for deadlines across a reboot. */
   readonly trustedNow: () => number;
+}
+
+/** What is known against the card that this node has started from. */
+export interface CardCheck {
+  /** Whether it is a copy that no other node has had a look at. */
+  readonly isUnconfirmedCopy: boolean;
+  /** Set if the card has turned out to be old. */
+  readonly newerCopy: NewerCopy | undefined;
 }
 
 export interface PinOwnerOptions {

@@ -1,3 +1,4 @@
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { PinHardware } from "@pi-controller/hardware";
 import type { Logger, Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -29,6 +30,7 @@ export class OwnPins implements Service {
   #opened: OpenedPins | undefined;
   /** Resolves when the owner begins to start: from then on it takes emergency stops. */
   readonly #starting = Promise.withResolvers<OpenedPins>();
+  readonly #startCalled = Promise.withResolvers<void>();
   /** Whether outputs are known to be in their safe states. */
   #isSafe = false;
   #comesBack = false;
@@ -41,6 +43,7 @@ export class OwnPins implements Service {
   }
 
   async start(): Promise<void> {
+    this.#startCalled.resolve();
     if (this.#suspension !== undefined && this.#isSafe) return;
     this.#opening = this.#suspension === undefined ? this.#open() : this.#leaveSafe(this.#suspension);
     this.#opening.catch((error: unknown) => {
@@ -99,6 +102,14 @@ export class OwnPins implements Service {
   /** See `OwnerService.stoppedFor`. Waits for the owner, and rejects if it cannot start. */
   async stoppedFor(): Promise<ReturnType<OwnerService["stoppedFor"]>> {
     return (await this.#opening).service.stoppedFor();
+  }
+
+  /** See `OwnerService.settleOldCard`. It may be called before `start`. @throws as `owner` */
+  async settleOldCard(copy?: NewerCopy): Promise<void> {
+    await this.#startCalled.promise;
+    const { service } = await this.#opening;
+    this.#stopping.signal.throwIfAborted();
+    await service.settleOldCard(copy);
   }
 
   /**

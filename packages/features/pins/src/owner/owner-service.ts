@@ -1,3 +1,4 @@
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { within } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -9,6 +10,7 @@ import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
 import { recordReconciler } from "./records/record-reconciler.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
+import { OldCard } from "./restoring/old-card.ts";
 import type { Repairs } from "./restoring/repairs.ts";
 import { findGranted } from "./restoring/restoring.ts";
 import { EmergencyStops } from "./stopping/emergency-stops.ts";
@@ -42,6 +44,7 @@ export class OwnerService implements Service {
   readonly changes: ChangeFeed;
   readonly #parts: OwnerServiceParts;
   readonly #emergency: EmergencyStops;
+  readonly #oldCard: OldCard;
   readonly #desired: ReturnType<typeof desiredWatch>;
   readonly #subscriptions = new Subscriptions();
   #isStarted = false;
@@ -54,6 +57,7 @@ export class OwnerService implements Service {
     // The lease file must not be overwritten before it has been read; `start` writes it when it is done.
     const note = async () => (this.#isReady ? parts.notes.now() : undefined);
     this.#emergency = new EmergencyStops({ ...parts, note });
+    this.#oldCard = new OldCard(parts, this.#emergency);
     this.#desired = desiredWatch(parts, writes);
     this.owner = new OwnerRequests({
       ...parts,
@@ -64,7 +68,7 @@ export class OwnerService implements Service {
     this.changes = parts.feed;
   }
 
-  /** Learns of emergency stops before it drives any output, and restores all reservations before it accepts requests. */
+  /** Learns of emergency stops and of an old card before it drives any output, and restores all reservations before it accepts requests. */
   async start(signal: AbortSignal): Promise<void> {
     const { changes, expiry, hardware, machineTime, notes, onError, queue, settings, stops } = this.#parts;
     signal.throwIfAborted();
@@ -81,7 +85,17 @@ export class OwnerService implements Service {
     this.#subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
     const withinMs =
       snapshot?.bootId === machineTime.bootId ? CATCH_UP_MS.afterRestart : CATCH_UP_MS.afterBoot;
-    await reconciler.start(snapshot, () => this.#learnOfStops(withinMs, signal));
+    let checking: Promise<void> | undefined;
+    const check = () => (checking ??= this.#checkWithMesh(withinMs, signal));
+    // A stop puts the outputs into their safe states without a wait, but the mesh may have cleared it since.
+    const isStopped = stops.current !== undefined;
+    await reconciler.start(snapshot, async () => (isStopped ? undefined : check()));
+    const mayResume = isStopped && stops.of("node").length === 0 && this.#parts.registry.driven().length > 0;
+    if (mayResume || this.#parts.checkCard?.().isUnconfirmedCopy === true) {
+      await check();
+      // No holder could feed a watchdog meanwhile.
+      for (const reservation of this.#parts.registry.all()) reservation.lastWriteMs = machineTime.uptimeMs();
+    }
     this.#isRestored = true;
     signal.throwIfAborted();
     this.#subscriptions.add(reconciler.observe());
@@ -182,6 +196,16 @@ export class OwnerService implements Service {
     enqueue(onFreed);
   }
 
+  /**
+   * Acts on a copy that has arrived after the start, and puts all results of an old card on the disk.
+   *
+   * @throws as `Records`
+   */
+  async settleOldCard(copy?: NewerCopy): Promise<void> {
+    if (copy !== undefined) await this.#oldCard.apply(copy);
+    await this.#parts.queue.always(() => this.#oldCard.save());
+  }
+
   /** Reports that a hardware alarm began or ended. The policy decides what happens to outputs. */
   onAlarm(kind: AlarmKind, on: boolean): void {
     this.#emergency.onAlarm(kind, on);
@@ -191,10 +215,17 @@ export class OwnerService implements Service {
     return this.#emergency.stoppedFor();
   }
 
+  async #checkWithMesh(withinMs: number, signal: AbortSignal): Promise<void> {
+    await this.#learnOfStops(withinMs, signal);
+    const { isUnconfirmedCopy = false, newerCopy } = this.#parts.checkCard?.() ?? {};
+    if (isUnconfirmedCopy) this.#oldCard.stopOutputs();
+    if (newerCopy !== undefined) await this.#oldCard.apply(newerCopy);
+  }
+
   /** Finds out whether all outputs were stopped while this node was off. */
   async #learnOfStops(withinMs: number, signal: AbortSignal): Promise<void> {
     const { logger, settings, stops } = this.#parts;
-    if (stops.current !== undefined || this.#parts.catchUp === undefined) return;
+    if (this.#parts.catchUp === undefined) return;
     if (!(await this.#parts.catchUp(withinMs, signal))) {
       logger.warn(
         { withinMs },

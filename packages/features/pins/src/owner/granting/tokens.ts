@@ -23,7 +23,6 @@ interface Range {
  */
 export class Tokens {
   readonly #components: Components;
-  readonly #bootEpoch: number;
   /** The lowest epoch that no earlier run is known to have used. */
   #unusedEpoch: number;
   #epoch: number;
@@ -34,7 +33,6 @@ export class Tokens {
 
   constructor(components: Components, options: { readonly bootEpoch: number }) {
     this.#components = components;
-    this.#bootEpoch = options.bootEpoch;
     this.#unusedEpoch = options.bootEpoch;
     this.#epoch = options.bootEpoch;
   }
@@ -53,11 +51,6 @@ export class Tokens {
   hasIssued(token: FencingToken): boolean {
     const { bootEpoch, seq } = parseToken(token);
     return this.#issued.some((range) => range.epoch === bootEpoch && range.from <= seq && seq <= range.to);
-  }
-
-  /** Whether the token has a later epoch than this run began with, which means that the count was rolled back. */
-  isOfLaterLife(token: FencingToken): boolean {
-    return parseToken(token).bootEpoch > this.#bootEpoch && !this.hasIssued(token);
   }
 
   /**

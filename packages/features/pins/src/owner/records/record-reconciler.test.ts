@@ -144,21 +144,6 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(await resources()).toEqual(["GPIO27"]);
   });
 
-  it("brings back what stands of a node whose card was set back, and gives out higher tokens from then on", async () => {
-    await machine.restart();
-    await machine.restart();
-    const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
-    const kept = stored().get(held.record.id) ?? {};
-    machine.wire.cut();
-    await machine.finish(stored().delete(held.record.id));
-    await machine.kill();
-    machine.bootEpoch = 0;
-    await machine.begin();
-    await put(held.record.id, kept);
-    expect(await resources()).toEqual(["GPIO18"]);
-    expect((await machine.reserve({ resource: "GPIO17" })).record.token).toMatch(`${EPOCH + 1}.`);
-  });
-
   it("neither sets nor clears an emergency stop of the node", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null });
     const forged = {

@@ -13,16 +13,14 @@ export interface RecordReconciler {
 }
 
 /**
- * Reconciles records that reach this node's document from other nodes. A node that was rolled back or lost its disk
- * recovers its own writes from others, but any member can fake that situation and replay old records. So nothing known
- * to this run is undone, and a grant is adopted only if this node wrote it and has its own evidence of data loss: its
- * documents were missing at startup, or the grant has a later boot epoch than this run. Everything else is removed.
+ * Reconciles records that reach this node's document from other nodes. A node that has lost its documents recovers
+ * its own writes from others, and any member can replay old records then. So nothing known to this run is undone, and a
+ * grant is adopted only if this node wrote it and its documents were missing at startup. Everything else is removed.
  */
 export function recordReconciler(parts: OwnerParts): RecordReconciler {
   const { own, stored, records, registry, tokens, notes, logger, wasLost, enqueue, onFreed } = parts;
   /** Grants restored or adopted in this run. Once ended, they are never adopted again. */
   const taken = new Set<ReservationId>();
-  let isSetBack = false;
   let hasToldOfOthers = false;
 
   async function repair(ids: readonly ReservationId[]): Promise<void> {
@@ -44,10 +42,9 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
 
   /** Selects the incoming grants to adopt. Queued requests are not adopted, and must be made again. */
   function admit(ids: readonly ReservationId[]): readonly Genuine<ReservationRecord>[] {
+    if (!wasLost()) return [];
     const genuine = ids.flatMap((id) => records.stored(id) ?? []);
     const granted = genuine.filter(({ record: { token } }) => token !== null && !tokens.hasIssued(token));
-    isSetBack ||= granted.some(({ record: { token } }) => token !== null && tokens.isOfLaterLife(token));
-    if (!isSetBack && !wasLost()) return [];
     return granted.filter(({ record }) => !taken.has(record.id));
   }
 

@@ -99,6 +99,13 @@ export class EmergencyStops {
     await this.#set(stop, "node", correlationId);
   }
 
+  /** Sets a stop of this node that no user has requested in this run. A failure to store it is retried. */
+  adopt(stop: EmergencyStop): void {
+    this.#set(stop, "node", undefined).catch((error: unknown) =>
+      this.#parts.onError(error, "Could not store an emergency stop"),
+    );
+  }
+
   /** @param ids the stops that the user has seen; undefined for all */
   async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
     demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#parts.node });

@@ -287,6 +287,7 @@ function createBackups(
       signer,
       k3s: member.host.rootClient(k3sActions),
       meshSync: documents,
+      keptCopy: member.keptCopy,
       auditedCalls: member.gateway.callsFor("restore"),
       signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
       trial: new PeerTrial(component("backups"), { directory: pathOf(TRIAL) }),

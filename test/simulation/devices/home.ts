@@ -256,6 +256,7 @@ export class Home {
       evidence.verifyIntent(signature, digest).then(Boolean, () => false);
     const context = {
       calls: dispatcher,
+      caughtUp: Promise.resolve(),
       clock,
       documents,
       events: { emit: (type: string, { data }: { data: unknown }) => void this.events.push({ type, data }) },

@@ -9,7 +9,7 @@ import {
   openGater,
   type SelfReportSigner,
 } from "@pi-controller/mesh";
-import { type PinMachine, pinsFeature } from "@pi-controller/pins";
+import { type PinMachine, type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { evidence } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
 import {
@@ -84,7 +84,7 @@ export interface SimulatedPeerContext<Machine> extends UnclaimedContext {
   readonly onPinCall: (machine: Machine, call: PinCall) => void;
 }
 
-export type PeerFeatures = (parts: FeatureParts, clock: Clock) => readonly Feature[];
+export type PeerFeatures = (parts: FeatureParts, clock: Clock, pins: PinsFeature) => readonly Feature[];
 export type RunningPeer = ReturnType<typeof composePeer>;
 
 /** A member as it ships, on a simulated machine: only sockets, disks, boards and passwords are not real. */
@@ -111,15 +111,14 @@ export function composePeer<Machine extends MemberMachine>(
       board: board.detect,
       card: simulatedCard(machine),
       security: (parts) => composeSecurity(machine, context, { ...common, ...identity, ...parts, network }),
-      features: (parts) => [
-        pinsFeature(parts.meshContext(manifests.pins), {
+      features(parts) {
+        const pins = pinsFeature(parts.meshContext(manifests.pins), {
           board: board.detect,
           machine: board.pinMachine,
           seal: sealOf(node.privateKey),
-        }),
-        { actions: [machine.things.action()] },
-        ...machine.moreFeatures(parts, clock),
-      ],
+        });
+        return [pins, { actions: [machine.things.action()] }, ...machine.moreFeatures(parts, clock, pins)];
+      },
       isPending: async () => false,
       toMultiaddrs: async () => [],
       apiUrls: () => [context.apis.originOf(machine)],

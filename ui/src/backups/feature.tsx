@@ -6,6 +6,7 @@ const BackupsAttention = lazyPage(
   async () => (await import("./backups-attention.tsx")).BackupsAttention,
   null,
 );
+const OldCardBanner = lazyPage(async () => (await import("./old-card-banner.tsx")).OldCardBanner, null);
 
 export const feature: UiFeature = {
   page: {
@@ -15,5 +16,6 @@ export const feature: UiFeature = {
     needs: { verb: "list", resource: "backups" },
     routes: [{ path: "backups", render: () => <BackupsPage /> }],
   },
+  banners: [{ order: 25, when: ({ may }) => may("list", "nodes"), component: OldCardBanner }],
   attention: [{ order: 50, when: ({ may }) => may("list", "backups"), component: BackupsAttention }],
 };

@@ -64,6 +64,7 @@ export type Actor = z.infer<typeof actorSchema>;
 /** The kinds of reason for an output's value. Later releases may add more. */
 export const reasonSources = [
   "stop",
+  "old-card",
   "time-limit",
   "interlock",
   "shortest-time",

@@ -9,6 +9,7 @@ import {
   typedLabelsSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import type { NewerCopy } from "./old-card.ts";
 
 /** Data that a feature saves in every backup of the mesh, and the two ways in which it comes back. */
 export interface BackupPart<Saved = unknown> {
@@ -35,6 +36,8 @@ export interface BackupPart<Saved = unknown> {
   forgetNode?(lost: SavedNode): Promise<void>;
   /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */
   compare?(saved: Saved, request: PartRestoreRequest): PartComparison | Promise<PartComparison>;
+  /** Converts the newer copy that this node keeps after a start from an old card, so that `compare` can offer it. */
+  fromNewerCopy?(copy: NewerCopy): Saved;
 }
 
 /** A user's request to restore one part into the running mesh. */

@@ -3,6 +3,7 @@ import { backupWatch } from "./backup-watch.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
 import type { manifest } from "./manifest.ts";
 import { type BackupsOptions, type BackupsPorts, createModules } from "./modules.ts";
+import { oldCardProcedures } from "./old-cards.ts";
 import { backupProcedures } from "./procedures.ts";
 
 export interface BackupsFeature extends Feature {
@@ -25,7 +26,11 @@ export function backupsFeature(
     clusters.checkSoon();
   };
   return {
-    procedures: [...backupProcedures({ ...context, ...ports, ...modules }), ...clusters.restores.procedures],
+    procedures: [
+      ...backupProcedures({ ...context, ...ports, ...modules }),
+      ...clusters.restores.procedures,
+      ...oldCardProcedures({ ...ports, ...context }),
+    ],
     downloads: clusters.downloads,
     uploads: clusters.uploads,
     services: [

@@ -1,5 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { KeptCopy } from "@pi-controller/feature/old-card";
 import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { Access, NodeId } from "@pi-controller/schema";
 import { BackupMaker } from "./backup-maker.ts";
@@ -34,6 +35,7 @@ export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleCompo
   readonly parts: () => readonly BackupPart[];
   /** Calls through the gateway, so that each change of a restore is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
+  readonly keptCopy: KeptCopy;
   readonly pins: PinRestores;
   readonly clusterToBackUp: ClusterSource["inTurn"];
   readonly k3s: K3sSnapshots;

@@ -50,13 +50,7 @@ export async function restorePart(
   const chosen = choose(await part.compare(savedDataOf(part, backup), request), names);
   if (!dryRun) for (const difference of chosen) if ("apply" in difference) difference.validate?.();
   const changes: Change[] = [];
-  for (const difference of chosen) {
-    changes.push({
-      name: difference.name,
-      change: difference.change,
-      ...(await restore(difference, dryRun)),
-    });
-  }
+  for (const difference of chosen) changes.push(await restoreDifference(difference, dryRun));
   return { madeAt, changes };
 }
 
@@ -86,19 +80,20 @@ function choose(
 }
 
 /** A change that is refused does not stop the others. */
-async function restore(difference: Difference, dryRun: boolean): Promise<Pick<Change, "state" | "problem">> {
-  if ("problem" in difference) return { state: "impossible", problem: difference.problem };
-  if (dryRun) return { state: "planned", problem: null };
+export async function restoreDifference(difference: Difference, dryRun: boolean): Promise<Change> {
+  const { change, name } = difference;
+  if ("problem" in difference) return { name, change, state: "impossible", problem: difference.problem };
+  if (dryRun) return { name, change, state: "planned", problem: null };
   try {
     await difference.apply();
-    return { state: "done", problem: null };
+    return { name, change, state: "done", problem: null };
   } catch (error) {
     // A wrong password would fail every other change too.
     if (!(error instanceof MeshError) || error.code === "UNAUTHENTICATED") throw error;
-    return { state: "impossible", problem: error.message };
+    return { name, change, state: "impossible", problem: error.message };
   }
 }
 
-function invalid(field: string, message: string): MeshError {
+export function invalid(field: string, message: string): MeshError {
   return fieldError(`Cannot restore: ${field}`, field, message);
 }

@@ -1,5 +1,6 @@
 import type { BackupPart } from "@pi-controller/feature/backup";
 import * as z from "zod";
+import { devicesCollection } from "./records.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
 
 /** Saves the definitions of all devices, including those of nodes that are down. States and counts are not saved. */
@@ -14,5 +15,10 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
     replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
     forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),
     compare: async (saved, request) => (await restoring()).compareDevices(components, saved, request),
+    fromNewerCopy(copy) {
+      const { self: node } = components.network;
+      const nodeName = components.membership.nameOf(node);
+      return copy.all(devicesCollection).map(({ name, settings }) => ({ name, node, nodeName, settings }));
+    },
   };
 }

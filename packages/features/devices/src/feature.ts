@@ -1,6 +1,7 @@
 import type { DeviceDirectory } from "@pi-controller/device-model";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import type { DevicesApi } from "./api/devices-api.ts";
@@ -25,9 +26,11 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   const { documents, logger, network } = context;
   const catalog: DeviceCatalog = new DeviceCatalog({
     ...context,
-    ownRecords: () => local.loaded?.records() ?? [],
+    ownRecords: () => local.loaded?.listed() ?? [],
   });
   const demands = new Demands();
+  const started = Promise.withResolvers<void>();
+  let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const local = new LazyService<LocalDevices>("devices", async () => {
     const { LocalDevices } = await import("./local/local-devices.ts");
     return new LocalDevices({
@@ -35,6 +38,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       ...ports,
       catalog,
       demands,
+      copiedCard: () => copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
   });
@@ -53,21 +57,41 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       network.handle(STATES_METHOD, async (request) => (await local.load()).answerStates(request)),
     );
     try {
-      // Records in the document without a file are left over from a lost one, and have to be cleaned up.
-      const isPublished = documents.own.collection(devicesCollection).all().length > 0;
-      if (!isPublished && (await ports.definitionsFile.read()) === undefined) return;
+      if (!(await isUsed())) return;
       await local.load();
       catalog.refresh();
     } catch (error) {
       logger.error({ error }, "Cannot read this node's devices");
+    } finally {
+      started.resolve();
     }
   });
+
+  async function isUsed(): Promise<boolean> {
+    // Records in the document without a file are left over from a lost one, and have to be cleaned up.
+    const isPublished = documents.own.collection(devicesCollection).all().length > 0;
+    return isPublished || (await ports.definitionsFile.read()) !== undefined;
+  }
+
+  async function distrustCard(newerCopy?: NewerCopy): Promise<void> {
+    copiedCard = { ...copiedCard, ...(newerCopy && { newerCopy }) };
+    await started.promise;
+    const hasDevices = local.loaded !== undefined || (newerCopy?.all(devicesCollection).length ?? 0) > 0;
+    if (hasDevices || (await isUsed())) await (await local.load()).distrustCard(newerCopy);
+  }
 
   return {
     directory,
     procedures: [...publicProcedures(api), ...ownerProcedures(local)],
     services: [local, remote, api, startup],
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
+    oldCardPart: {
+      name: "devices",
+      collections: [devicesCollection],
+      applyNewerCopy: distrustCard,
+      applyChangedCard: () => distrustCard(),
+      dismiss: async () => local.loaded?.forgetMissing(),
+    },
     metrics: () => local.loaded?.metrics() ?? [],
   };
 }

@@ -15,6 +15,8 @@ export const deviceRecordSchema = z.object({
   intervalSeconds: z.number().optional(),
   /** The hardware that the device occupies, such as `GPIO17`, `i2c-1:0x76` or `1-wire:28-0316a279b1ff`. */
   resource: z.string().max(64),
+  /** It does not run: its node has started from an old card, and only lists it until a user restores it. */
+  isMissing: z.literal(true).optional(),
 });
 export type DeviceRecord = z.infer<typeof deviceRecordSchema>;
 

@@ -99,7 +99,7 @@ function differenceOf(
     return { name, change: "Create the device", problem };
   }
   const device = { ...settings, name, node };
-  if (current === undefined) {
+  if (current === undefined || (current.record.isMissing === true && current.node === node)) {
     const change = `Create the device on ${membership.nameOf(node)}`;
     return { name, change, apply: () => calls.call(createDevice, device, context) };
   }

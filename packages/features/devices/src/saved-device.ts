@@ -15,7 +15,7 @@ export const savedDeviceSchema = z.object({
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
-export interface BackupComponents extends Pick<DevicesContext, "documents" | "membership"> {
+export interface BackupComponents extends Pick<DevicesContext, "documents" | "membership" | "network"> {
   readonly catalog: Pick<DeviceCatalog, "all" | "find">;
   readonly local: Pick<LazyService<LocalDevices>, "load">;
 }

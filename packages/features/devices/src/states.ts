@@ -6,6 +6,16 @@ export const STATES_METHOD = "devices.states";
 
 export const UNKNOWN: DeviceState = Object.freeze({ status: "unknown", values: Object.freeze({}) });
 
+const MISSING_PROBLEM =
+  "Its node started from an old copy of its card, which lacks this device. Restore or delete it";
+
+/** The state of a device with `isMissing`. */
+export const MISSING: DeviceState = Object.freeze({ ...UNKNOWN, problem: MISSING_PROBLEM });
+
+export function deviceIsMissing(name: string): MeshError {
+  return new MeshError("FAILED_PRECONDITION", `${name}: ${MISSING_PROBLEM}`);
+}
+
 export function deviceNotFound(name: string): MeshError {
   return new MeshError("NOT_FOUND", `Device ${name} not found`);
 }

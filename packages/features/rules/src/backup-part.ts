@@ -4,7 +4,7 @@ import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { createRule, type RuleSpec, ruleSpecSchema, updateRule } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
-import { publishedRules } from "./published.ts";
+import { publishedRules, rulesCollection } from "./published.ts";
 
 const savedSchema = z.object({
   rules: z.array(ruleSpecSchema),
@@ -30,6 +30,8 @@ export function rulesBackupPart(context: Pick<RulesContext, "documents" | "nodes
       );
       return rules.length === 0 ? undefined : { rules, nodeNames };
     },
+
+    fromNewerCopy: (copy) => ({ rules: copy.all(rulesCollection).map(({ spec }) => spec), nodeNames: {} }),
 
     compare({ nodeNames, rules }, { calls, context: call }) {
       const existing = new Map(current().map((spec) => [spec.name, spec]));

@@ -1,11 +1,13 @@
 import { existsSync } from "node:fs";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { backgroundService, type Logger } from "@pi-controller/runtime";
 import { rulesBackupPart } from "./backup-part.ts";
 import type { RuleStorage } from "./node/rule-file.ts";
 import type { RulesContext, RulesPorts } from "./ports.ts";
 import { ruleProcedures } from "./procedures.ts";
+import { rulesCollection } from "./published.ts";
 
 export interface RulesFeature extends Feature {
   /** Resolves once this node's stored rules run, or have failed to load. */
@@ -30,12 +32,13 @@ export function ruleFile(path: string): RuleStore {
 export function rulesFeature(context: RulesContext, ports: RulesPorts, store: RuleStore): RulesFeature {
   const components = { ...context, ...ports };
   const started = Promise.withResolvers<void>();
+  let newerCopy: NewerCopy | undefined;
   const local = new LazyService("rules", async () => {
     const [{ LocalRules }, storage] = await Promise.all([
       import("./node/local-rules.ts"),
       store.open(context.logger),
     ]);
-    return new LocalRules(components, storage);
+    return new LocalRules({ ...components, newerCopy: () => newerCopy }, storage);
   });
   const stored = backgroundService("stored rules", async () => {
     // Rules that cannot be read must not keep the peer from starting.
@@ -51,5 +54,14 @@ export function rulesFeature(context: RulesContext, ports: RulesPorts, store: Ru
     procedures: ruleProcedures(registry, () => local.load()),
     services: [local, stored],
     backupParts: [rulesBackupPart(context)],
+    oldCardPart: {
+      name: "rules",
+      collections: [rulesCollection],
+      async applyNewerCopy(copy) {
+        newerCopy = copy;
+        await started.promise;
+        if (store.exists()) await (await local.load()).applyNewerCopy(copy);
+      },
+    },
   };
 }

@@ -1,4 +1,5 @@
 import {
+  ageText,
   type BackgroundWork,
   command,
   type FeatureCli,
@@ -14,9 +15,12 @@ import {
   downloadBackup,
   downloadClusterBackup,
   listBackups,
+  listOldCards,
+  type PartRestoreResult,
   removeBackupTarget,
   replaceLostNode,
   restoreBackupPart,
+  restoreOldCard,
   scheduleBackups,
   uploadClusterBackup,
 } from "../contract/index.ts";
@@ -56,10 +60,25 @@ export const cli: FeatureCli = {
     command(replaceLostNode, { problems: ({ problems }) => problems }),
     command(restoreBackupPart, {
       example: `${SAMPLE_ULID} settings --dry-run`,
-      problems: ({ changes }) =>
-        changes.flatMap(({ name, problem, state }) =>
-          state === "impossible" ? [`${name}: ${problem}`] : [],
-        ),
+      problems: impossibleChanges,
+    }),
+    command(listOldCards, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Node", of: ({ nodeName }) => nodeName },
+        { title: "Age", of: ({ foundAt }) => ageText(foundAt) },
+      ],
+    }),
+    command(restoreOldCard, {
+      example: "kitchen --dry-run",
+      rows: ({ changes }) => changes,
+      columns: [
+        { title: "Part", of: ({ part }) => part },
+        { title: "Name", of: ({ name }) => name },
+        { title: "Change", of: ({ change }) => change },
+        { title: "State", of: ({ state }) => state },
+      ],
+      problems: impossibleChanges,
     }),
     command(addBackupTarget, {
       verb: "create-target",
@@ -72,6 +91,12 @@ export const cli: FeatureCli = {
     }),
   ],
 };
+
+function impossibleChanges({ changes }: Pick<PartRestoreResult, "changes">): readonly string[] {
+  return changes.flatMap(({ name, problem, state }) =>
+    state === "impossible" ? [`${name}: ${problem}`] : [],
+  );
+}
 
 function trialProblems({ trial }: Pick<z.infer<typeof createBackup.output>, "trial">): readonly string[] {
   return trial.state === "failed"

@@ -9,7 +9,11 @@ const fileSchema = z.object({ devices: z.array(z.unknown()) });
 /** Earlier releases would run an interlocked output without its interlock. They cannot read this form, so they keep it and do not run it. */
 const interlockedSchema = z.object({ interlocked: deviceRecordSchema });
 
-function entryOf(record: DeviceRecord): DeviceRecord | z.infer<typeof interlockedSchema> {
+/** Likewise, they would run a device that is only listed. */
+const missingSchema = z.object({ missing: deviceRecordSchema });
+
+function entryOf(record: DeviceRecord): object {
+  if (record.isMissing === true) return { missing: record };
   return record.settings.interlock === undefined ? record : { interlocked: record };
 }
 
@@ -18,6 +22,7 @@ export class Definitions {
   readonly #file: TextFile;
   readonly #onSaved: () => void;
   #records: readonly DeviceRecord[] = [];
+  #missing: readonly DeviceRecord[] = [];
   /** Devices that a newer release wrote and this one cannot run. They are kept for when that release returns. */
   #unreadable: readonly unknown[] = [];
   #exists = false;
@@ -31,6 +36,11 @@ export class Definitions {
     return this.#records;
   }
 
+  /** The devices with `isMissing`, which `records` leaves out. */
+  get missing(): readonly DeviceRecord[] {
+    return this.#missing;
+  }
+
   /** @throws MeshError DATA_LOSS if the file is damaged; file system errors */
   async load(): Promise<void> {
     const text = await this.#file.read();
@@ -41,6 +51,7 @@ export class Definitions {
       device,
       plain: deviceRecordSchema.safeParse(device).data,
       interlocked: interlockedSchema.safeParse(device).data?.interlocked,
+      missing: missingSchema.safeParse(device).data?.missing,
     }));
     // A user who missed an interlocked device under an earlier release may have added it again.
     const isReplaced = ({ name, resource }: DeviceRecord) =>
@@ -48,8 +59,12 @@ export class Definitions {
     this.#records = entries.flatMap(({ interlocked, plain }) =>
       interlocked === undefined || isReplaced(interlocked) ? (plain ?? []) : interlocked,
     );
+    this.#missing = withoutNamesakes(
+      entries.flatMap(({ missing }) => missing ?? []),
+      this.#records,
+    );
     this.#unreadable = entries
-      .filter(({ interlocked, plain }) => !interlocked && !plain)
+      .filter(({ interlocked, missing, plain }) => !interlocked && !missing && !plain)
       .map(({ device }) => device);
     this.#exists = true;
   }
@@ -60,16 +75,26 @@ export class Definitions {
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED if the disk is full, otherwise UNAVAILABLE; nothing has changed then */
-  async save(records: readonly DeviceRecord[]): Promise<void> {
+  async save(records: readonly DeviceRecord[], missing = this.#missing): Promise<void> {
+    const stillMissing = withoutNamesakes(missing, records);
+    const entries = [...records, ...stillMissing].map(entryOf);
     try {
-      await this.#file.write(JSON.stringify({ devices: [...records.map(entryOf), ...this.#unreadable] }));
+      await this.#file.write(JSON.stringify({ devices: [...entries, ...this.#unreadable] }));
     } catch (error) {
       const code = errorCode(error) === "ENOSPC" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
       const reason = errorCode(error) ?? errorMessage(error);
       throw new MeshError(code, `Cannot save the devices on their node's disk: ${reason}`, { cause: error });
     }
     this.#records = records;
+    this.#missing = stillMissing;
     this.#exists = true;
     this.#onSaved();
   }
+}
+
+function withoutNamesakes(
+  missing: readonly DeviceRecord[],
+  records: readonly DeviceRecord[],
+): DeviceRecord[] {
+  return missing.filter(({ name }) => !records.some((record) => record.name === name));
 }

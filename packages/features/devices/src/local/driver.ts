@@ -19,7 +19,7 @@ export interface DriverComponents
   extends Pick<DevicesContext, "clock" | "logger" | "now">,
     Pick<DevicesPorts, "machineTime" | "sensors"> {
   readonly reservations: Pick<Reservations, "lastStopMs">;
-  readonly saved: Pick<SavedStates, "get" | "saveOutput" | "set">;
+  readonly saved: Pick<SavedStates, "get" | "saveNow" | "saveOutput" | "set">;
   /** Aborted when the peer begins to stop. */
   readonly shutdown: AbortSignal;
   readonly record: DeviceRecord;

@@ -41,7 +41,7 @@ function meaningOf(record: DeviceRecord): unknown[] {
   return [quantities, resource, isInverted, settings.startCount, settings.unitsPerPulse];
 }
 
-function withoutLabels({ settings }: DeviceRecord): object {
+export function withoutLabels({ settings }: DeviceRecord): object {
   const { displayName: _displayName, room: _room, ...others } = settings;
   return others;
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Actor, DeviceCommand, DeviceState, StateListener } from "@pi-controller/device-model";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -9,14 +10,15 @@ import { type DeviceSettings, type DeviceUpdate, MAX_DEVICES_PER_NODE } from "..
 import type { Demands } from "../demands.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import type { DeviceRecord } from "../records.ts";
+import { type DeviceRecord, devicesCollection } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
-import { deviceNotFound, UNKNOWN } from "../states.ts";
+import { deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { Definitions } from "./definitions.ts";
 import { DeviceEvents } from "./device-events.ts";
 import { type Edit, editOf, setsCount } from "./edit.ts";
 import { deviceMetrics } from "./metrics.ts";
+import { isOutdated, missingDevices } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
 import { checkWiring, planDevice } from "./plan.ts";
 import { Publisher } from "./publisher.ts";
@@ -29,6 +31,8 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly catalog: Pick<DeviceCatalog, "all" | "refresh">;
   readonly demands: Pick<Demands, "follow">;
   readonly onState: StateListener;
+  /** Asked at the start. Set if the card has turned out to be a copy. */
+  readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
 }
 
 interface Creation {
@@ -55,6 +59,7 @@ export class LocalDevices implements Service {
   readonly #events: DeviceEvents;
   readonly #log: StateLog;
   readonly #publisher: Publisher;
+  #recordsAtStart: readonly DeviceRecord[] = [];
 
   constructor(components: LocalDevicesComponents) {
     // The pins may take seconds to start, and a stop must not wait for that.
@@ -66,11 +71,11 @@ export class LocalDevices implements Service {
     this.#events = new DeviceEvents(components);
     this.#log = new StateLog({
       ...components,
-      currentStates: () => Array.from(this.#running, ([name, { state }]) => [name, state]),
+      currentStates: () => this.listed().map(({ name }) => [name, this.stateOf(name) ?? UNKNOWN]),
     });
     this.#publisher = new Publisher({
       ...components,
-      records: () => this.records(),
+      records: () => this.listed(),
       remove: ({ name }) => this.delete(name, "a user, while it was down"),
     });
   }
@@ -79,7 +84,10 @@ export class LocalDevices implements Service {
   async start(): Promise<void> {
     await this.#definitions.load();
     await this.#saved.load(this.records().map(({ id }) => id));
+    this.#recordsAtStart = this.records();
     for (const record of this.records()) void this.#add(record).start("restart");
+    const copied = this.#components.copiedCard();
+    if (copied !== undefined) this.#distrustOutputs(copied.newerCopy);
     void this.#changes.always(() => this.#releaseUnused());
     this.#publisher.start();
   }
@@ -101,9 +109,14 @@ export class LocalDevices implements Service {
     return this.#definitions.records;
   }
 
+  /** Includes the devices with `isMissing`. */
+  listed(): readonly DeviceRecord[] {
+    return [...this.records(), ...this.#definitions.missing];
+  }
+
   /** @returns undefined if this node has no such device */
   stateOf(name: string): DeviceState | undefined {
-    return this.#running.get(name)?.state;
+    return this.#running.get(name)?.state ?? (this.#findMissing(name) && MISSING);
   }
 
   metrics(): MetricFamily[] {
@@ -116,7 +129,7 @@ export class LocalDevices implements Service {
 
   async operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const device = this.#running.get(name);
-    if (device === undefined) throw deviceNotFound(name);
+    if (device === undefined) throw this.#notRunning(name);
     return device.operate(command, actor);
   }
 
@@ -165,6 +178,12 @@ export class LocalDevices implements Service {
   /** Its pin goes to the safe state. @throws MeshError NOT_FOUND */
   delete(name: string, by: string): Promise<void> {
     return this.#change(async () => {
+      const missing = this.#findMissing(name);
+      if (missing !== undefined) {
+        await this.#listAsMissing(this.#definitions.missing.filter((other) => other !== missing));
+        this.#events.configured("deleted", missing, by);
+        return;
+      }
       const [record, device] = this.#require(name);
       await this.#definitions.save(this.records().filter((other) => other !== record));
       await device.stop();
@@ -176,6 +195,50 @@ export class LocalDevices implements Service {
       this.#components.onState(name, UNKNOWN);
       await this.#announce("deleted", record, by);
     });
+  }
+
+  /**
+   * See `OldCardPart`. Drops the values that outputs have kept. With a newer copy, it also holds the outputs that have changed,
+   * and lists the devices that the card lacks.
+   *
+   * @throws MeshError if that cannot be saved; it has taken effect nevertheless
+   */
+  async distrustCard(newerCopy?: NewerCopy): Promise<void> {
+    this.#distrustOutputs(newerCopy);
+    await this.#saved.flush();
+    if (newerCopy === undefined) return;
+    const isTaken = (name: string) =>
+      this.#recordsAtStart.some((record) => record.name === name) ||
+      (this.#components.catalog.all().get(name) ?? []).some(({ record }) => record.isMissing !== true);
+    await this.#change(() => this.#listAsMissing(missingDevices(newerCopy.all(devicesCollection), isTaken)));
+  }
+
+  /** Stops listing the devices that an old card lacks. @throws as `Definitions.save` */
+  forgetMissing(): Promise<void> {
+    return this.#change(() => this.#listAsMissing([]));
+  }
+
+  #distrustOutputs(newerCopy: NewerCopy | undefined): void {
+    const newer = newerCopy?.all(devicesCollection);
+    for (const record of this.records()) {
+      const hold = newer !== undefined && isOutdated(record, this.#recordsAtStart, newer);
+      this.#running.get(record.name)?.distrustCard({ hold });
+    }
+  }
+
+  async #listAsMissing(missing: readonly DeviceRecord[]): Promise<void> {
+    if (isDeepStrictEqual(missing, this.#definitions.missing)) return;
+    await this.#definitions.save(this.records(), missing);
+    this.#log.reset();
+    await this.#publisher.publish();
+  }
+
+  #findMissing(name: string): DeviceRecord | undefined {
+    return this.#definitions.missing.find((record) => record.name === name);
+  }
+
+  #notRunning(name: string): MeshError {
+    return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
   }
 
   async #reconfigure(
@@ -247,14 +310,16 @@ export class LocalDevices implements Service {
   #require(name: string): readonly [DeviceRecord, RunningDevice] {
     const record = this.records().find((each) => each.name === name);
     const device = this.#running.get(name);
-    if (record === undefined || device === undefined) throw deviceNotFound(name);
+    if (record === undefined || device === undefined) throw this.#notRunning(name);
     return [record, device];
   }
 
   #checkRoomFor(name: string, movedFrom: NodeId | undefined): void {
     const { catalog, membership, network } = this.#components;
     const namesakes = catalog.all().get(name) ?? [];
-    const taken = namesakes.find(({ node }) => node === network.self || node !== movedFrom);
+    const taken = namesakes.find(({ node, record }) =>
+      node === network.self ? record.isMissing !== true : node !== movedFrom,
+    );
     if (taken !== undefined) {
       const message = `There is already a device called ${name}, on ${membership.nameOf(taken.node)}`;
       throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "name", message }] });

@@ -88,6 +88,11 @@ export class RunningDevice {
     this.#output?.catchUpOnOff(dueAtMs, actor);
   }
 
+  /** See `OutputController.distrustCard`. */
+  distrustCard(options: { readonly hold: boolean }): void {
+    this.#output?.distrustCard(options);
+  }
+
   async #open(start: OutputStart): Promise<void> {
     const { reservations } = this.#components;
     const { signal } = this.#running;

@@ -1,6 +1,6 @@
 import { actorSchema } from "@pi-controller/device-model";
 import { RateLimiter, Reconciler, SingleTimer } from "@pi-controller/runtime";
-import { parseJson, timestampSchema } from "@pi-controller/schema";
+import { MeshError, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DevicesContext, TextFile } from "../ports.ts";
 import { isOn } from "./signals.ts";
@@ -32,6 +32,8 @@ export type SavedCounter = z.infer<typeof savedCounterSchema>;
 
 const savedStateSchema = z.object({
   output: savedOutputSchema.optional(),
+  /** The output stays off until a person operates it, because it comes from an old card. */
+  isHeld: z.literal(true).optional(),
   counter: savedCounterSchema.optional(),
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
@@ -99,15 +101,21 @@ export class SavedStates {
     return this.#writer.settled();
   }
 
+  /** Like `saveNow`. @throws MeshError UNAVAILABLE if the disk has refused */
+  async flush(): Promise<void> {
+    await this.saveNow();
+    if (this.#isDirty) throw new MeshError("UNAVAILABLE", "Cannot save the states of devices");
+  }
+
   /** Like `saveNow`, but on a busy node it puts off changes whose loss cannot leave the output on for too long. */
   saveOutput(id: string, output: SavedOutput): Promise<void> {
-    this.set(id, { output });
+    this.set(id, { ...this.get(id), output });
     const waitMs = this.#limiter.take("", this.#components.clock.monotonic());
     if (waitMs === 0) return this.saveNow();
     this.#throttleTimer.ensure(waitMs);
     if (outlasts(this.#stored.get(id)?.output, output)) {
       // Only this one: two outputs that alternate would otherwise keep making each other's next change urgent.
-      this.#stored.set(id, { output });
+      this.#stored.set(id, this.get(id));
       this.#isDirty = true;
       this.#writer.trigger();
     }

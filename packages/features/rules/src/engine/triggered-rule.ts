@@ -200,7 +200,10 @@ export class TriggeredRule implements RunningRule {
   }
 
   async #runJob(job: string): Promise<void> {
-    const { jobs, onJob } = this.#components;
+    const { caughtUp, jobs, onJob } = this.#components;
+    // Right after a start, the rule may yet turn out to come from an old card.
+    await caughtUp;
+    if (this.#record.isOutdated === true) return;
     try {
       await jobs.run(job, this.#record.jobGrants[job] ?? "");
       onJob(job, undefined);

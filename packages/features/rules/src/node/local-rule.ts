@@ -102,6 +102,7 @@ export class LocalRule {
     const problem = suspension ?? this.#refusal ?? (changed && `${changed.problem}. ${advice}`);
     if (problem === undefined) return undefined;
     if (spec.thermostat !== undefined) return { problem, demand: SUSPENDED };
+    if (this.record.isOutdated === true) return { problem, demand: { type: "suspended" } };
     if (spec.onStale === "keep") return { problem, demand: undefined };
     // The loop guard has set the outputs as `onStale` says.
     if (suspension !== undefined) return { problem, demand: undefined };

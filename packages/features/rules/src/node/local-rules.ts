@@ -1,6 +1,7 @@
-import type { Collection } from "@pi-controller/document";
+import { type Collection, canonicalJson } from "@pi-controller/document";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule } from "../check-rule.ts";
 import { outputsOf, type Rule, type RuleSpec, ruleSpecSchema } from "../contract/index.ts";
@@ -21,10 +22,19 @@ const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
 /** Time to replace a device or to apply a whole file, before the rules that it breaks are reported. */
 const REPORT_FAULTS_AFTER_MS = 30_000;
 
+const OUTDATED =
+  "Suspended because its node started from an old copy of its card, and the rule was changed or deleted after that copy " +
+  "was made. Enable it to run this version";
+
+export interface LocalRulesComponents extends RulesComponents {
+  /** Asked at the start. Set if the card has turned out to be old. */
+  readonly newerCopy: () => NewerCopy | undefined;
+}
+
 /** The rules that this node runs. Every change is on the disk before it takes effect. */
 export class LocalRules implements Service {
   readonly name = "rules";
-  readonly #components: RulesComponents;
+  readonly #components: LocalRulesComponents;
   readonly #storage: RuleStorage;
   readonly #records: Collection<PublishedRule>;
   readonly #rules = new Map<string, LocalRule>();
@@ -33,13 +43,21 @@ export class LocalRules implements Service {
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
   readonly #faultTimer: SingleTimer;
+  readonly #listing: Reconciler;
+  /** The rules that nobody has saved in this run. */
+  #fromCard = new WeakSet<StoredRule>();
 
-  constructor(components: RulesComponents, storage: RuleStorage) {
+  constructor(components: LocalRulesComponents, storage: RuleStorage) {
     this.#components = components;
     this.#storage = storage;
     this.#records = components.documents.own.collection(rulesCollection);
     this.#times = new TimeTriggers(components);
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
+    this.#listing = new Reconciler(components.clock, () =>
+      this.#changes.always(async () => {
+        for (const record of this.#recordsExcept(undefined)) await this.#publish(record);
+      }),
+    );
     this.#faultTimer = new SingleTimer(components.clock, () => {
       for (const rule of this.#rules.values()) rule.reportFaults();
     });
@@ -51,6 +69,7 @@ export class LocalRules implements Service {
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
       this.#faultTimer,
+      this.#records.observe(() => this.#listing.trigger()),
       // Before the rules' own observers, so that none acts on a device that has changed its meaning.
       devices.observe(() => {
         for (const rule of this.#rules.values()) rule.onDevicesChanged();
@@ -61,16 +80,18 @@ export class LocalRules implements Service {
         this.#faultTimer.ensure(REPORT_FAULTS_AFTER_MS);
       }),
     );
+    this.#fromCard = new WeakSet(stored);
+    const copy = this.#components.newerCopy();
+    if (copy !== undefined) this.#markOutdated(stored, copy);
     for (const record of stored) this.#activate(record);
     this.#times.check();
     // Outputs wait for the start, and a write to the document can wait for other nodes.
-    void this.#changes.always(async () => {
-      for (const record of stored) await this.#publish(record);
-    });
+    this.#listing.trigger();
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
+    this.#listing.stop();
     await this.#changes.drained();
     for (const rule of this.#rules.values()) rule.stop();
     if (this.#saveTimer.isSet) await this.#saveProgress();
@@ -108,7 +129,7 @@ export class LocalRules implements Service {
 
   disable(name: string, call: CallContext): Promise<Saved> {
     return this.#changes.run(async () => {
-      const { suspension: _suspension, ...record } = this.#existing(name).record;
+      const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
       this.#demandControl(name, call);
       return this.#commit({ ...record, spec: { ...record.spec, enabled: false }, ...this.#stamp() });
     });
@@ -129,6 +150,27 @@ export class LocalRules implements Service {
       this.#rules.delete(name);
       rule.stop();
     });
+  }
+
+  /**
+   * See `OldCardPart`. Suspends the rules that the newer copy lacks, or has in another version.
+   *
+   * @throws MeshError UNAVAILABLE if that cannot be saved; it has taken effect nevertheless
+   */
+  async applyNewerCopy(copy: NewerCopy): Promise<void> {
+    this.#markOutdated(this.#recordsExcept(undefined), copy);
+    for (const rule of this.#rules.values()) rule.reconcile();
+    await this.#changes.run(() => this.#storage.write(this.#recordsExcept(undefined)));
+  }
+
+  #markOutdated(records: readonly StoredRule[], copy: NewerCopy): void {
+    const confirmed = new Set(copy.all(rulesCollection).map(({ spec }) => canonicalJson(spec)));
+    for (const record of records) {
+      if (!this.#fromCard.has(record) || !record.spec.enabled || confirmed.has(canonicalJson(record.spec)))
+        continue;
+      record.suspension = OUTDATED;
+      record.isOutdated = true;
+    }
   }
 
   async #admit(
@@ -195,11 +237,13 @@ export class LocalRules implements Service {
   }
 
   async #publish({ author, revision, spec, updatedAt }: StoredRule): Promise<void> {
+    if (this.#records.get(spec.name)?.revision === revision) return;
     await this.#records.put(spec.name, { author, revision, spec, updatedAt }).catch((error: unknown) => {
       this.#components.logger.error(
         { error, rule: spec.name },
         "A rule runs, but is not listed until it can be published",
       );
+      this.#listing.retryLater();
     });
   }
 

@@ -9,8 +9,10 @@ const storedRuleSchema = publishedRuleSchema.extend({
   jobGrants: z.record(z.string(), z.string()),
   /** What its devices were when it was saved or, for a rule of an earlier release, first seen. */
   meanings: z.record(z.string(), z.string()).optional(),
-  /** Why the loop guard has stopped it. */
+  /** Why the loop guard or an old card has stopped it. */
   suspension: z.string().optional(),
+  /** It comes from an old card, and was changed or deleted after that was copied. */
+  isOutdated: z.literal(true).optional(),
   /** The faults that have been reported and still last, so that a restart does not report them again. */
   reportedFaults: z.array(z.string()).optional(),
   lastFiredAtMs: z.int().min(0).max(Date.UTC(9999, 0)).optional(),

@@ -124,13 +124,16 @@ export class TestHome {
   async boot(node: string): Promise<void> {
     await this.#peers.get(node)?.rules.stop();
     const components = this.componentsOf(node);
-    const rules = new LocalRules(components, {
-      read: async () => JSON.parse(this.disks.get(node) ?? "[]") as StoredRule[],
-      write: async (stored) => {
-        if (this.isDiskFull) throw new MeshError("UNAVAILABLE", "The disk is full");
-        this.disks.set(node, JSON.stringify(stored));
+    const rules = new LocalRules(
+      { ...components, newerCopy: () => undefined },
+      {
+        read: async () => JSON.parse(this.disks.get(node) ?? "[]") as StoredRule[],
+        write: async (stored) => {
+          if (this.isDiskFull) throw new MeshError("UNAVAILABLE", "The disk is full");
+          this.disks.set(node, JSON.stringify(stored));
+        },
       },
-    });
+    );
     const procedures = ruleProcedures(
       async () => new Registry(components),
       async () => rules,
@@ -246,6 +249,7 @@ export class TestHome {
       logger: silentLogger,
       now: () => this.clock.now(),
       newId: () => String(this.#ids++),
+      caughtUp: Promise.resolve(),
       calls: this.callsAt(self),
       nodes: {
         self,

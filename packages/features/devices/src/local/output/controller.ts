@@ -41,6 +41,7 @@ export type OutputStart = "restart" | "off" | "keep";
 const RETRY_MS = 1_000;
 /** A command is answered after an interlock's dead time if that ends this soon, and otherwise at once. */
 const MAX_ANSWER_DELAY_MS = 3_000;
+const OLD_CARD = "its node started from a copy of its card";
 
 /**
  * The only writer of a switch, dimmer or servo. Commands and demands change what holds; the controller then computes the value
@@ -57,6 +58,8 @@ export class OutputController {
   #interlock: { readonly group: Interlock; readonly member: InterlockMember } | undefined;
   #unfollow: Unsubscribe | undefined;
   #state: DeviceState = UNKNOWN;
+  /** Whether a person has operated it in this run. */
+  #wasOperated = false;
   /** Fingerprints of what was last reported, and of what the interlock was last told. */
   readonly #last = { reported: "", interlock: "" };
 
@@ -68,7 +71,9 @@ export class OutputController {
     this.#intent = new Intent({
       ...parts,
       onValue: () => onValueOf(this.#record, this.#pin.position),
-      claim: (by) => this.#interlock?.group.claim(this.#interlock.member, by),
+      claim: (by) => {
+        if (!this.#isHeld) this.#interlock?.group.claim(this.#interlock.member, by);
+      },
     });
     this.#saver = new PositionSaver(components, record);
     this.#passes = new Passes(components, () => this.#pass());
@@ -132,16 +137,21 @@ export class OutputController {
    * Resolves once the command has reached the pin and, if a restart needs it, the disk. While the output has no pin or is
    * stopped, a person's command is refused, because a late one would be a surprise. A rule's still counts; see `Commands`.
    *
-   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, or if an interlocked output does not go off;
-   *   UNAVAILABLE; the hardware's errors
+   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, if an interlocked output does not go off,
+   *   or to a rule that would switch on an output that is held after an old card; UNAVAILABLE; the hardware's errors
    */
   async operate(request: DeviceCommand, actor: Actor): Promise<DeviceState> {
+    if (actor.type === "rule" && this.#isHeld) {
+      if (targetOf(this.#record, request, this.#pin.position) === 0) return this.#state;
+      throw new MeshError("FAILED_PRECONDITION", `${this.#record.name} stays off: ${this.#hold()?.text}`);
+    }
     if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.block !== undefined)) {
       targetOf(this.#record, request, this.#pin.position);
       // A stop may have been cleared since the last attempt.
       await this.#passes.run();
       this.#demandWritable();
     }
+    const released = actor.type === "rule" ? undefined : this.#noteOperation(request);
     const command = this.#give(request, actor);
     await this.#passes.run();
     while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
@@ -153,7 +163,7 @@ export class OutputController {
       throw new MeshError("FAILED_PRECONDITION", message);
     }
     const state = this.#state;
-    await this.#saver.saved;
+    await Promise.all([this.#saver.saved, released]);
     return state;
   }
 
@@ -161,6 +171,47 @@ export class OutputController {
   catchUpOnOff(dueAtMs: number, actor: Actor): void {
     this.#intent.catchUpOnOff(dueAtMs, actor);
     this.#passes.request();
+  }
+
+  /**
+   * Drops the value that `afterRestart: last` takes from a card that may be old. It does nothing once a person has operated
+   * the output. The caller has to save the states.
+   *
+   * @param options.hold also keep it off until a person does
+   */
+  distrustCard({ hold }: { readonly hold: boolean }): void {
+    if (this.#wasOperated) return;
+    const { saved } = this.#components;
+    const { id, settings } = this.#record;
+    const { output, ...others } = saved.get(id);
+    if (this.#afterRestart === "last" && output !== undefined && output.value !== restingValue(settings)) {
+      saved.set(id, others);
+      this.#saver.reset();
+      this.#intent.forgetRestored(this.#resting({ type: "restart" }, "old-card", OLD_CARD));
+    }
+    if (hold) saved.set(id, { ...saved.get(id), isHeld: true });
+    this.#passes.request();
+  }
+
+  /** A person's valid command ends a hold. @returns resolves once that is saved */
+  #noteOperation(request: DeviceCommand): Promise<void> | undefined {
+    const { saved } = this.#components;
+    targetOf(this.#record, request, this.#pin.position);
+    this.#wasOperated = true;
+    const { isHeld, ...others } = saved.get(this.#record.id);
+    if (isHeld === undefined) return undefined;
+    saved.set(this.#record.id, others);
+    return saved.saveNow();
+  }
+
+  get #isHeld(): boolean {
+    return this.#components.saved.get(this.#record.id).isHeld === true;
+  }
+
+  #hold(): Decision | undefined {
+    if (!this.#isHeld) return undefined;
+    const text = "its node started from an old copy of its card, so it waits for a person to operate it";
+    return { ...this.#resting({ type: "restart" }, "old-card", text), endsCommands: true };
   }
 
   #give(request: DeviceCommand, actor: Actor): Command {
@@ -300,7 +351,8 @@ export class OutputController {
       switchedMs,
       maxOnMs: maxOnMsOf(this.#record.settings),
       maxValue: fullValue(this.#record),
-      safety: block && this.#resting({ type: "stop" }, "stop", "a safety stop holds it"),
+      // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
+      safety: this.#hold() ?? (block && this.#resting({ type: "stop" }, "stop", "a safety stop holds it")),
       interlock: this.#interlock?.group.factsFor(this.#interlock.member),
       command: commands.current,
       thermostat,

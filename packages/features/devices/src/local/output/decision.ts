@@ -94,6 +94,7 @@ export function overrideEndOf({ isApplied, sinceMs }: Command, thermostat: Therm
 
 function bySafety({ safety }: Facts, wish: Decision): Decision | undefined {
   if (safety === undefined) return undefined;
+  if (safety.source === "old-card") return safety;
   const next = wish.source === "shortest-time" ? wish.overruled : wish;
   return { ...safety, overruled: next !== undefined && isOn(next) ? asOverruled(next) : undefined };
 }

@@ -59,6 +59,13 @@ export class Intent {
     this.commands.end(rest, (each) => isOn(each) && each.problem === undefined && each.givenAtMs < dueAtMs);
   }
 
+  /** Ends the command that a restart has brought back, or would. @param rest where the output stays without it */
+  forgetRestored(rest: Decision): void {
+    this.#supersededAtMs = Infinity;
+    this.commands.end(rest, ({ restores }) => restores !== undefined);
+    if (this.commands.current === undefined) this.commands.rest = rest;
+  }
+
   /** Another output of the interlock is to go on. */
   yieldTo(name: string, by: Actor): void {
     this.#supersededAtMs = Infinity;

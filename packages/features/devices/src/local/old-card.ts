@@ -1,0 +1,29 @@
+// What an old card and a newer copy of its document disagree on.
+import { isDeepStrictEqual } from "node:util";
+import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import type { DeviceRecord } from "../records.ts";
+import { withoutLabels } from "./edit.ts";
+
+/** Whether a device is still as the card had it at the start, while the newer copy lacks it or has other settings. */
+export function isOutdated(
+  record: DeviceRecord,
+  card: readonly DeviceRecord[],
+  newer: readonly DeviceRecord[],
+): boolean {
+  const isSame = (other: DeviceRecord) =>
+    other.name === record.name && isDeepStrictEqual(withoutLabels(other), withoutLabels(record));
+  const isFromCard = card.some((each) => each.id === record.id && isSame(each));
+  return isFromCard && !newer.some((each) => each.isMissing !== true && isSame(each));
+}
+
+/** The devices that only the newer copy has. @param isTaken whether the card or another node has a device of that name */
+export function missingDevices(
+  newer: readonly DeviceRecord[],
+  isTaken: (name: string) => boolean,
+): readonly DeviceRecord[] {
+  const byName = new Map(newer.map((record) => [record.name, record]));
+  return [...byName.values()]
+    .filter(({ name }) => !isTaken(name))
+    .slice(0, MAX_DEVICES_PER_NODE)
+    .map((record) => ({ ...record, isMissing: true }));
+}

@@ -1,0 +1,262 @@
+import { dismissOldCard, listOldCards, restoreOldCard } from "@pi-controller/backups/contract";
+import { deleteDevice, listDevices, updateDevice } from "@pi-controller/devices/contract";
+import {
+  clearStop,
+  clearStopOfAll,
+  listReservations,
+  listStops,
+  releasePin,
+  stopAllPins,
+  stopPins,
+  writePin,
+} from "@pi-controller/pins/contract";
+import { createRule, deleteRule, enableRule } from "@pi-controller/rules/contract";
+import { describe, expect, it } from "vitest";
+import { House } from "./house.ts";
+
+const [FROST, STEADY, SAW, VALVE, PUMP, SAUNA, FAN, LAMP, SIREN] = [5, 6, 17, 18, 20, 21, 22, 23, 24];
+/** The outputs that are on both in the image and afterwards. */
+const AGREED = [FROST, STEADY];
+
+/** Copies the card of a running home, and then switches off, releases, deletes and adds something of each kind. */
+async function changedHouse() {
+  const house = await House.start();
+  await house.reserve(STEADY);
+  const saw = await house.reserve(SAW);
+  const valve = await house.reserve(VALVE, { keep: true });
+  await house.addThermostat("frost", FROST);
+  await house.addThermostat("sauna", SAUNA);
+  await house.addSwitch("pump", PUMP, { afterRestart: "last" });
+  await house.addSwitch("fan", FAN, { afterRestart: "on" });
+  await house.addSwitch("siren", SIREN);
+  const when = { type: "reading", device: "frost-air", below: 10 } as const;
+  await house.call(createRule, {
+    name: "cold",
+    when,
+    actions: [{ type: "set", device: "siren", value: "on" }],
+  });
+  await house.set("pump", "on");
+  await house.run(3_000);
+  const image = house.pi.image();
+
+  await house.call(releasePin, saw);
+  await house.call(writePin, { ...valve, value: { level: "low" } });
+  await house.set("pump", "off");
+  await house.call(updateDevice, { name: "fan", afterRestart: "off" });
+  for (const name of ["sauna", "cold"]) await house.call(deleteRule, { name });
+  await house.addSwitch("lamp", LAMP);
+  await house.call(createRule, {
+    name: "evening",
+    when: { type: "time", at: "19:00", timeZone: "UTC" },
+    actions: [{ type: "set", device: "lamp", value: "on" }],
+  });
+  return { house, image };
+}
+
+async function restoredHouse(): Promise<House> {
+  const { house, image } = await changedHouse();
+  await house.reboot({ from: image });
+  return house;
+}
+
+const everHigh = (house: House) => [...house.everHigh].sort((one, other) => one - other);
+const notices = async (house: House) => (await house.call(listOldCards, {})).items.map(({ node }) => node);
+const deviceNames = async (house: House) => (await house.call(listDevices, {})).items.map(({ name }) => name);
+const stopReasons = async (house: House) =>
+  (await house.call(listStops, {})).nodes.flatMap(({ stops }) => stops.map(({ reason }) => reason));
+
+describe("a node that starts from an old copy while another node is on", () => {
+  it("never drives what has changed since the copy, and shows why", async () => {
+    const house = await restoredHouse();
+    expect([everHigh(house), house.high]).toEqual([AGREED, AGREED]);
+    expect(await house.rules()).toEqual({ cold: "suspended", frost: "active", sauna: "suspended" });
+    for (const name of ["fan", "pump"]) expect((await house.state(name)).reason?.source).toBe("old-card");
+    const { items } = await house.call(listReservations, { namespace: "default" });
+    expect(items.map(({ resource }) => resource).sort()).toEqual([`GPIO${VALVE}`, `GPIO${STEADY}`]);
+    expect(await notices(house)).toEqual([house.pi.id]);
+  });
+
+  it("keeps it off after a dismissal and a restart on its own", async () => {
+    const house = await restoredHouse();
+    await house.call(dismissOldCard, { node: house.pi.id });
+    await house.reboot({ alone: true });
+    expect(everHigh(house)).toEqual(AGREED);
+    expect(await notices(house)).toEqual([]);
+    expect(await deviceNames(house)).not.toContain("lamp");
+  });
+
+  it("keeps it off if the power fails as soon as the copy is stored", async () => {
+    const { house, image } = await changedHouse();
+    await house.reboot({ from: image, runMs: 0 });
+    const { disk } = house.pi;
+    const writeFile = disk.writeFile.bind(disk);
+    let crashed = image;
+    // The image with nothing but the first note of the guard, as if no feature had written yet.
+    disk.writeFile = (name, bytes) => {
+      writeFile(name, bytes);
+      if (name === "card.json" && crashed === image)
+        crashed = { ...image, disk: { ...image.disk, files: new Map([...image.disk.files, [name, bytes]]) } };
+    };
+    await house.run(5_000);
+    await house.reboot({ from: crashed, alone: true });
+    expect(everHigh(house)).toEqual(AGREED);
+  });
+
+  it("keeps what users resume across a restart", async () => {
+    const house = await restoredHouse();
+    await house.call(enableRule, { name: "sauna" });
+    for (const name of ["pump", "fan"]) await house.set(name, "on");
+    await house.reserve(SAW);
+    await house.reboot();
+    expect(house.high).toEqual([...AGREED, SAW, PUMP, SAUNA, FAN]);
+  });
+
+  it("lets no rule end the hold of an output", async () => {
+    const house = await restoredHouse();
+    const when = { type: "reading", device: "frost-air", below: 10 } as const;
+    await house.call(createRule, {
+      name: "air",
+      when,
+      actions: [{ type: "set", device: "fan", value: "on" }],
+    });
+    await house.run(5_000);
+    expect(everHigh(house)).toEqual(AGREED);
+    expect(await house.rules()).toMatchObject({ air: "failing" });
+  });
+
+  it("lists a newer device without running it, until it is restored", async () => {
+    const house = await restoredHouse();
+    const node = house.pi.id;
+    await house.reboot();
+    expect(await house.state("lamp")).toMatchObject({
+      status: "unknown",
+      problem: expect.stringContaining("old copy"),
+    });
+    await expect(house.set("lamp", "on")).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+    const restore = async (dryRun: boolean) =>
+      (await house.call(restoreOldCard, { node, dryRun })).changes.map(
+        ({ name, state }) => `${name} ${state}`,
+      );
+    expect(await restore(true)).toEqual(["fan planned", "lamp planned", "evening planned"]);
+    expect(await restore(false)).toEqual(["fan done", "lamp done", "evening done"]);
+    expect(await restore(true)).toEqual([]);
+    await house.set("lamp", "on");
+    expect(house.high).toEqual([...AGREED, LAMP]);
+    expect(await house.rules()).toMatchObject({ evening: "active" });
+  });
+
+  it("restores nothing for an unknown name or part, or without the right", async () => {
+    const house = await restoredHouse();
+    const node = house.pi.id;
+    const refusals = [
+      [{ node, names: ["lamp", "nothing"] }, "ada", "INVALID_ARGUMENT"],
+      [{ node, part: "users" }, "ada", "INVALID_ARGUMENT"],
+      [{ node: house.other.id }, "ada", "NOT_FOUND"],
+      [{ node }, "mona", "PERMISSION_DENIED"],
+    ] as const;
+    for (const [input, user, code] of refusals)
+      await expect(house.call(restoreOldCard, structuredClone(input) as never, user)).rejects.toMatchObject({
+        code,
+      });
+    expect((await house.state("lamp")).status).toBe("unknown");
+    await house.call(deleteDevice, { name: "lamp" });
+    expect(await deviceNames(house)).not.toContain("lamp");
+  });
+
+  it("takes over a stop that only the newer copy has", async () => {
+    const house = await House.start();
+    await house.reserve(STEADY);
+    const image = house.pi.image();
+    await house.call(stopPins, { id: house.pi.id, reason: "smoke" });
+    await house.reboot({ from: image });
+    expect([everHigh(house), await stopReasons(house)]).toEqual([[], ["smoke"]]);
+    await house.call(clearStop, { id: house.pi.id });
+    await house.reboot();
+    expect(await stopReasons(house)).toEqual([]);
+  });
+
+  it("does not resume a deleted thermostat when it learns that a stop on the card was cleared", async () => {
+    const house = await House.start();
+    await house.addThermostat("sauna", SAUNA);
+    await house.call(stopAllPins, { reason: "copying the card" });
+    await house.run(1_000);
+    const image = house.pi.image();
+    await house.call(clearStopOfAll, {});
+    await house.call(deleteRule, { name: "sauna" });
+    await house.reboot({ from: image });
+    expect(everHigh(house)).toEqual([]);
+  });
+});
+
+describe("a node that starts from an old copy while the other node is off", () => {
+  it("switches the changed outputs off as soon as that is back", async () => {
+    const { house, image } = await changedHouse();
+    await house.reboot({ from: image, alone: true });
+    expect(house.high).toEqual([...AGREED, SAW, VALVE, PUMP, SAUNA, FAN, SIREN]);
+    await house.startOther();
+    expect(house.high).toEqual(AGREED);
+    expect(await house.rules()).toEqual({ cold: "suspended", frost: "active", sauna: "suspended" });
+    expect(await deviceNames(house)).toContain("lamp");
+  });
+
+  it("leaves alone what users have changed in the meantime", async () => {
+    const { house, image } = await changedHouse();
+    await house.reboot({ from: image, alone: true });
+    await house.call(enableRule, { name: "sauna" });
+    for (const name of ["pump", "fan"]) await house.set(name, "on");
+    await house.reserve(27);
+    await house.startOther();
+    expect(house.high).toEqual([...AGREED, PUMP, SAUNA, FAN, 27]);
+  });
+});
+
+describe("a changed card", () => {
+  async function houseWithPump(members: number): Promise<House> {
+    const house = await House.start(members);
+    await house.reserve(STEADY);
+    await house.addSwitch("pump", PUMP, { afterRestart: "last" });
+    await house.set("pump", "on");
+    return house;
+  }
+
+  it("drops only the last values if another node answers", async () => {
+    const house = await houseWithPump(2);
+    house.pi.cardSerial = "second card";
+    await house.reboot();
+    expect([everHigh(house), await stopReasons(house), await notices(house)]).toEqual([[STEADY], [], []]);
+    await house.set("pump", "on");
+    await house.reboot();
+    expect(house.high).toEqual([STEADY, PUMP]);
+  });
+
+  it.each([1, 2])("stops the node once if nobody answers in a mesh of %i", async (members) => {
+    const house = await houseWithPump(members);
+    house.pi.cardSerial = "second card";
+    await house.reboot({ alone: true });
+    expect([everHigh(house), await stopReasons(house)]).toEqual([[], ["This card is a copy"]]);
+    await house.call(clearStop, { id: house.pi.id });
+    await house.reboot();
+    expect([everHigh(house), await stopReasons(house)]).toEqual([[], []]);
+  });
+
+  it("is not assumed when the disk has no serial number, or none was noted", async () => {
+    const house = await houseWithPump(1);
+    house.pi.cardSerial = null;
+    await house.reboot();
+    expect(house.high).toEqual([STEADY, PUMP]);
+    const image = house.pi.image();
+    const files = new Map([...image.disk.files].filter(([name]) => name !== "card.json"));
+    house.pi.cardSerial = "second card";
+    await house.reboot({ from: { ...image, disk: { ...image.disk, files } } });
+    expect(house.high).toEqual([STEADY, PUMP]);
+  });
+});
+
+it("leaves an ordinary restart alone, and writes no note for it", async () => {
+  const { house } = await changedHouse();
+  const note = house.pi.disk.files.read("card.json");
+  await house.set("pump", "on");
+  await house.reboot();
+  expect([house.high, await notices(house)]).toEqual([[...AGREED, PUMP], []]);
+  expect(house.pi.disk.files.read("card.json")).toEqual(note);
+});

@@ -2,7 +2,7 @@ import { documentParts } from "./document-parts.ts";
 import { jobParts } from "./job-parts.ts";
 import { lockParts } from "./lock-parts.ts";
 import type { Plan } from "./plan/fault.ts";
-import { type PlanOptions, planOf, usualPlan } from "./plan/plan-of.ts";
+import { type PlanOptions, planOf, usualPlan, usualWeights } from "./plan/plan-of.ts";
 import { type Parts, usualParts } from "./run.ts";
 import type { ScenarioName } from "./scenario-names.ts";
 import { trustParts } from "./trust-parts.ts";
@@ -43,9 +43,15 @@ const COORDINATION_PLAN: Scenario["plan"] = {
   },
 };
 
+/** Many disks lose writes, and partitions often make such a node meet an outdated one first. */
+const DOCUMENTS_PLAN: Scenario["plan"] = {
+  faultsPerPeerMinute: 0.8,
+  weights: { ...usualWeights, "old-disk": 10, "lying-disk": 3, "bit-flip": 1.5, partition: 6 },
+};
+
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   usual: { parts: usualParts },
-  documents: { parts: documentParts },
+  documents: { parts: documentParts, plan: DOCUMENTS_PLAN },
   trust: { parts: trustParts },
   locks: { parts: lockParts, plan: COORDINATION_PLAN },
   // Half past a minute, so that a schedule comes due in the midst of even a short run.

@@ -44,6 +44,14 @@ describe("Locks and jobs in a mesh whose voters and workers fail", () => {
   });
 });
 
+describe("Documents in a mesh whose nodes start from old copies of their disks", () => {
+  it("keep every write that has reached a healthy disk", async () => {
+    const weights = { "old-disk": 2, partition: 1 };
+    const plan = scenarioPlan("documents", 1, { peers: 4, minutes: 1, faultsPerPeerMinute: 2, weights });
+    expect(found(await run(plan, { parts: scenarios.documents.parts }))).toEqual({ seed: 1, violations: [] });
+  });
+});
+
 describe("A simulation", () => {
   it("is the same for the same seed, line by line, and another one for another", async () => {
     const traceOf = async (seed: number) => {

@@ -16,6 +16,14 @@ export class DocumentsAgree implements Invariant {
 
   /** Looks at the writers all the time, because their next write would hide the loss of one. */
   check(world: World): void {
+    for (const { name, peer } of world.machines) {
+      const [other] = peer?.core.documents.forkedPeers ?? [];
+      if (other === undefined) continue;
+      world.violation(
+        this.name,
+        `the mesh documents of ${name} and ${world.machine(other)?.name} have forked`,
+      );
+    }
     for (const counter of this.#writes.counters.values()) {
       const { isRunning, name, peer } = counter.machine;
       const loss = isRunning && peer !== undefined ? lossOf(world, counter, peer) : undefined;
@@ -53,7 +61,9 @@ export class DocumentsAgree implements Invariant {
 /** Describes the acknowledged writes of a counter that a peer lacks; undefined if there are none. */
 function lossOf(world: World, counter: Counter, { core }: RunningPeer): string | undefined {
   const { machine, kind, id, acknowledged } = counter;
-  if (world.forgetful.has(machine) || machine.gone !== undefined) return undefined;
+  // In the mesh document, a lost write can come back and win. In a node's own document, the running process has the last word.
+  const isSafe = !world.forgetful.has(machine) || (kind === "own" && counter.acknowledgedBy === machine.peer);
+  if (!isSafe || machine.gone !== undefined) return undefined;
   const document = kind === "mesh" ? core.documents.mesh : core.documents.node(machine.id);
   const count = document.collection(countersCollection).get(id)?.count ?? 0;
   if (count >= acknowledged) return undefined;

@@ -21,8 +21,8 @@ export interface Counter {
   attempted: number;
   /** The highest number whose write was acknowledged. */
   acknowledged: number;
-  /** The highest one that its machine's disk may since have lost. */
-  doubtful: number;
+  /** The process that acknowledged it. */
+  acknowledgedBy?: object;
 }
 
 export interface DocumentWritesOptions {
@@ -95,6 +95,7 @@ export class DocumentWrites implements Workload {
         () => {
           over();
           counter.acknowledged = Math.max(counter.acknowledged, count);
+          counter.acknowledgedBy = peer;
           world.trace.add(world.clock.monotonic(), `${machine.name} wrote ${kind} ${number} = ${count}`);
         },
         // Refused, as by a process that stops: nothing was promised, and nothing is to be seen of it.
@@ -110,7 +111,7 @@ export class DocumentWrites implements Workload {
     const key = `${kind}/${id}`;
     const known = this.counters.get(key);
     if (known !== undefined) return known;
-    const counter: Counter = { machine, kind, id, attempted: 0, acknowledged: 0, doubtful: 0 };
+    const counter: Counter = { machine, kind, id, attempted: 0, acknowledged: 0 };
     this.counters.set(key, counter);
     return counter;
   }

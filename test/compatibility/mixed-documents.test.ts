@@ -1,0 +1,138 @@
+// One node of a mesh goes back to the latest release and forward again, while all three write to their documents.
+// Features: pins
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { levelStore } from "@pi-controller/document";
+import type { GpioView } from "@pi-controller/pins/contract";
+import { describe, expect, it } from "vitest";
+import { type AnnouncedDocument, nodeLog } from "../../packages/core/document/src/names.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { nodeOf } from "../support/acts.ts";
+import { startMesh } from "../support/meshes.ts";
+import { allConnected, type Cleanup, PeerProcess, withCleanup } from "../support/peer-process.ts";
+import { clientOf, reserveOutput, tokenOf } from "../support/pins.ts";
+import { storedDocuments } from "../support/stored-documents.ts";
+import { waitFor } from "../support/wait.ts";
+import { buildRelease } from "./build-release.ts";
+import { latestRelease } from "./releases.ts";
+
+const TIMEOUT_MS = 600_000;
+
+/** Reads a copy of a running peer's store. Throws if the peer wrote during the copy, so call it within `waitFor`. */
+async function documentsOf({ dataDirectory }: PeerProcess) {
+  return withCleanup(async (cleanup) => {
+    const directory = cleanup.temporaryDirectory();
+    cpSync(join(dataDirectory, "documents"), directory, { recursive: true });
+    const store = levelStore({ directory });
+    await store.open();
+    cleanup.add(() => store.close());
+    const logs = await Array.fromAsync(store.read());
+    return storedDocuments(logs.map(({ log, entries }) => [log, entries] as const));
+  });
+}
+
+/** A mesh of three whose nodes change their programs. */
+class Mesh {
+  readonly #cleanup: Cleanup;
+  readonly #peers: PeerProcess[];
+  /** Each node's reservation from the last round. */
+  readonly #reserved = new Map<string, GpioView>();
+  #round = 0;
+
+  constructor(cleanup: Cleanup, peers: PeerProcess[]) {
+    this.#cleanup = cleanup;
+    this.#peers = peers;
+  }
+
+  /** @param program today's peer if omitted */
+  async restart(index: number, program?: readonly string[]): Promise<void> {
+    const peer = this.#peer(index);
+    await peer.kill("SIGTERM");
+    const { name, dataDirectory, access } = peer;
+    const joins = this.#peers
+      .filter((other) => other !== peer)
+      .flatMap(({ meshAddress }) => ["--join", meshAddress]);
+    const options = {
+      name,
+      dataDirectory,
+      access,
+      flags: ["--no-mdns", ...joins],
+      ...(program && { program }),
+    };
+    this.#peers[index] = this.#cleanup.peer(await PeerProcess.start(options));
+    await allConnected(this.#peers);
+  }
+
+  /** Each node sets a label and replaces its reservation. Resolves once all show that, and have stored the same. */
+  async writeAndAgree(): Promise<void> {
+    const round = String(++this.#round);
+    for (const peer of this.#peers) {
+      const node = await nodeOf(peer);
+      const client = clientOf(peer);
+      expect((await peer.send("PUT", `/api/v1/nodes/${node}`, { labels: { round } })).status).toBe(200);
+      const previous = this.#reserved.get(node);
+      if (previous !== undefined) await client.gpio.release(previous.id, { token: tokenOf(previous) });
+      this.#reserved.set(node, await reserveOutput(client, node, "GPIO17", { ttlMs: null }));
+    }
+    const expected = [[round, round, round], [...this.#reserved.values()].map(({ id }) => id).toSorted()];
+    for (const peer of this.#peers) {
+      await waitFor(`${peer.name} shows round ${round}`, async () => {
+        const labels = (await peer.nodes()).map((node) => node.labels["round"]);
+        const { items } = await clientOf(peer).gpio.list();
+        return isDeepStrictEqual([labels, items.map(({ id }) => id).toSorted()], expected);
+      });
+    }
+    await waitFor(`all have stored the same after round ${round}`, async () => {
+      const stores = await Promise.all(this.#peers.map(documentsOf));
+      const prints = stores.map((store) =>
+        [...store].map(([log, each]) => `${log} ${each.digest()} ${each.checksum()}`),
+      );
+      return new Set(prints.map((lines) => lines.toSorted().join())).size === 1;
+    });
+    for (const { log } of this.#peers)
+      expect(log).not.toMatch(/had a newer copy|conflicting copies|is undone/);
+  }
+
+  /** What a node's entry in the mesh document says, and whether it names the node's current generation. */
+  async entry(index: number): Promise<{ readonly follows: boolean; readonly isCurrent: boolean }> {
+    const peer = this.#peer(index);
+    const node = await nodeOf(peer);
+    const documents = await waitFor(`the store of ${peer.name} can be read`, () => documentsOf(peer));
+    const entry = JSON.parse(documents.get("mesh")?.record("documents", node) ?? "") as AnnouncedDocument;
+    return { follows: entry.follows === true, isCurrent: documents.has(nodeLog(node, entry.guid)) };
+  }
+
+  #peer(index: number): PeerProcess {
+    return this.#peers[index] as PeerProcess;
+  }
+}
+
+describe.skipIf(skipWithout(capabilities.history))(
+  `the documents of a mesh with ${latestRelease.commit}`,
+  () => {
+    it("stay equal while a node goes back and forward again", { timeout: TIMEOUT_MS }, async () => {
+      await withCleanup(async (cleanup) => {
+        const { program } = await buildRelease(latestRelease);
+        const mesh = new Mesh(cleanup, await startMesh(cleanup, 3));
+        await mesh.writeAndAgree();
+        expect(await mesh.entry(0), "without an older node").toEqual({ follows: true, isCurrent: false });
+
+        await mesh.restart(2, program);
+        await mesh.writeAndAgree();
+        expect(await mesh.entry(2), "the older node").toEqual({ follows: false, isCurrent: true });
+        expect(await mesh.entry(0), "after the downgrade").toEqual({ follows: true, isCurrent: true });
+        await mesh.restart(0);
+        await mesh.writeAndAgree();
+        expect(await mesh.entry(0), "after a restart beside it").toEqual({ follows: true, isCurrent: true });
+
+        await mesh.restart(2);
+        await mesh.writeAndAgree();
+        expect((await mesh.entry(2)).follows, "the upgraded node").toBe(true);
+        await mesh.restart(0);
+        await mesh.writeAndAgree();
+        expect(await mesh.entry(0), "after the upgrade").toEqual({ follows: true, isCurrent: false });
+      });
+    });
+  },
+);

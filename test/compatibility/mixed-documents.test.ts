@@ -91,7 +91,7 @@ class Mesh {
       return new Set(prints.map((lines) => lines.toSorted().join())).size === 1;
     });
     for (const { log } of this.#peers)
-      expect(log).not.toMatch(/had a newer copy|conflicting copies|is undone/);
+      expect(log).not.toMatch(/had a newer copy|forged copy|conflicting copies|is undone/);
   }
 
   /** What a node's entry in the mesh document says, and whether it names the node's current generation. */

@@ -222,7 +222,7 @@ describe("a node that is told that it lost something of its own document", () =>
   });
 
   it("replaces the forged copy, and drives nothing that it did not write itself", async () => {
-    await waitFor("the forged copy is replaced", () => victim.log.includes("had a newer copy"));
+    await waitFor("the forged copy is replaced", () => victim.log.includes("Replaced a forged copy"));
     const client = clientOf(victim);
     const { items } = await client.gpio.list();
     expect(items.map(({ resource }) => resource)).toEqual(["GPIO4"]);

@@ -163,7 +163,11 @@ export class Documents implements Service {
     this.#scheduler = new SyncScheduler({
       ...components,
       exchange: async (peer, signal) => {
-        const result = await pullFrom({ network, set, buckets, intake, logger, copies }, peer, signal);
+        const result = await pullFrom(
+          { network, set, buckets, author, intake, logger, copies },
+          peer,
+          signal,
+        );
         await this.#finishExchange(peer, result);
       },
     });
@@ -293,13 +297,14 @@ export class Documents implements Service {
     return answerSync({ set: this.#set, buckets: this.#buckets, isHidden, onOwnGuid }, payload);
   }
 
-  async #finishExchange(peer: NodeId, { follows, isForked, contested }: PullResult): Promise<void> {
+  async #finishExchange(peer: NodeId, { follows, forged, isForked, contested }: PullResult): Promise<void> {
     if (isForked !== undefined) this.#noteFork(peer, isForked);
     for (const owner of contested) {
       const isReachable = owner !== peer && this.#components.reachablePeers().includes(owner);
       if (isReachable) this.#scheduler.request(owner, SOON_WITHIN_MS);
     }
     await abortable(this.#own.finishExchange(peer, follows), this.#stopped.signal);
+    if (forged !== undefined) await this.#own.replaceForged(forged);
     this.#announce();
     this.#isSynced = true;
     this.#firstExchange.resolve();

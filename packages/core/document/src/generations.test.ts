@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import { encodeWrites } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
 import { needsAnnouncement, supersedes } from "./generations.ts";
-import { announcedDocuments, nodeClient } from "./names.ts";
+import { announcedDocuments, epochOf, generationOf, nodeClient } from "./names.ts";
 import type { LogChange } from "./store/store.ts";
 import {
   authorsOf,
@@ -178,6 +178,46 @@ test("unchecked writes of an older release are compared from where they began", 
   await fixture.run(15_000);
   expect(listener).toHaveBeenCalledOnce();
   expect(thingsOf(other, one).map(({ id }) => id)).toEqual(["a", "b"]);
+});
+
+test.each([0, 5])("a copy forged in this run's name, %i generations ahead, is replaced", async (ahead) => {
+  const { fixture, one, other } = await twoPeers();
+  const listener = vi.fn<() => Promise<void>>(async () => undefined);
+  one.documents.observeNewerCopy(listener);
+  await fixture.end(other);
+  const held = guidOf(one) ?? "";
+  const forged = guid(generationOf(held) + ahead, epochOf(held));
+  const log = `node/${one.id}/${forged}`;
+  const document = new SharedDocument();
+  document.apply(...(other.disk.logs.get(log) ?? []));
+  const write = { collection: "things", id: "x", record: JSON.stringify({ id: "x", n: 1 }) };
+  await tamper(other, [
+    ...(ahead === 0 ? [] : [{ kind: "drop", log: `node/${one.id}/${held}` } as const]),
+    { kind: "append", log, entry: encodeWrites(document, nodeClient(one.id, forged), [write]) },
+  ]);
+  await fixture.begin(other);
+  expect(thingsOf(other, one)).toContainEqual({ id: "x", n: 1 });
+  await fixture.connectAll();
+  await fixture.run(15_000);
+  for (const peer of fixture.peers) expect(thingsOf(peer, one)).toEqual([{ id: "mine", n: 1 }]);
+  expect(listener).not.toHaveBeenCalled();
+});
+
+test("a node that writes fast over a slow link takes no lagging copy for a forged or newer one", async () => {
+  const fixture = new Fixture();
+  const [one, other] = [await fixture.add("a", { overheadBytes: 100 }), await fixture.add("b")];
+  await fixture.connectAll();
+  await fixture.run(1000);
+  fixture.network.links.change({ latencyMs: 200, lossFraction: 0.1 });
+  for (let n = 1; n <= 300; n++) {
+    await fixture.finish(putOwn(one, `thing-${n}`, n));
+    await fixture.finish(one.documents.own.collection(things).delete(`thing-${n - 1}`));
+  }
+  fixture.network.links.change({ lossFraction: 0 });
+  await fixture.run(40_000);
+  expect(generationOf(guidOf(one) ?? "")).toBeGreaterThan(5);
+  expect(thingsOf(other, one)).toEqual([{ id: "thing-300", n: 300 }]);
+  expect(one.log).toEqual([]);
 });
 
 test("a forked mesh document is reported once, until one side has been replaced", async () => {

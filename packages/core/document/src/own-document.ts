@@ -182,6 +182,16 @@ export class OwnDocument {
     );
   }
 
+  /** Begins a generation above a forged one, so that other nodes drop it. Call after `finishExchange`. */
+  async replaceForged(guid: string): Promise<void> {
+    await this.#commit((batch) => {
+      if (!batch.isEmpty) return false;
+      this.#stageGeneration(batch, { changes: [], above: guid, isChecked: true });
+      return true;
+    });
+    this.#components.logger.warn({ guid }, "Replaced a forged copy of this node's document on another node");
+  }
+
   /** Rewrites this node's entry in the mesh document, if other nodes need that to find the current generation. */
   async announce(): Promise<void> {
     const dueGuid = () => {

@@ -67,7 +67,7 @@ async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: 
   const copies = { mayBeNewer: () => false, offer: () => undefined };
   const buckets = new Buckets({ set: here });
   const logger = silentLogger;
-  const components = { network, set: here, buckets, intake, logger, copies };
+  const components = { network, set: here, buckets, author: { epoch: "" }, intake, logger, copies };
   await pullFrom(components, "node-other", new AbortController().signal);
   return traffic;
 }

@@ -1,9 +1,12 @@
 import type { Network } from "@pi-controller/mesh";
 import type { Logger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { Author } from "../author.ts";
+import { inspectUpdate } from "../content/inspect-update.ts";
 import type { DocumentSet } from "../document-set.ts";
+import { isFollowable } from "../generations.ts";
 import type { Intake } from "../intake.ts";
-import { generationOf } from "../names.ts";
+import { epochOf, generationOf } from "../names.ts";
 import type { NewerCopies } from "../newer-copies.ts";
 import type { Buckets } from "./buckets.ts";
 import { decompressFrame } from "./compression.ts";
@@ -26,6 +29,7 @@ export interface PullerComponents {
   readonly network: Pick<Network, "self" | "request">;
   readonly set: DocumentSet;
   readonly buckets: Buckets;
+  readonly author: Pick<Author, "epoch">;
   readonly intake: Intake;
   readonly logger: Logger;
   readonly copies: Pick<NewerCopies, "mayBeNewer" | "offer">;
@@ -39,6 +43,8 @@ export interface PullResult {
   readonly isForked: boolean | undefined;
   /** The nodes of whose documents it has another generation with the same number. Only they can settle that. */
   readonly contested: readonly NodeId[];
+  /** Its generation of this node's document, if that has writes in this run's name which this run did not make. */
+  readonly forged: string | undefined;
 }
 
 /**
@@ -87,13 +93,33 @@ class Pull {
       const [copy] = await this.#fetchSome([nameOf(own)], EVERYTHING);
       if (copy !== undefined) copies.offer(own.guid, copy);
     }
+    const forged = own !== undefined && (await this.#isForged(own)) ? own.guid : undefined;
     // The mesh document says which nodes have documents.
     if (meshDiffers) await this.#pull([{ kind: "mesh" }]);
     const others = holdings.filter(({ node }) => node !== network.self);
     let wanted: readonly DocumentName[] = others.filter((holding) => this.#wants(holding)).map(nameOf);
     while (wanted.length > 0) wanted = await this.#pull(wanted);
     const contested = others.filter((holding) => this.#isContested(holding)).map(({ node }) => node);
-    return { follows: follows === true, isForked, contested };
+    return { follows: follows === true, isForked, contested, forged };
+  }
+
+  /** A run knows all of its own writes, so more of them can only come from a hostile member. */
+  async #isForged(own: Holding): Promise<boolean> {
+    const { author, set } = this.#components;
+    if (epochOf(own.guid) !== author.epoch) return false;
+    const held = set.nodes.get(own.node);
+    if (held?.guid !== own.guid) {
+      return (
+        isFollowable(own.guid) && (held === undefined || generationOf(own.guid) >= generationOf(held.guid))
+      );
+    }
+    const { document, isAuthor } = held.replica;
+    if (document.digest() === own.digest) return false;
+    const [update] = await this.#fetchSome([nameOf(own)]);
+    return (
+      update !== undefined &&
+      inspectUpdate(update, { document, staged: new Map(), isAuthor }).verdict === "fit"
+    );
   }
 
   /** @returns the documents that did not fit into one response */

@@ -27,8 +27,9 @@ async function documentsOf({ dataDirectory }: PeerProcess) {
     const store = levelStore({ directory });
     await store.open();
     cleanup.add(() => store.close());
-    const logs = await Array.fromAsync(store.read());
-    return storedDocuments(logs.map(({ log, entries }) => [log, entries] as const));
+    const logs = new Map<string, readonly Uint8Array[]>();
+    for await (const { log, entries } of store.read()) logs.set(log, entries);
+    return storedDocuments(logs);
   });
 }
 

@@ -27,7 +27,7 @@ export class StoredWritesSurvive implements Invariant {
     const machines = world.machines.filter(({ gone, peer }) => peer !== undefined && gone === undefined);
     const all = new Set(machines.flatMap((machine) => [...(this.#stored.get(machine) ?? [])]));
     for (const machine of machines) {
-      const [lacking] = all.difference(this.#stored.get(machine) ?? new Set());
+      const lacking = [...all].find((id) => this.#stored.get(machine)?.has(id) !== true);
       if (lacking !== undefined) yield `${machine.name} lacks the note ${lacking}, which another disk has`;
     }
     const first = new Map<string, { readonly name: string; readonly checksum: string }>();
@@ -52,7 +52,7 @@ export class StoredWritesSurvive implements Invariant {
     return backgroundService(this.name, (subscriptions) => {
       const notes = documents.mesh.collection(notesCollection);
       const stored = new Set(notes.all().map(({ id }) => id));
-      const [lost] = this.#stored.get(machine)?.difference(stored) ?? [];
+      const lost = [...(this.#stored.get(machine) ?? [])].find((id) => !stored.has(id));
       if (lost !== undefined && !world.forgetful.has(machine)) fail(`has lost the note ${lost} in a restart`);
       this.#stored.set(machine, stored);
       subscriptions.add(

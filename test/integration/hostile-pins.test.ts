@@ -231,7 +231,7 @@ describe("a node that is told that it lost something of its own document", () =>
     expect(await levelOf(client, pump)).toBe("low");
     await drive(client, pump, "high");
     expect(await levelOf(client, pump)).toBe("high");
-    expect(tokenOf(pump)).toMatch(/^\d{1,3}\.\d{1,3}$/);
+    expect(tokenOf(pump)).toMatch(/^\d{10}\.\d{1,3}$/);
     expect(await client.gpio.stops()).toMatchObject({ mesh: [], nodes: [] });
   });
 });

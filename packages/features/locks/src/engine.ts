@@ -16,6 +16,7 @@ import {
   requestEnvelopeSchema,
   type Terms,
 } from "./protocol/messages.ts";
+import { SeenProgress } from "./protocol/seen-progress.ts";
 import type { LockTiming } from "./protocol/timing.ts";
 import { Transport } from "./protocol/transport.ts";
 import { nodesOf, type VoterSet } from "./protocol/voter-set.ts";
@@ -27,7 +28,10 @@ import { SetKeeper } from "./voters/set-keeper.ts";
 import { describeVoters, surveyVoters } from "./voters/survey.ts";
 
 export interface EngineComponents
-  extends Pick<MeshContext, "bootEpoch" | "clock" | "logger" | "membership" | "network" | "random"> {
+  extends Pick<
+    MeshContext,
+    "bootEpoch" | "caughtUp" | "clock" | "logger" | "membership" | "network" | "random"
+  > {
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
   readonly storage: VoterStorage;
   readonly sets: Collection<VoterSet>;
@@ -61,8 +65,9 @@ export class LockEngine {
     const self = components.network.self;
     const known = new KnownSet(components);
     const answerLocally = (request: RequestEnvelope) => this.#answer(request, self);
-    const transport = new Transport({ ...components, known, answerLocally }, timing);
-    const shared = { ...components, self, known, transport };
+    const seen = new SeenProgress();
+    const transport = new Transport({ ...components, known, seen, answerLocally }, timing);
+    const shared = { ...components, self, known, seen, transport };
     const changer = new SetChanger({ ...shared, onChanged: (set) => this.#reportSet(set) }, timing);
     const quorum = new Quorum({ ...shared, changer });
     this.#components = components;
@@ -96,7 +101,13 @@ export class LockEngine {
 
   start(): void {
     this.#subscriptions.add(this.#known.follow(), this.#announcer);
+    this.#voter.start();
     this.#keeper.start();
+  }
+
+  /** Tells the voter that this node has started from a copy of its card. @throws the storage's errors */
+  noteOldCopy(): Promise<void> {
+    return this.#voter.noteOldCopy();
   }
 
   async stop(): Promise<void> {

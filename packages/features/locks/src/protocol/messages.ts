@@ -52,6 +52,10 @@ export type Ballot = z.infer<typeof ballotSchema>;
 export const proposalSchema = z.object({ ballot: ballotSchema, next: voterSetSchema });
 export type Proposal = z.infer<typeof proposalSchema>;
 
+export const progressSchema = z.object({ store: randomIdSchema, run: randomIdSchema, writes: z.int() });
+/** How many writes a store had made durable during one run of its peer. It exposes a disk that has gone back in time. */
+export type Progress = z.infer<typeof progressSchema>;
+
 /** About one lock, or all. Only a voter of the request's set answers them. */
 const lockOperations = {
   acquire: {
@@ -105,6 +109,8 @@ const setOperations = {
     request: z.object({ oldest: z.string().max(128) }),
     reply: z.object({ hasMetOldest: z.boolean() }),
   },
+  /** From a voter that has just started. The reply has its progress, as it last reported it to the receiver. */
+  witness: { request: empty, reply: z.object({ seen: progressSchema.optional() }) },
   enlist: { request: empty, reply: z.object({ store: randomIdSchema }) },
   prepare: {
     request: z.object({ ballot: ballotSchema }),
@@ -127,10 +133,6 @@ export const operations = {
 export type Operation = keyof typeof operations;
 export type RequestOf<Op extends Operation> = z.infer<(typeof operations)[Op]["request"]>;
 export type ReplyOf<Op extends Operation> = z.infer<(typeof operations)[Op]["reply"]>;
-
-const progressSchema = z.object({ store: randomIdSchema, run: randomIdSchema, writes: z.int() });
-/** How many writes a store had made durable during one run of its peer. It exposes a disk that has gone back in time. */
-export type Progress = z.infer<typeof progressSchema>;
 
 export const requestEnvelopeSchema = z.object({
   operation: z.string().max(32),

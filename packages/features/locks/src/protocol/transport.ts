@@ -6,7 +6,6 @@ import type { KnownSet } from "./known-set.ts";
 import {
   type Operation,
   operations,
-  type Progress,
   type ReplyEnvelope,
   type ReplyOf,
   type RequestEnvelope,
@@ -14,11 +13,13 @@ import {
   replyEnvelopeSchema,
 } from "./messages.ts";
 import { LOCKS_METHOD } from "./names.ts";
+import type { SeenProgress } from "./seen-progress.ts";
 import type { LockTiming } from "./timing.ts";
 import { idOf, type SetId } from "./voter-set.ts";
 
 interface TransportComponents extends Pick<MeshContext, "clock" | "logger" | "membership" | "network"> {
   readonly known: KnownSet;
+  readonly seen: SeenProgress;
   /** Answers this peer's requests to itself. */
   readonly answerLocally: (request: RequestEnvelope) => Promise<ReplyEnvelope>;
 }
@@ -50,7 +51,6 @@ const SLOW_FACTOR = 3;
 export class Transport {
   readonly #components: TransportComponents;
   readonly #timing: LockTiming;
-  readonly #seen = new Map<NodeId, Progress>();
 
   constructor(components: TransportComponents, timing: LockTiming) {
     this.#components = components;
@@ -98,12 +98,12 @@ export class Transport {
     node: NodeId,
     { body, operation, set }: Question<Op>,
   ): Promise<ReplyOf<Op> | "declined" | "failed" | "outdated"> {
-    const { known, logger } = this.#components;
+    const { known, logger, seen } = this.#components;
     const timeoutMs = this.#timing.requestTimeoutMs * (SLOW_OPERATIONS.includes(operation) ? SLOW_FACTOR : 1);
     try {
-      const request = { operation, set: set && idOf(set), seen: this.#seen.get(node), body };
+      const request = { operation, set: set && idOf(set), seen: seen.of(node), body };
       const reply = await this.#send(node, request, timeoutMs);
-      this.#remember(node, reply.progress);
+      if (reply.progress !== undefined) seen.remember(node, reply.progress);
       known.learn(reply.newer);
       if (reply.body === undefined) return reply.newer === undefined ? "declined" : "outdated";
       return operations[operation].reply.parse(reply.body) as ReplyOf<Op>;
@@ -124,11 +124,5 @@ export class Transport {
     const reply = readPayload(replyEnvelopeSchema, payload);
     if (reply === undefined) throw new MeshError("UNAVAILABLE", "The reply is invalid");
     return reply;
-  }
-
-  #remember(node: NodeId, progress: Progress | undefined): void {
-    if (progress === undefined) return;
-    const seen = this.#seen.get(node);
-    if (seen?.store !== progress.store || progress.writes > seen.writes) this.#seen.set(node, progress);
   }
 }

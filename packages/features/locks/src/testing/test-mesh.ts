@@ -95,7 +95,8 @@ export class TestMesh {
     return engine;
   }
 
-  start(id: NodeId): void {
+  /** @param catchUpMs how long it takes to catch up with the mesh */
+  start(id: NodeId, catchUpMs = 0): void {
     const machine = this.machine(id);
     const components = { addressBook: this.#addresses, logger: silentLogger, clock: machine.clock };
     const { clock, network } = this.network.createPeer(id, components);
@@ -107,6 +108,7 @@ export class TestMesh {
         logger: silentLogger,
         bootEpoch: ++machine.boots,
         startedAtMs: clock.monotonic(),
+        caughtUp: catchUpMs === 0 ? Promise.resolve() : sleep(clock, catchUpMs),
         membership: {
           all: () => this.#membersOf(machine),
           nameOf: (node) => node,

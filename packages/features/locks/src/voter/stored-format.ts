@@ -5,6 +5,7 @@ import {
   ballotSchema,
   noteSchema,
   type PromiseReport,
+  progressSchema,
   proposalSchema,
   termsSchema,
 } from "../protocol/messages.ts";
@@ -33,7 +34,13 @@ const headerSchema = z.object({
 export type Header = z.infer<typeof headerSchema>;
 
 /** The header, and figures as of its write. */
-const storedHeaderSchema = headerSchema.extend({ writes: z.int(), uptimeMs: z.int(), recoveryMs: z.int() });
+const storedHeaderSchema = headerSchema.extend({
+  writes: z.int(),
+  uptimeMs: z.int(),
+  recoveryMs: z.int(),
+  /** The progress of the other voters, by node. Earlier releases leave it out. */
+  seen: z.record(z.string(), progressSchema).optional(),
+});
 export type StoredHeader = z.infer<typeof storedHeaderSchema>;
 
 const storedPromiseSchema = termsSchema.extend({ isRenewable: z.boolean(), remainingMs: z.int() });

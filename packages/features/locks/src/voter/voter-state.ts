@@ -2,6 +2,7 @@ import { type Clock, type Logger, type Random, SerialQueue, SingleTimer } from "
 import { MeshError } from "@pi-controller/schema";
 import type { Progress, Snapshot } from "../protocol/messages.ts";
 import { randomId } from "../protocol/random-id.ts";
+import type { SeenProgress } from "../protocol/seen-progress.ts";
 import { type LockTiming, withDrift } from "../protocol/timing.ts";
 import type { VoterSet } from "../protocol/voter-set.ts";
 import type { VoterStorage } from "../storage/storage.ts";
@@ -22,6 +23,8 @@ export interface VoterStateComponents {
   readonly random: Random;
   readonly logger: Logger;
   readonly storage: VoterStorage;
+  /** Stored along with other writes, so that an old disk is exposed even after all voters have restarted. */
+  readonly seen: SeenProgress;
   /** When this peer started, on the monotonic clock. Its previous run made no promise after that. */
   readonly startedAtMs: number;
 }
@@ -43,6 +46,7 @@ export class VoterState {
   #uptimeAtStartMs = 0;
   #writesAtStart = 0;
   #writes = 0;
+  #restoredStore: string | undefined;
   /** The header as it is known to be on the disk. */
   #writtenHeader: Header;
   /** Keys whose values have changed since their last successful write. */
@@ -89,6 +93,11 @@ export class VoterState {
     return this.#uptimeAtStartMs + clock.monotonic() - startedAtMs;
   }
 
+  /** Whether the store is the one that was on the disk at the start, rather than one that this run has begun. */
+  get isRestored(): boolean {
+    return this.#header.store === this.#restoredStore;
+  }
+
   /** Undefined until the store id is on the disk. */
   get progress(): Progress | undefined {
     const { store } = this.#header;
@@ -124,6 +133,14 @@ export class VoterState {
       promises: [],
       notes: [],
     });
+  }
+
+  /** Keeps the seat after lost writes, but ends all leases, and makes no promise until any forgotten one has run out. */
+  outwait(seen: Progress, maxTtlMs: number): void {
+    this.#replace({ ...this.#header }, { ...this.snapshot(), promises: [], recoveryMs: maxTtlMs });
+    // The same evidence must not count again.
+    this.#writesAtStart = seen.writes;
+    this.#writes = Math.max(this.#writes, seen.writes);
   }
 
   /** Makes this node a voter of a set. */
@@ -191,8 +208,11 @@ export class VoterState {
     await this.flush();
   }
 
-  #restore({ header: { recoveryMs, uptimeMs, writes, ...header }, notes, promises }: StoredState): void {
+  #restore({ header: stored, notes, promises }: StoredState): void {
+    const { recoveryMs, seen = {}, uptimeMs, writes, ...header } = stored;
     const { startedAtMs } = this.#components;
+    for (const [node, progress] of Object.entries(seen)) this.#components.seen.remember(node, progress);
+    this.#restoredStore = header.store;
     this.#header = this.#writtenHeader = header;
     this.#writes = this.#writesAtStart = writes;
     this.#uptimeAtStartMs = uptimeMs;
@@ -246,7 +266,9 @@ export class VoterState {
 
     const header = this.#header;
     const figures = { uptimeMs: Math.floor(this.uptimeMs), recoveryMs: Math.ceil(this.recoveryMs) };
-    changes.set(HEADER_KEY, JSON.stringify({ ...header, ...figures, writes: this.#writes + 1 }));
+    const others = (header.set?.voters ?? []).filter(({ store }) => store !== header.store);
+    const seen = Object.fromEntries(others.map(({ node }) => [node, this.#components.seen.of(node)]));
+    changes.set(HEADER_KEY, JSON.stringify({ ...header, ...figures, seen, writes: this.#writes + 1 }));
     this.#writing = new Set(changes.keys());
     try {
       await this.#components.storage.write(changes);

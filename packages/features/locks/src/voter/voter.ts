@@ -1,6 +1,5 @@
 import { unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { KnownSet } from "../protocol/known-set.ts";
 import {
   type Operation,
   operations,
@@ -11,12 +10,11 @@ import {
 import type { LockTiming } from "../protocol/timing.ts";
 import { isNewer, isSameSet, type SetId } from "../protocol/voter-set.ts";
 import { LockVoter, type VoterListener } from "./lock-voter.ts";
+import { RollbackGuard, type RollbackGuardComponents } from "./rollback-guard.ts";
 import { SetVoter } from "./set-voter.ts";
 import { VoterState, type VoterStateComponents } from "./voter-state.ts";
 
-interface VoterComponents extends VoterStateComponents {
-  readonly self: NodeId;
-  readonly known: KnownSet;
+interface VoterComponents extends VoterStateComponents, Omit<RollbackGuardComponents, "state"> {
   readonly listener: VoterListener;
   readonly hasMet: (node: NodeId) => boolean;
 }
@@ -28,6 +26,10 @@ export class Voter {
   readonly #state: VoterState;
   readonly #locks: LockVoter;
   readonly #sets: SetVoter;
+  readonly #guard: RollbackGuard;
+  /** Resolves when this voter may cast its first vote. */
+  readonly #checked = Promise.withResolvers<void>();
+  #isChecked = false;
   #loading: Promise<void> | undefined;
   #isLoaded = false;
   #isStopped = false;
@@ -38,6 +40,7 @@ export class Voter {
     this.#state = new VoterState(components, timing);
     this.#locks = new LockVoter({ ...components, state: this.#state });
     this.#sets = new SetVoter({ ...components, state: this.#state });
+    this.#guard = new RollbackGuard({ ...components, state: this.#state }, timing);
   }
 
   /** The number of locks that this node has promised. */
@@ -45,19 +48,30 @@ export class Voter {
     return this.#state.promises.all.size;
   }
 
+  /** Begins the check that comes before the first vote, so that no request has to wait for it later. */
+  start(): void {
+    this.#load().catch((error: unknown) =>
+      this.#components.logger.warn({ error }, "Could not read the lock voter's data"),
+    );
+  }
+
+  /** See `RollbackGuard.noteOldCopy`. Resolves once the consequence is durable. @throws the storage's errors */
+  async noteOldCopy(): Promise<void> {
+    this.#guard.noteOldCopy();
+    await this.#load();
+    if (!this.#state.isHeaderWritten && !this.#isStopped) await this.#state.flush();
+  }
+
   /** @throws MeshError INVALID_ARGUMENT; UNIMPLEMENTED for an unknown operation; UNAVAILABLE; the storage's errors */
   async answer({ body, operation, seen, set }: RequestEnvelope, from: NodeId): Promise<ReplyEnvelope> {
-    const { known, logger } = this.#components;
+    const { known } = this.#components;
     const state = this.#state;
     if (!this.#isLoaded) await this.#load();
-    if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
-    if (seen !== undefined && state.wasRolledBack(seen)) {
-      logger.error(
-        { witness: from },
-        "The disk has lost writes of the lock voter, so its data was discarded",
-      );
-      state.discard();
-    }
+    this.#requireRunning();
+    this.#guard.noteSeen(seen, from, set);
+    // Answered at once, because voters that start together ask each other.
+    if (operation === "witness") return { body: { seen: this.#components.seen.of(from) } };
+    if (!this.#isChecked && !(operation === "renew" && this.#guard.mayRenewEarly)) await this.#awaitCheck();
     if (isNewer(known.current, set)) return { newer: known.current };
     const replying = this.#route(operation, body, set, from);
     // Before anything else can run, so that no vote follows a seal.
@@ -79,13 +93,34 @@ export class Voter {
     }
   }
 
+  #requireRunning(): void {
+    if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
+  }
+
+  /** @throws MeshError UNAVAILABLE once the sender has given up */
+  async #awaitCheck(): Promise<void> {
+    await unlessLate(this.#components.clock, this.#timing.requestTimeoutMs, this.#checked.promise, () =>
+      Promise.reject(new MeshError("UNAVAILABLE", "This voter is catching up with the mesh")),
+    );
+    this.#requireRunning();
+  }
+
+  async #check(): Promise<void> {
+    await this.#guard.check();
+    if (!this.#isStopped) this.#locks.sweep();
+    this.#isChecked = true;
+    this.#checked.resolve();
+  }
+
   async #load(): Promise<void> {
     this.#loading ??= this.#state.load().then(
       () => {
         const { next, set } = this.#state.header;
         this.#isLoaded = true;
         this.#components.known.learn(next ?? set);
+        this.#guard.applyOldCopy();
         if (!this.#isStopped) this.#locks.sweep();
+        void this.#check();
       },
       (error: unknown) => {
         this.#loading = undefined;

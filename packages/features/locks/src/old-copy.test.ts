@@ -1,0 +1,147 @@
+import { describe, expect, it } from "vitest";
+import { TestMesh } from "./testing/test-mesh.ts";
+
+const TTL_MS = 120_000;
+
+/** Stops a node, copies its disk, and starts it again. @returns cuts its power and writes the copy back */
+async function copyDisk(mesh: TestMesh, id: string): Promise<() => void> {
+  const { disk } = mesh.machine(id);
+  await mesh.stop(id);
+  const copy = new Map(disk.entries);
+  mesh.start(id);
+  await mesh.clock.advance(100);
+  return () => {
+    mesh.crash(id);
+    disk.entries = copy;
+  };
+}
+
+async function statesOf(mesh: TestMesh, at: string): Promise<Record<string, string>> {
+  const { items } = await mesh.run(mesh.at(at).voters());
+  return Object.fromEntries(items.map(({ id, state }) => [id, state]));
+}
+
+/** Only `a` and `b` have promised the lock. Then `b` goes back to a copy from before that. `b` and `c` are left off. */
+async function forgottenLease(): Promise<TestMesh> {
+  const mesh = new TestMesh(3);
+  await mesh.release("a", await mesh.hold("a"));
+  const restore = await copyDisk(mesh, "b");
+  await mesh.stop("c");
+  await mesh.hold("a", { ttlMs: TTL_MS });
+  await mesh.clock.advance(1_000);
+  restore();
+  return mesh;
+}
+
+describe("a voter that starts", () => {
+  it("casts no vote until it has caught up with the mesh", async () => {
+    const mesh = new TestMesh(3);
+    await mesh.release("a", await mesh.hold("a"));
+    await mesh.stop("b");
+    await mesh.stop("c");
+    mesh.start("b", 15_000);
+    await expect(mesh.acquire("a")).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    await mesh.clock.advance(15_000);
+    expect(await mesh.acquire("a")).toBeDefined();
+  });
+
+  it("renews leases meanwhile if it is the only voter", async () => {
+    const mesh = new TestMesh(1);
+    const lease = await mesh.hold("a");
+    await mesh.stop("a");
+    mesh.start("a", 15_000);
+    expect(await mesh.renew("a", lease)).toMatchObject({ token: lease.token });
+  });
+
+  it("keeps its seat if its disk is intact", async () => {
+    const mesh = new TestMesh(3);
+    await mesh.hold("a", { ttlMs: TTL_MS });
+    for (const id of ["a", "b", "c"]) await mesh.stop(id);
+    for (const id of ["a", "b", "c"]) mesh.start(id, 1_000);
+    await mesh.clock.advance(60_000);
+    expect(mesh.set).toMatchObject({ epoch: 1 });
+    expect(await statesOf(mesh, "a")).toEqual({ a: "ready", b: "ready", c: "ready" });
+  });
+});
+
+describe("a voter on an old copy of its disk", () => {
+  it("asks the other voters before it votes, and so grants no lock twice", async () => {
+    const mesh = await forgottenLease();
+    mesh.start("b");
+    mesh.start("c");
+    await mesh.clock.advance(100);
+    mesh.crash("a");
+    await expect(mesh.acquire("c")).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  });
+
+  it("is exposed by a voter that has restarted since", async () => {
+    const mesh = await forgottenLease();
+    await mesh.stop("a");
+    for (const id of ["a", "b", "c"]) mesh.start(id, 500);
+    await mesh.clock.advance(1_000);
+    expect(await statesOf(mesh, "c")).toMatchObject({ b: "data lost" });
+  });
+
+  it("grants no lock twice without a witness, if its card is known to be a copy", async () => {
+    const mesh = await forgottenLease();
+    mesh.crash("a");
+    mesh.start("b", 1_000);
+    await mesh.run(mesh.at("b").noteOldCopy());
+    // The next run no longer knows that the card is a copy.
+    mesh.crash("b");
+    mesh.start("b");
+    mesh.start("c");
+    await expect(mesh.acquire("c")).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  });
+
+  it("is seated anew, and keeps that seat when it hears of the copy again", async () => {
+    const mesh = await forgottenLease();
+    mesh.start("b");
+    mesh.start("c");
+    await mesh.run(mesh.at("b").noteOldCopy());
+    await mesh.clock.advance(20_000);
+    await mesh.run(mesh.at("b").noteOldCopy());
+    expect(await statesOf(mesh, "a")).toMatchObject({ b: "ready" });
+    expect(await mesh.acquire("b")).toBeUndefined();
+  });
+
+  it("that was the only voter then gives up its seat if the set has grown since", async () => {
+    const mesh = new TestMesh(1);
+    await mesh.release("a", await mesh.hold("a"));
+    const restore = await copyDisk(mesh, "a");
+    mesh.add();
+    mesh.add();
+    await mesh.clock.advance(20_000);
+    await mesh.hold("b", { ttlMs: TTL_MS });
+    restore();
+    mesh.start("a", 1_000);
+    expect(await mesh.acquire("a")).toBeUndefined();
+    expect(await statesOf(mesh, "b")).toMatchObject({ a: "data lost" });
+  });
+});
+
+describe("the only voter", () => {
+  it("carries on when its card is a copy", async () => {
+    const mesh = new TestMesh(1);
+    await mesh.release("a", await mesh.hold("a"));
+    await mesh.stop("a");
+    mesh.start("a");
+    await mesh.run(mesh.at("a").noteOldCopy());
+    expect(await mesh.acquire("a")).toBeDefined();
+  });
+
+  it("waits for every possible lease when another node proves that it has lost votes", async () => {
+    const mesh = new TestMesh(2, { timing: { maxTtlMs: TTL_MS } });
+    await mesh.release("a", await mesh.hold("a"));
+    const [voter = ""] = mesh.voters;
+    const other = voter === "a" ? "b" : "a";
+    const restore = await copyDisk(mesh, voter);
+    const lease = await mesh.hold(other, { ttlMs: TTL_MS });
+    restore();
+    mesh.start(voter, 500);
+    const next = await mesh.hold(voter, { waitMs: 2 * TTL_MS });
+    expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
+    expect(next.token).toBeGreaterThan(lease.token);
+    expect(await mesh.renew(other, next)).toBeDefined();
+  });
+});

@@ -1,0 +1,91 @@
+import type { MeshContext } from "@pi-controller/feature";
+import { unlessLate } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { KnownSet } from "../protocol/known-set.ts";
+import type { Progress } from "../protocol/messages.ts";
+import type { LockTiming } from "../protocol/timing.ts";
+import type { Transport } from "../protocol/transport.ts";
+import { isNewer, MAX_VOTERS, nodesOf, type SetId } from "../protocol/voter-set.ts";
+import type { VoterState } from "./voter-state.ts";
+
+/** Short enough for a request that arrives meanwhile to be answered in time. A later answer still counts. */
+const WITNESS_WITHIN_MS = 1_500;
+
+export interface RollbackGuardComponents
+  extends Pick<MeshContext, "caughtUp" | "clock" | "logger" | "membership"> {
+  readonly self: NodeId;
+  readonly known: KnownSet;
+  readonly transport: Pick<Transport, "gather" | "worthAsking">;
+  readonly state: VoterState;
+}
+
+/**
+ * Keeps a voter whose disk has gone back in time from voting. Such a voter gives up its seat, and the others seat it anew. The
+ * only voter cannot, because nobody would be left to do that.
+ */
+export class RollbackGuard {
+  readonly #components: RollbackGuardComponents;
+  readonly #timing: LockTiming;
+  #isOldCopy = false;
+
+  constructor(components: RollbackGuardComponents, timing: LockTiming) {
+    this.#components = components;
+    this.#timing = timing;
+  }
+
+  /** Whether stored leases may be renewed before `check` has ended. Without another voter, the wait would cost them. */
+  get mayRenewEarly(): boolean {
+    return this.#isOnlyVoter() && !this.#isOldCopy;
+  }
+
+  /** Catches up with the mesh, and asks the other voters how far this voter had come. Never rejects. */
+  async check(): Promise<void> {
+    const { caughtUp, clock, known, membership, self, state, transport } = this.#components;
+    await caughtUp;
+    // The set may have turned out to have other voters.
+    this.applyOldCopy();
+    if (!state.isRestored || known.current === undefined) return;
+    const nodes = this.#isOnlyVoter() ? membership.all() : nodesOf(known.current.voters);
+    const witnesses = nodes.filter((node) => node !== self).slice(0, MAX_VOTERS);
+    const question = { operation: "witness", set: known.current, body: {} } as const;
+    const asking = transport.gather(transport.worthAsking(witnesses, 0), question, {
+      onReply: ({ seen }, witness) => this.noteSeen(seen, witness),
+    });
+    await unlessLate<unknown>(clock, WITNESS_WITHIN_MS, asking, async () => {});
+  }
+
+  /** Call it when the card has turned out to be a copy, which may or may not lack votes. */
+  noteOldCopy(): void {
+    this.#isOldCopy = true;
+    this.applyOldCopy();
+  }
+
+  /** Discards the state if it has come from a copy. */
+  applyOldCopy(): void {
+    const { logger, state } = this.#components;
+    if (!this.#isOldCopy || !state.isRestored || this.#isOnlyVoter()) return;
+    logger.warn({}, "This node started from a copy of its card, so the lock voter's data was discarded");
+    state.discard();
+  }
+
+  /** @param seen this voter's progress, as the witness last saw it. @param set the witness's, if it has said so */
+  noteSeen(seen: Progress | undefined, witness: NodeId, set?: SetId): void {
+    const { known, logger, state } = this.#components;
+    if (seen === undefined || !state.wasRolledBack(seen)) return;
+    if (this.#isOnlyVoter() && !isNewer(set, known.current)) {
+      logger.error(
+        { witness },
+        "The disk has lost writes of the only lock voter, so grants wait for all leases",
+      );
+      state.outwait(seen, this.#timing.maxTtlMs);
+    } else {
+      logger.error({ witness }, "The disk has lost writes of the lock voter, so its data was discarded");
+      state.discard();
+    }
+  }
+
+  #isOnlyVoter(): boolean {
+    const { known, state } = this.#components;
+    return known.current?.voters.every(({ store }) => store === state.header.store) === true;
+  }
+}

@@ -121,13 +121,16 @@ describe("a voter on an old copy of its disk", () => {
 });
 
 describe("the only voter", () => {
-  it("carries on when its card is a copy", async () => {
+  it("carries on with higher tokens when its card is a copy", async () => {
     const mesh = new TestMesh(1);
     await mesh.release("a", await mesh.hold("a"));
-    await mesh.stop("a");
+    const restore = await copyDisk(mesh, "a");
+    const forgotten = await mesh.hold("a");
+    await mesh.release("a", forgotten);
+    restore();
     mesh.start("a");
     await mesh.run(mesh.at("a").noteOldCopy());
-    expect(await mesh.acquire("a")).toBeDefined();
+    expect((await mesh.hold("a")).token).toBeGreaterThan(forgotten.token);
   });
 
   it("waits for every possible lease when another node proves that it has lost votes", async () => {

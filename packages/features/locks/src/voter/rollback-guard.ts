@@ -27,6 +27,7 @@ export class RollbackGuard {
   readonly #components: RollbackGuardComponents;
   readonly #timing: LockTiming;
   #isOldCopy = false;
+  #hasSkippedTokens = false;
 
   constructor(components: RollbackGuardComponents, timing: LockTiming) {
     this.#components = components;
@@ -60,12 +61,17 @@ export class RollbackGuard {
     this.applyOldCopy();
   }
 
-  /** Discards the state if it has come from a copy. */
+  /** Discards a state that has come from a copy. The only voter keeps it, and only makes sure that tokens keep rising. */
   applyOldCopy(): void {
     const { logger, state } = this.#components;
-    if (!this.#isOldCopy || !state.isRestored || this.#isOnlyVoter()) return;
-    logger.warn({}, "This node started from a copy of its card, so the lock voter's data was discarded");
-    state.discard();
+    if (!this.#isOldCopy || !state.isRestored) return;
+    if (!this.#isOnlyVoter()) {
+      logger.warn({}, "This node started from a copy of its card, so the lock voter's data was discarded");
+      state.discard();
+    } else if (!this.#hasSkippedTokens) {
+      this.#hasSkippedTokens = true;
+      state.skipTokens();
+    }
   }
 
   /** @param seen this voter's progress, as the witness last saw it. @param set the witness's, if it has said so */

@@ -4,6 +4,7 @@ import type { Progress, Snapshot } from "../protocol/messages.ts";
 import { randomId } from "../protocol/random-id.ts";
 import type { SeenProgress } from "../protocol/seen-progress.ts";
 import { type LockTiming, withDrift } from "../protocol/timing.ts";
+import { TokenClock } from "../protocol/tokens.ts";
 import type { VoterSet } from "../protocol/voter-set.ts";
 import type { VoterStorage } from "../storage/storage.ts";
 import { NoteTable } from "./note-table.ts";
@@ -17,6 +18,9 @@ import {
   PROMISE_PREFIX,
   type StoredState,
 } from "./stored-format.ts";
+
+/** Tokens follow the clock in ms, but each restart can put them an hour ahead of it. This allows for a thousand restarts. */
+const SKIPPED_TOKENS = 1_000 * 3_600_000;
 
 export interface VoterStateComponents {
   readonly clock: Clock;
@@ -135,9 +139,18 @@ export class VoterState {
     });
   }
 
+  /** Continues above the tokens that lost writes may have covered. */
+  skipTokens(): void {
+    const { set, tokenCeiling } = this.#header;
+    const byClock = new TokenClock(this.#components.clock).next(set?.generation ?? 0);
+    const highestToken = Math.max(tokenCeiling, byClock) + SKIPPED_TOKENS;
+    this.#replace({ ...this.#header, tokenCeiling: highestToken }, { ...this.snapshot(), highestToken });
+  }
+
   /** Keeps the seat after lost writes, but ends all leases, and makes no promise until any forgotten one has run out. */
   outwait(seen: Progress, maxTtlMs: number): void {
-    this.#replace({ ...this.#header }, { ...this.snapshot(), promises: [], recoveryMs: maxTtlMs });
+    this.#replace(this.#header, { ...this.snapshot(), promises: [], recoveryMs: maxTtlMs });
+    this.skipTokens();
     // The same evidence must not count again.
     this.#writesAtStart = seen.writes;
     this.#writes = Math.max(this.#writes, seen.writes);

@@ -10,6 +10,7 @@ import { withClusterJobs } from "./cluster/index.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
 import { jobMetrics, NO_JOBS } from "./metrics.ts";
+import { oldCopyWatch } from "./old-copy.ts";
 import type { LocksPort } from "./ports.ts";
 import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
@@ -45,9 +46,10 @@ export function jobsFeature(
     return createRunner(context, { directory });
   });
   const pins = new JobPins(ports.pins, runner);
+  const oldCopy = oldCopyWatch(context);
   const loader: SchedulerLoader = new SchedulerLoader(context, {
     databasePath: join(directory, "jobs.db"),
-    ports: () => ({ attachments, locks: ports.locks, pins, runner }),
+    ports: () => ({ attachments, locks: ports.locks, oldCopy, pins, runner }),
   });
   const attachments = jobAttachments(
     context,
@@ -77,6 +79,7 @@ export function jobsFeature(
     },
     uploads: attachments.uploads,
     downloads: attachments.downloads,
+    storageServices: [oldCopy],
     services: [pinSockets, ...attachments.services, loader, ...terminals.services],
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),

@@ -23,6 +23,7 @@ import type { Method } from "./messages.ts";
 import { jobMetrics } from "./metrics.ts";
 import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
+import type { OldCopyWatch } from "./old-copy.ts";
 import { type Handlers, Peers } from "./peers.ts";
 import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
 import { RevocationWatch } from "./revocation.ts";
@@ -33,6 +34,7 @@ export interface SchedulerPorts {
   readonly database: DatabaseSource;
   /** When this node last lost its database. It may have run anything from before then. */
   readonly historyLostAtMs?: number | undefined;
+  readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
   readonly locks: LocksPort;
   readonly runner: Runner;
   /** Without it, jobs cannot have secrets or input files. */

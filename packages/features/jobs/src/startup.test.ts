@@ -140,6 +140,18 @@ describe("a run that was waiting when its node went off", () => {
     expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled" }]);
   });
 
+  it("is lost if the card is known to be a copy", async () => {
+    const { large, mesh } = await busyMesh();
+    const job = await mesh.submit({ command: ["true"], ...large });
+    mesh.node("pi-b").ports = { oldCopy: { forgottenUntilMs: () => mesh.clock.now() } };
+    await missChange(mesh, async () => {});
+    await mesh.clock.advance(MINUTE_MS);
+    expect(mesh.started).toEqual([]);
+    expect(await mesh.runs(job.id)).toMatchObject([
+      { state: "lost", reason: expect.stringContaining("copy") },
+    ]);
+  });
+
   it("is not repeated by an old copy of the card", async () => {
     const { large, mesh } = await busyMesh();
     const job = await mesh.submit({ command: ["true"], ...large });
@@ -185,6 +197,21 @@ describe("an old copy of a card", () => {
     const mesh = await restoredAt(35);
     await mesh.boot("pi-b");
     await mesh.clock.advance(MINUTE_MS);
+    expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
+  });
+
+  it("that is known to be one repeats nothing without a witness, even after another restart", async () => {
+    const mesh = await restoredAt(23);
+    const node = mesh.node("pi-b");
+    const startedAtMs = mesh.clock.now();
+    await mesh.powerOff("pi-a");
+    await mesh.powerOff("pi-c");
+    for (const ports of [{ oldCopy: { forgottenUntilMs: () => startedAtMs } }, {}]) {
+      node.ports = ports;
+      await mesh.boot("pi-b");
+      await mesh.clock.advance(4 * MINUTE_MS);
+      await mesh.powerOff("pi-b");
+    }
     expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
   });
 

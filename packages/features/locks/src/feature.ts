@@ -1,5 +1,5 @@
 import type { Feature, FeatureContext, MeshContext } from "@pi-controller/feature";
-import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { backgroundService, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterLocks } from "./backend.ts";
 import type { Voters } from "./contract/index.ts";
@@ -50,6 +50,7 @@ export function locksFeature(
   let startedAtMs: number | undefined;
   let loading: Promise<LockEngine> | undefined;
   let loaded: LockEngine | undefined;
+  let isOldCopy = context.isCardChanged;
 
   async function createEngine(): Promise<LockEngine> {
     const Engine = await loadEngine();
@@ -65,7 +66,16 @@ export function locksFeature(
     };
     loaded = new Engine(components, timing);
     loaded.start();
+    if (isOldCopy) void noteOldCopy();
     return loaded;
+  }
+
+  /** Never rejects, so that a failing disk does not hold up the exchange of documents. */
+  async function noteOldCopy(): Promise<void> {
+    isOldCopy = true;
+    await loaded?.noteOldCopy().catch((error: unknown) => {
+      logger.warn({ error }, "Could not store that the lock voter's data is from a copy");
+    });
   }
 
   async function engine(): Promise<LockEngine> {
@@ -106,6 +116,12 @@ export function locksFeature(
     voters,
     resetVoters,
     procedures: lockProcedures({ ...context, ...ports, mesh: locks.backend, voters, resetVoters }),
+    // Before the network, because the first exchange may bring the newer copy.
+    storageServices: [
+      backgroundService("old copies of the lock voter", (own) =>
+        own.add(documentSync.observeNewerCopy(noteOldCopy)),
+      ),
+    ],
     services: [service],
     metrics: () => metrics.collect(loaded),
   };

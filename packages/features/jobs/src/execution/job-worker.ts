@@ -1,12 +1,19 @@
 import { unlessLate } from "@pi-controller/runtime";
 import type { JobStore } from "../history/job-store.ts";
 import type { Loop } from "../job-loops.ts";
-import { type AcceptedJob, isStanding, runsAnywhere } from "../model/definition.ts";
+import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
 import { type DueWork, dueWork, timeUntilScheduled } from "../model/due-work.ts";
-import { type Findings, forgottenCursorMs, NO_FINDINGS, objectionTo } from "../model/findings.ts";
+import {
+  type Findings,
+  forgottenCursorMs,
+  NO_FINDINGS,
+  objectionAfterCopy,
+  objectionTo,
+} from "../model/findings.ts";
 import { mismatches } from "../model/placement.ts";
 import { type Progress, unfinishedAttempt } from "../model/progress.ts";
 import { type Ending, endRun, type RunRecord } from "../model/runs.ts";
+import type { OldCopyWatch } from "../old-copy.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { isRevoked, REVOKED } from "../revocation.ts";
 import type { JobLock } from "./job-lock.ts";
@@ -20,6 +27,7 @@ const SETTLE_MS = 2_000;
 
 export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
   readonly historyLostAtMs?: number | undefined;
+  readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
   readonly startupCheck: StartupCheck;
   readonly store: JobStore;
 }
@@ -56,7 +64,7 @@ export class JobWorker {
     const { id, wakeup } = this.#loop;
     const checking = this.#check().catch((error: unknown) => this.#failure.abort(error));
     try {
-      for (const run of store.openRuns(id, nodes.self)) this.#launch(this.#job(), run);
+      for (const run of store.openRuns(id, nodes.self)) this.#launch(this.#job(), run, { isInherited: true });
       // Runs that ended while the peer was away must not count as overlapping a time that is due.
       const settled = Promise.all(this.#tasks.values());
       if (this.#tasks.size > 0 && this.#job().spec.schedule !== undefined) {
@@ -119,11 +127,12 @@ export class JobWorker {
     if (job.state !== "active" || !isSelected || isClockUnknown || this.#lock?.isHeld === false)
       return RECHECK_MS;
 
+    this.#skipForgottenTimes(job, findings);
     const stored = journal.progressOf(job);
-    const sinceMs = job.spec.schedule
-      ? [this.#responsibleSinceMs(stored), forgottenCursorMs(findings, now())]
-      : [];
-    const progress = { ...stored, cursorMs: Math.max(stored.cursorMs, ...sinceMs) };
+    const progress = {
+      ...stored,
+      cursorMs: Math.max(stored.cursorMs, job.spec.schedule ? this.#responsibleSinceMs(stored) : 0),
+    };
     // A target has accepted its job in time, and may wait longer than that for its turn.
     const timing = this.#lock === undefined ? { ...job, expiresAtMs: null } : job;
     const situation = { nowMs: now(), isBusy: this.#tasks.size > 0, queuedUntilMs: this.#queuedMs };
@@ -131,6 +140,16 @@ export class JobWorker {
     this.#apply(job, progress, work);
     const cursorMs = work.queuedMs ?? work.cursorMs;
     return Math.min(timeUntilScheduled(job, { ...progress, cursorMs }, now()), RECHECK_MS);
+  }
+
+  /** Moves a schedule past the times that an old copy of the card may have run. Stored, because only this process knows of them. */
+  #skipForgottenTimes(job: AcceptedJob, findings: Findings): void {
+    const { now, oldCopy, store } = this.#components;
+    const cursorMs = Math.max(forgottenCursorMs(findings, now()), oldCopy.forgottenUntilMs());
+    if (cursorMs === 0 || !isTargetedSchedule(job)) return;
+    const progress = store.progress(job.id);
+    if (cursorMs > progress.cursorMs && timeUntilScheduled(job, progress, cursorMs) === 0)
+      store.update(job.id, { progress: { ...progress, cursorMs }, isDurable: true });
   }
 
   /** A target does not catch up on times from before it joined the mesh, was selected, or lost its history. */
@@ -167,16 +186,22 @@ export class JobWorker {
       runs: [...skips, ...runs],
       progress: { revision: job.revision, cursorMs, ...(latest && { latest }) },
     });
-    for (const run of runs) this.#launch(job, run);
+    for (const run of runs) this.#launch(job, run, { isInherited: false });
   }
 
-  #launch(job: AcceptedJob, run: RunRecord): void {
+  #launch(job: AcceptedJob, run: RunRecord, { isInherited }: { readonly isInherited: boolean }): void {
+    const { now, oldCopy } = this.#components;
     const task = new Task(this.#components, {
       job,
       run,
       lock: this.#lock,
-      objectionTo: async (next) =>
-        objectionTo(job, next, await this.#checked.promise, this.#components.now()),
+      objectionTo: async (next) => {
+        const findings = await this.#checked.promise;
+        return (
+          objectionTo(job, next, findings, now()) ??
+          objectionAfterCopy(job, isInherited, oldCopy.forgottenUntilMs())
+        );
+      },
     });
     const ended = task
       .run(this.#signal)

@@ -7,6 +7,7 @@ import type { Status } from "../messages.ts";
 import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
 import type { Findings } from "../model/findings.ts";
 import { runIdOf } from "../model/runs.ts";
+import type { OldCopyWatch } from "../old-copy.ts";
 import type { Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
 import type { StandingJobs } from "../standing-jobs.ts";
@@ -22,6 +23,7 @@ const RETRY_MS = 500;
 export interface StartupCheckComponents
   extends Pick<SchedulerContext, "caughtUp" | "clock" | "membership" | "nodes" | "now"> {
   readonly members: Members;
+  readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
   readonly peers: Pick<Peers, "ask">;
   readonly standing: Pick<StandingJobs, "refresh">;
   readonly store: Pick<JobStore, "job" | "run">;
@@ -45,7 +47,8 @@ export class StartupCheck {
     if (this.#inherited.has(job.id)) return true;
     // Taking its lock has included asking its custodians.
     if (runsAnywhere(job) && !isStanding(job)) return false;
-    return Math.abs(this.#components.now() - job.submittedAtMs) >= FRESH_MS;
+    const { now, oldCopy } = this.#components;
+    return Math.abs(now() - job.submittedAtMs) >= FRESH_MS || job.submittedAtMs <= oldCopy.forgottenUntilMs();
   }
 
   /** Waits for the mesh, adopts the job's record, and asks the nodes that know of its runs. @throws the signal's reason */

@@ -13,6 +13,11 @@ export interface Findings {
 
 export const NO_FINDINGS: Findings = { revision: 0, forgotten: [] };
 
+const RESTORED: Ending = {
+  state: "lost",
+  reason: "its node's card was restored from a copy, so it may have run before",
+};
+
 /**
  * @param job the revision for which the run was created
  * @returns how a waiting run ends if it must not start
@@ -25,11 +30,26 @@ export function objectionTo(
 ): Ending | undefined {
   const isCovered = ({ attempt, slot }: RunKey): boolean =>
     slot > run.slot || (slot === run.slot && attempt >= run.attempt);
-  if (credible(forgotten, nowMs).some(isCovered))
-    return { state: "lost", reason: "its node's card was restored from a copy made before the run" };
+  if (credible(forgotten, nowMs).some(isCovered)) return RESTORED;
   if (revision > job.revision)
     return { state: "cancelled", reason: "the job was changed or cancelled while its node was off" };
   return undefined;
+}
+
+/**
+ * Like `objectionTo`, for a node that knows only that its card is a copy. A service may start any number of times.
+ *
+ * @param isInherited whether an earlier process created the run
+ * @param forgottenUntilMs 0 unless the card is a copy
+ */
+export function objectionAfterCopy(
+  { spec, submittedAtMs, targets }: Pick<JobDefinition, "spec" | "submittedAtMs" | "targets">,
+  isInherited: boolean,
+  forgottenUntilMs: number,
+): Ending | undefined {
+  if (forgottenUntilMs === 0 || spec.service) return undefined;
+  const isRedelivered = targets.length > 0 && submittedAtMs <= forgottenUntilMs;
+  return isInherited || isRedelivered ? RESTORED : undefined;
 }
 
 /** The latest scheduled time that this node has run and forgotten; 0 if there is none. */

@@ -226,6 +226,7 @@ export class TestMesh {
         },
         locks: this.locks.portFor(() => !node.isCutOff && node.peer?.network === network),
         runner: node.runner,
+        oldCopy: { forgottenUntilMs: () => 0 },
         ...node.ports,
       },
     );

@@ -1,7 +1,8 @@
 import { jobInvariants } from "./invariants/jobs.ts";
 import { lockInvariants } from "./invariants/locks.ts";
 import { ProcessesEnd } from "./invariants/processes.ts";
-import { installJobs } from "./jobs/job-machines.ts";
+import { NothingStaleStarts } from "./invariants/stale-orders.ts";
+import { JobMachines } from "./jobs/job-machines.ts";
 import { RunHistory } from "./jobs/run-history.ts";
 import { LockMembers } from "./locks/lock-members.ts";
 import { aimFault } from "./plan/aim-fault.ts";
@@ -13,16 +14,19 @@ import { LockClients } from "./workload/lock-clients.ts";
 export function jobParts(): Parts {
   const members = new LockMembers();
   const history = new RunHistory();
+  const machines = new JobMachines(history);
   const clients = new LockClients(members, { locks: 2, clientsPerLock: 2 });
   const jobs = new JobSubmissions({ intervalMs: 3_000 });
   return {
-    install: (world) => members.install(world, installJobs(world, history)),
+    install: (world) => members.install(world, machines.install(world, members.cards)),
     workloads: [clients, jobs],
     invariants: [
       ...lockInvariants(clients),
-      ...jobInvariants({ history, submissions: jobs.submissions }),
+      ...jobInvariants({ history, machines, submissions: jobs.submissions }),
+      new NothingStaleStarts({ history, submissions: jobs.submissions }),
       new ProcessesEnd(),
     ],
+    apply: (world, fault) => members.cards.apply(world, fault),
     aim: (world, fault) => aimFault(world, fault, [members.voters(world), history.holders()]),
   };
 }

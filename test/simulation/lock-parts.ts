@@ -13,6 +13,7 @@ export function lockParts(): Parts {
     install: (world) => members.install(world),
     workloads: [clients],
     invariants: [...lockInvariants(clients), new ProcessesEnd()],
+    apply: (world, fault) => members.cards.apply(world, fault),
     aim: (world, fault) => aimFault(world, fault, [members.voters(world)]),
   };
 }

@@ -37,6 +37,8 @@ export interface Parts {
   readonly invariants: readonly Invariant[];
   /** Redirects a fault, as it begins, at the machines that matter at that moment. */
   readonly aim?: (world: World, fault: Fault) => readonly Fault[];
+  /** Replaces `applyFault`. */
+  readonly apply?: typeof applyFault;
 }
 
 export interface RunOptions {
@@ -226,7 +228,7 @@ class Run {
   #inject(fault: Fault): void {
     const { clock, trace } = this.#world;
     trace.add(clock.monotonic(), `begins ${JSON.stringify(fault)}`);
-    const end = applyFault(this.#world, fault);
+    const end = (this.#parts.apply ?? applyFault)(this.#world, fault);
     const ending = () => {
       if (!this.#ends.delete(ending)) return;
       trace.add(clock.monotonic(), `ends ${fault.kind} of ${fault.atMs}`);

@@ -16,7 +16,7 @@ export interface Scenario {
 }
 
 /**
- * For locks and jobs. Both rely on a disk keeping what it has acknowledged, so no disk lies, is damaged or is rolled back. Faults
+ * For locks and jobs. No disk lies or is damaged, and `OldCards` restores old copies only where both can cope. Faults
  * begin at once, to disturb the choice of the first voters too, and many are shorter than a lease.
  */
 const COORDINATION_PLAN: Scenario["plan"] = {
@@ -37,6 +37,7 @@ const COORDINATION_PLAN: Scenario["plan"] = {
     "disk-broken": 0.5,
     "disk-stall": 1,
     "disk-slow": 1,
+    "old-disk": 5,
     "clock-jump": 1,
     drift: 1,
     "no-clock": 1,

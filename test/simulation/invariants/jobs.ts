@@ -1,4 +1,6 @@
 import { jobKindOf } from "@pi-controller/jobs/contract";
+import { RETENTION } from "@pi-controller/jobs/testing";
+import type { JobMachines } from "../jobs/job-machines.ts";
 import { type Execution, hasSucceeded, type RunHistory } from "../jobs/run-history.ts";
 import type { Submission } from "../workload/job-submissions.ts";
 import type { World } from "../world/world.ts";
@@ -6,12 +8,18 @@ import type { Invariant } from "./invariant.ts";
 
 interface JobRecords {
   readonly history: RunHistory;
+  readonly machines: Pick<JobMachines, "keepersOf">;
   /** By the job's name. */
   readonly submissions: ReadonlyMap<string, Submission>;
 }
 
 /** @returns why this execution should not have started; undefined if it is fine */
-type StartRule = (started: Execution, earlier: readonly Execution[], job: Submission) => string | undefined;
+type StartRule = (
+  started: Execution,
+  earlier: readonly Execution[],
+  job: Submission,
+  world: World,
+) => string | undefined;
 
 /** At most one run, tokens only rise, a finished run never runs again, and no job is lost. */
 export function jobInvariants(records: JobRecords): readonly Invariant[] {
@@ -19,23 +27,38 @@ export function jobInvariants(records: JobRecords): readonly Invariant[] {
     checkedAtStart("job-overlap", records, overlapOf),
     checkedAtStart("job-tokens", records, tokenFallOf),
     checkedAtStart("job-repeats", records, repetitionOf),
-    {
-      name: "job-outcomes",
-      *settled() {
-        for (const [name, job] of records.submissions) {
-          const problem = job.id === undefined ? undefined : outcomeProblemOf(job, records.history.of(name));
-          if (problem !== undefined) yield `${name} ${problem}`;
-        }
-      },
-    },
+    outcomes(records),
   ];
+}
+
+function outcomes({ history, machines, submissions }: JobRecords): Invariant {
+  /** When a majority of the clocks jumps ahead, finished jobs look old, and are removed. */
+  let mayHavePruned = false;
+  return {
+    name: "job-outcomes",
+    check({ clock, machines: all }) {
+      mayHavePruned ||= all.some(
+        ({ isRunning, peer }) => isRunning && (peer?.core.trust.now() ?? 0) > clock.now() + RETENTION.ageMs,
+      );
+    },
+    *settled({ forgetful }) {
+      for (const [name, job] of submissions) {
+        if (job.id === undefined || job.withdrawal !== undefined) continue;
+        // An old copy may take a job with it, but only if no healthy disk has it.
+        const mayBeGone = forgetful.size > 0 || (mayHavePruned && history.of(name).length > 0);
+        if (mayBeGone && machines.keepersOf(job.id).length === 0) continue;
+        const problem = outcomeProblemOf(job, history.of(name));
+        if (problem !== undefined) yield `${name} ${problem}`;
+      }
+    },
+  };
 }
 
 function checkedAtStart(name: string, { history, submissions }: JobRecords, rule: StartRule): Invariant {
   const begin = (world: World): void => {
     history.watchers.add((jobName, started, earlier) => {
       const job = submissions.get(jobName);
-      const problem = job === undefined ? "although nobody submitted it" : rule(started, earlier, job);
+      const problem = job === undefined ? "although nobody submitted it" : rule(started, earlier, job, world);
       if (problem !== undefined)
         world.violation(name, `${jobName} starts on ${started.machine.name} ${problem}`);
     });
@@ -73,8 +96,10 @@ const tokenFallOf: StartRule = ({ machine, token }, earlier, { spec }) => {
  * A run that ends while its node is cut off has to be repeated, because nobody else can know its result. So on another machine,
  * or after a power cut, a success counts as finished only once a user has been shown it.
  */
-const repetitionOf: StartRule = (started, earlier, job) => {
+const repetitionOf: StartRule = (started, earlier, job, { forgetful }) => {
   const { placement, reschedule, retries, service } = job.spec;
+  // An old copy numbers a service's attempts again, which does no harm.
+  if (service && forgetful.has(started.machine)) return undefined;
   if (earlier.some(({ runId }) => runId === started.runId))
     return `as run ${started.runId}, which has run before`;
   if (service) return undefined;

@@ -1,4 +1,4 @@
-import type { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { type DatabaseSource, openJobDatabase } from "@pi-controller/jobs/testing";
 
 /**
@@ -25,6 +25,45 @@ export class SimulatedJobDatabase implements DatabaseSource {
 
   cutPower(): void {
     this.#opened?.exec("ROLLBACK; BEGIN");
+  }
+
+  hasJob(id: string): boolean {
+    return this.#rows("SELECT 1 FROM jobs WHERE id = ?", id).length > 0;
+  }
+
+  hasWaitingRuns(node: string): boolean {
+    return (
+      this.#rows(
+        "SELECT 1 FROM runs WHERE node = ? AND record ->> 'startedAt' IS NULL AND ended_ms IS NULL",
+        node,
+      ).length > 0
+    );
+  }
+
+  /** @returns writes the copy back; no peer may be running */
+  copy(): () => void {
+    const names = this.#rows(
+      "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'",
+    );
+    const tables = names.map(([name]) => ({ name, rows: this.#rows(`SELECT * FROM ${name}`) }));
+    return () => {
+      this.#opened = undefined;
+      for (const { name, rows } of tables) {
+        for (const values of rows)
+          this.open()
+            .prepare(`INSERT INTO ${name} VALUES (${values.map(() => "?").join()})`)
+            .run(...values);
+      }
+      this.#commit();
+    };
+  }
+
+  #commit(): void {
+    this.#opened?.exec("COMMIT; BEGIN");
+  }
+
+  #rows(sql: string, ...values: string[]): SQLOutputValue[][] {
+    return (this.#opened?.database.prepare(sql).all(...values) ?? []).map((row) => Object.values(row));
   }
 
   #translate(sql: string): string {

@@ -1,34 +1,72 @@
 import { manifests } from "@pi-controller/catalog/manifests";
-import { createScheduler, SimulatedRunner } from "@pi-controller/jobs/testing";
+import { createScheduler, oldCopyWatch, SimulatedRunner } from "@pi-controller/jobs/testing";
 import type { LockUsers } from "../locks/lock-members.ts";
+import type { CardCopy, OldCards } from "../locks/old-cards.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import { SimulatedJobDatabase } from "./job-database.ts";
 import { processRunner } from "./process-runner.ts";
 import { jobNameOf, type RunHistory } from "./run-history.ts";
 
+interface Equipment {
+  readonly runner: SimulatedRunner;
+  readonly database: SimulatedJobDatabase;
+}
+
+/** A run that has just started may not have been reported yet. */
+const REPORTED_WITHIN_MS = 2_000;
+
 /**
  * Gives each machine a runner and a job database. Both outlive a peer that is killed or paused, as under systemd. A power cut
  * ends all runs, and loses the writes that were not synced.
- *
- * @returns creates the scheduler of one peer process
  */
-export function installJobs(world: World, history: RunHistory): LockUsers {
-  const equipment = new Map(world.machines.map((machine) => [machine, equip(world, machine, history)]));
-  const random = world.random("runners");
-  return ({ locks, machine }, parts, clock) => {
-    const own = equipment.get(machine);
-    if (own === undefined) return [];
-    const runner = processRunner(own.runner, { clock, random });
-    return [createScheduler(parts.meshContext(manifests.jobs), { runner, locks, database: own.database })];
-  };
+export class JobMachines {
+  readonly #history: RunHistory;
+  readonly #equipment = new Map<SimulatedMachine, Equipment>();
+
+  constructor(history: RunHistory) {
+    this.#history = history;
+  }
+
+  /** @returns creates the scheduler of one peer process */
+  install(world: World, cards: OldCards): LockUsers {
+    for (const machine of world.machines) this.#equipment.set(machine, equip(world, machine, this.#history));
+    cards.copiers.push((machine) => this.#copy(machine));
+    const random = world.random("runners");
+    return ({ locks, machine }, parts, clock) => {
+      const { database, runner } = this.#of(machine);
+      const context = parts.meshContext(manifests.jobs);
+      const oldCopy = oldCopyWatch(context);
+      const ports = { runner: processRunner(runner, { clock, random }), locks, database, oldCopy };
+      return [{ ...createScheduler(context, ports), storageServices: [oldCopy] }];
+    };
+  }
+
+  /** The machines whose database has this job. */
+  keepersOf(id: string): SimulatedMachine[] {
+    return [...this.#equipment].filter(([, { database }]) => database.hasJob(id)).map(([machine]) => machine);
+  }
+
+  #of(machine: SimulatedMachine): Equipment {
+    const equipment = this.#equipment.get(machine);
+    if (equipment === undefined) throw new Error(`${machine.name} has no runner`);
+    return equipment;
+  }
+
+  #copy(machine: SimulatedMachine): CardCopy {
+    const { database } = this.#of(machine);
+    // A node may be the only one that knows of its own one-off job.
+    const hadWaitingRuns = database.hasWaitingRuns(machine.id);
+    return {
+      isTolerable: () => true,
+      isWitnessed: () =>
+        !hadWaitingRuns && machine.worldMs() - this.#history.lastStartMs(machine) > REPORTED_WITHIN_MS,
+      restore: database.copy(),
+    };
+  }
 }
 
-function equip(
-  world: World,
-  machine: SimulatedMachine,
-  history: RunHistory,
-): { runner: SimulatedRunner; database: SimulatedJobDatabase } {
+function equip(world: World, machine: SimulatedMachine, history: RunHistory): Equipment {
   const trace = (text: string): void => world.trace.add(machine.worldMs(), `${machine.name} ${text}`);
   const database = new SimulatedJobDatabase();
   const runner = new SimulatedRunner(machine.clock, {

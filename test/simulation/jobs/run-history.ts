@@ -23,6 +23,7 @@ export function hasSucceeded({ exit }: Execution): boolean {
 export class RunHistory {
   /** Called with each new execution, and the earlier ones of its job. */
   readonly watchers = new Set<(name: string, started: Execution, earlier: readonly Execution[]) => void>();
+  readonly #lastStartsMs = new Map<SimulatedMachine, number>();
   readonly #byName = new Map<string, readonly Execution[]>();
 
   /** The executions of the job with this name, oldest first. */
@@ -38,6 +39,11 @@ export class RunHistory {
     return [...new Set(running.map(({ machine }) => machine))];
   }
 
+  /** On the world's clock; 0 if the machine has started nothing. */
+  lastStartMs(machine: SimulatedMachine): number {
+    return this.#lastStartsMs.get(machine) ?? 0;
+  }
+
   started(machine: SimulatedMachine, request: RunRequest): void {
     const { PI_CONTROLLER_FENCING_TOKEN: token, PI_CONTROLLER_SCHEDULED_FOR: scheduledFor } =
       request.env ?? {};
@@ -51,6 +57,7 @@ export class RunHistory {
     };
     const name = jobNameOf(request);
     const earlier = this.of(name);
+    this.#lastStartsMs.set(machine, machine.worldMs());
     this.#byName.set(name, [...earlier, execution]);
     for (const watcher of this.watchers) watcher(name, execution, earlier);
   }

@@ -6,6 +6,8 @@ import type { Clock } from "@pi-controller/runtime";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
+import { OldCards } from "./old-cards.ts";
+import { VoterDisks } from "./voter-disks.ts";
 import { SimulatedVoterStorage } from "./voter-storage.ts";
 
 /** One peer process and its locks. */
@@ -23,14 +25,21 @@ const TIMING: LocksOptions = { checkIntervalMs: 3_000, replaceAfterMs: 4_000 };
 
 /** Gives every member of a world the locks feature. */
 export class LockMembers {
+  readonly cards = new OldCards();
   readonly #members = new Map<SimulatedMachine, LockMember>();
   #set: VoterSet | undefined;
 
   /** Call it before the machines start. */
   install(world: World, users: LockUsers = () => []): void {
+    const disks = new VoterDisks(world);
+    this.cards.copiers.push((machine) => disks.copy(machine));
     for (const machine of world.machines) {
       machine.moreFeatures = (parts, clock) => {
-        const storage = new SimulatedVoterStorage({ clock, disk: machine.disk });
+        const storage = new SimulatedVoterStorage({
+          clock,
+          disk: machine.disk,
+          onWrite: (changes) => disks.noteWrite(machine, changes),
+        });
         const feature = createLocks(
           parts.meshContext(manifests.locks),
           { storage, confirm: async () => {} },

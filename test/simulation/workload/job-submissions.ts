@@ -1,4 +1,5 @@
 import {
+  deleteJob,
   getJob,
   hasJobEnded,
   type Job,
@@ -6,6 +7,7 @@ import {
   type JobSpecInput,
   jobKindOf,
   jobSpecSchema,
+  pauseJob,
   submitJob,
 } from "@pi-controller/jobs/contract";
 import { contextOf } from "@pi-controller/pins/testing";
@@ -26,6 +28,8 @@ export interface Submission {
   wasShownSucceeded: boolean;
   /** Whether its state is final: it has ended according to a peer that reached all others. */
   isClosed: boolean;
+  /** Set once a user has asked to delete or pause it. `atMs`, on the world's clock, is set once that was acknowledged. */
+  withdrawal?: { atMs?: number };
 }
 
 /** The shortest that a job may ask for, so that leases run out within a fault. */
@@ -33,8 +37,10 @@ const LEASE_MS = 5_000;
 /** Each question goes to all members, so users ask rarely. */
 const ASK_INTERVAL_MS = 8_000;
 const ASK_INTERVAL_AFTER_END_MS = 3_000;
+/** A short-lived service is withdrawn when its node is down, or else after this many seconds. */
+const WITHDRAW_WITHIN_S = 20;
 
-/** Users submit a service, a schedule and a stream of one-off jobs, and ask any peer what has become of them. */
+/** Users submit a service, two schedules, and streams of one-off jobs and short-lived services, and ask any peer what has become of them. */
 export class JobSubmissions implements Workload {
   readonly name = "jobs";
   /** By the job's name. */
@@ -58,13 +64,47 @@ export class JobSubmissions implements Workload {
     const standing: JobSpecInput[] = [
       { name: "service", command: commandOf(Number.POSITIVE_INFINITY, 0), service: true },
       { name: "schedule", command: commandOf(4_000, 0), schedule: { cron: "* * * * *" } },
+      {
+        name: "schedule-on-all",
+        command: commandOf(50, 0),
+        schedule: { cron: "* * * * *" },
+        placement: { kind: "all" },
+      },
     ];
     for (let count = 1; ; count++) {
       await sleep(world.clock, this.#options.intervalMs * (0.5 + random.next()));
       if (this.#isOver) return;
       const spec = standing.shift() ?? { name: `job-${count}`, ...oneOffJob(world, random) };
       void this.#submit(world, random, spec);
+      if (count % 2 === 0) void this.#submitAndWithdraw(world, random, `short-lived-${count}`);
     }
+  }
+
+  async #submitAndWithdraw(world: World, random: Random, name: string): Promise<void> {
+    const target = pick(random, world.machines);
+    if (target === undefined) return;
+    const placement: JobSpecInput["placement"] = { kind: "nodes", nodes: [target.id] };
+    await this.#submit(world, random, {
+      name,
+      command: commandOf(Number.POSITIVE_INFINITY, 0),
+      service: true,
+      placement,
+    });
+    for (let second = 0; second < WITHDRAW_WITHIN_S && target.isRunning; second++)
+      await sleep(world.clock, 1_000);
+    const submission = this.submissions.get(name);
+    const member = anyMember(world, random);
+    if (submission?.id === undefined || member === undefined || this.#isOver) return;
+    const { procedures } = member.peer.core;
+    submission.withdrawal = {};
+    try {
+      if (random.next() < 0.5) await procedures.call(deleteJob, { id: name }, contextOf());
+      else await procedures.call(pauseJob, { id: name }, contextOf());
+    } catch {
+      return;
+    }
+    submission.withdrawal = { atMs: world.clock.monotonic() };
+    world.trace.add(world.clock.monotonic(), `${member.machine.name} withdraws ${name}`);
   }
 
   async #submit(world: World, random: Random, input: JobSpecInput): Promise<void> {

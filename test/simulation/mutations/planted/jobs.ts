@@ -40,4 +40,30 @@ export const jobMutations: readonly Mutation[] = [
     invariant: "job-outcomes",
     hunt: { ...scale, weights: { "power-off": 1 } },
   },
+  {
+    name: "jobs-start-before-catch-up",
+    file: `${folder}/execution/startup-check.ts`,
+    find: "await abortable(caughtUp, signal);",
+    replace: "",
+    why: "A service that was deleted or paused while its node was off does not start again.",
+    invariant: "job-stale-orders",
+    hunt: { ...scale, faultsPerPeerMinute: 2, weights: { "power-off": 1 } },
+  },
+  {
+    name: "jobs-ignore-witnesses",
+    file: `${folder}/execution/startup-check.ts`,
+    find: ".flatMap(({ witnessed }) => witnessed ?? [])",
+    replace: ".flatMap(() => [])",
+    why: "An old copy on the same card does not repeat a run that other nodes know of.",
+    invariant: "job-repeats",
+    // One copy, made shortly before the schedules come due.
+    hunt: {
+      ...scale,
+      minutes: 0.5,
+      quietMs: 27_000,
+      lingerMs: 15_000,
+      faultsPerPeerMinute: 0.5,
+      weights: { "old-disk": 1 },
+    },
+  },
 ];

@@ -76,4 +76,22 @@ export const lockMutations: readonly Mutation[] = [
     invariant: "lock-notes",
     hunt: { ...scale, peers: 3, faultsPerPeerMinute: 0 },
   },
+  {
+    name: "locks-ignore-changed-card",
+    file: `${folder}/feature.ts`,
+    find: "let isOldCopy = context.isCardChanged;",
+    replace: "let isOldCopy = false;",
+    why: "A voter on a new card gives up its seat, even if nobody can tell it what it has forgotten.",
+    invariant: "lock-old-voters",
+    hunt: { ...scale, peers: 3, weights: { "old-disk": 1 } },
+  },
+  {
+    name: "locks-ignore-witnesses",
+    file: `${folder}/voter/rollback-guard.ts`,
+    find: "if (seen === undefined || !state.wasRolledBack(seen)) return;",
+    replace: "return;",
+    why: "A voter gives up its seat when others have seen writes that its card lacks.",
+    invariant: "lock-old-voters",
+    hunt: { ...scale, peers: 3, quietMs: 10_000, faultsPerPeerMinute: 0.3, weights: { "old-disk": 1 } },
+  },
 ];

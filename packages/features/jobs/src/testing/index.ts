@@ -1,5 +1,8 @@
 export { openJobDatabase } from "../history/database.ts";
+export { RETENTION } from "../history/retention.ts";
 export type { DatabaseSource } from "../history/sql.ts";
+export { oldCopyWatch } from "../old-copy.ts";
 export type { RunExit, Runner, RunRequest } from "../runner/runner.ts";
+export { standingJobsCollection } from "../standing-collection.ts";
 export { createScheduler } from "./create-scheduler.ts";
 export { type Behaviour, SimulatedRunner, type SimulatedRunnerOptions } from "./simulated-runner.ts";

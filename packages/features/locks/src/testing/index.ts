@@ -2,6 +2,7 @@ import { LockEngine } from "../engine.ts";
 import { locksFeature } from "../feature.ts";
 
 export { type VoterSet, voterSetsCollection } from "../protocol/voter-set.ts";
+export { HEADER_KEY, type StoredHeader } from "../voter/stored-format.ts";
 export { MemoryStorage } from "./memory-storage.ts";
 
 /** `locksFeature` without its `import()`, which takes real time and so would make a simulation unrepeatable. */

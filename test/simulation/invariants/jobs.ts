@@ -32,14 +32,12 @@ export function jobInvariants(records: JobRecords): readonly Invariant[] {
 }
 
 function outcomes({ history, machines, submissions }: JobRecords): Invariant {
-  /** When a majority of the clocks jumps ahead, finished jobs look old, and are removed. */
+  /** A node that has to trust a clock that is far ahead takes finished jobs for old, and removes them. */
   let mayHavePruned = false;
   return {
     name: "job-outcomes",
     check({ clock, machines: all }) {
-      mayHavePruned ||= all.some(
-        ({ isRunning, peer }) => isRunning && (peer?.core.trust.now() ?? 0) > clock.now() + RETENTION.ageMs,
-      );
+      mayHavePruned ||= all.some((machine) => machine.clock.now() > clock.now() + RETENTION.ageMs);
     },
     *settled({ forgetful }) {
       for (const [name, job] of submissions) {

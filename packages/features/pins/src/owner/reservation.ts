@@ -44,6 +44,8 @@ export class Reservation implements Entry {
   hasChangedMode = false;
   /** `StandingStops.halts` when it was requested; 0 if that was in an earlier run. */
   haltsBefore = 0;
+  /** It is next in line, and only an emergency stop has kept it from being granted. */
+  isHeldUpByStop = false;
   /** Set once it has ended. */
   end: { readonly reason: EndReason; readonly by: string } | null = null;
 

@@ -18,7 +18,10 @@ export async function bringUp(
   const { desired, keep, stopped = false } = reservation.record;
   const isHalted = stops.refusal(reservation.haltsBefore) !== undefined || stops.wasMissed;
   const isStopped = isHalted || (stopped && desired === null);
-  if (reservation.isDriven && isStopped) {
+  if (reservation.isHeldUpByStop && isStopped) {
+    // Even its safe state could change the pin, which clearing a stop must not do.
+    reservation.pin.isStopped = true;
+  } else if (reservation.isDriven && isStopped) {
     const unsafe = await safety.makeSafe([reservation], "stopped");
     if (unsafe.length > 0) return false;
   } else {

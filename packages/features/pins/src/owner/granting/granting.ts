@@ -52,7 +52,12 @@ export async function reserve(
 export async function grantNext(parts: OwnerParts): Promise<void> {
   const { registry, limits, stops } = parts;
   await dismissGone(parts);
-  for (const id of nextInLine(registry, limits)) {
+  const due = nextInLine(registry, limits);
+  for (const waiting of registry.waitingOutputs()) {
+    waiting.isHeldUpByStop =
+      due.includes(waiting.id) && (waiting.isHeldUpByStop || stops.current !== undefined);
+  }
+  for (const id of due) {
     const reservation = registry.get(id);
     if (reservation?.phase !== "waiting") continue;
     if (isDriven(reservation.record.mode) && stops.refusal() !== undefined) continue;

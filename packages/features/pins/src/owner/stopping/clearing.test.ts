@@ -41,7 +41,7 @@ beforeEach(async () => {
 afterEach(() => machine.cleanUp());
 
 describe("a request that waited for a pin during a stop", () => {
-  it("is granted in its safe state, and can be written", async () => {
+  it("is granted without its initial level, and can be written", async () => {
     await wait();
     await stop();
     await machine.release(held);
@@ -51,6 +51,29 @@ describe("a request that waited for a pin during a stop", () => {
     expect(machine.drives(17)).toBe("low");
     expect(await machine.write(granted, "high", originOf("bob"))).toBe("ok");
     expect(machine.drives(17)).toBe("high");
+  });
+
+  it.each(["high", "input"] as const)(
+    "does not change the pin at the clearing, with onExpire %s",
+    async (onExpire) => {
+      await machine.reserve({ ...startsHigh, onExpire, waitMs: 600_000 }, originOf("bob"));
+      await stop();
+      await machine.release(held);
+      await clear();
+      expect(await machine.list()).toMatchObject([
+        { record: { state: "granted" }, observed: { stopped: true } },
+      ]);
+      expect(machine.drives(17)).toBe("low");
+    },
+  );
+
+  it("takes its own safe state if the pin becomes free after the clearing", async () => {
+    await wait();
+    await stop();
+    await clear();
+    await machine.write(held, "high");
+    await machine.release(held);
+    expect(await machine.list()).toMatchObject([{ observed: { level: "low", stopped: true } }]);
   });
 
   it("stays safe across restarts before and after its grant", async () => {

@@ -24,10 +24,10 @@ interface Components {
  */
 export function libp2pGater({ probation, clock, logger, connectionsOf, isCrowded }: Components): Libp2pGater {
   const limited = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
-  const denies = (peerId: PeerId) => !probation.admits(peerId.toString());
+  const denies = (peerId: PeerId) => !probation.admits(peerId.toString(), "outbound");
   const turnsAway = (peerId: PeerId) => {
     const peer = peerId.toString();
-    if (probation.admits(peer)) return false;
+    if (probation.admits(peer, "inbound")) return false;
     limited.info({ peer }, "A peer that is not allowed in this mesh was turned away");
     return true;
   };
@@ -38,7 +38,8 @@ export function libp2pGater({ probation, clock, logger, connectionsOf, isCrowded
     denyOutboundUpgradedConnection: denies,
     denyInboundConnection: ({ remoteAddr }) => isCrowded(remoteAddr.toString()),
     denyInboundEncryptedConnection: (peerId) => turnsAway(peerId) || hasEnough(peerId),
-    denyInboundUpgradedConnection: (peerId) => denies(peerId) || hasEnough(peerId),
+    denyInboundUpgradedConnection: (peerId) =>
+      !probation.admits(peerId.toString(), "inbound") || hasEnough(peerId),
     // libp2p's default denies private addresses only in browsers, but runs for every address.
     denyDialMultiaddr: () => false,
   };

@@ -119,7 +119,7 @@ export class PeerLinks {
     const link = new PeerLink({ ...this.#components, connection, budget }, this.#protocol);
     connection.addEventListener("close", () => this.#onClose(link), { once: true });
     try {
-      await this.#components.probation.run(link.peer, () => this.#introduce(link));
+      await this.#components.probation.run(link.peer, connection.direction, () => this.#introduce(link));
       // No await may come between this check and the registration, or a close in between would be missed.
       if (!link.open) throw new Error("the connection was closed at once");
     } catch (error) {

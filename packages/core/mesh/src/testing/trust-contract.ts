@@ -398,6 +398,20 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(returning.examined).toEqual([first.network.self, second.network.self]);
     });
 
+    it("examines all unknown peers that it dials at once", async () => {
+      const returning = new ReturningPeer();
+      const visitor = { introduction: agreeable };
+      const { mesh, peers } = await startPeers(returning, visitor, visitor);
+      const [host, ...targets] = peers as [ContractPeer, ...ContractPeer[]];
+      const dials = targets.map(({ network }) =>
+        host.network.dial({ addresses: network.status().addresses }, TIMEOUT_MS),
+      );
+      await until(mesh, () => returning.examined.length === 2);
+      returning.decide("member");
+      const results = await settle(mesh, Promise.all(dials));
+      expect(results.map(({ outcome }) => outcome)).toEqual(["connected", "connected"]);
+    });
+
     it("ends when the introduction times out, so that the next peer gets its turn", async () => {
       const returning = new ReturningPeer();
       const silent: Introduction = { introduce: async () => {}, answer: () => new Promise(() => undefined) };

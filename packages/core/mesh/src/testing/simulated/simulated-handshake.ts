@@ -97,8 +97,8 @@ export function shakeHands(
 function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): string | undefined {
   if (!isKeyKnown(remote.trust.networkKeys, from.trust.networkKeys?.dialling(expected))) return TURNED_AWAY;
   if (expected !== undefined && remote.self !== expected) return "another peer answers there";
-  if (!from.probation.admits(remote.self)) return notAllowed(remote.self).message;
-  if (!remote.probation.admits(from.self)) return TURNED_AWAY;
+  if (!from.probation.admits(remote.self, "outbound")) return notAllowed(remote.self).message;
+  if (!remote.probation.admits(from.self, "inbound")) return TURNED_AWAY;
   return undefined;
 }
 

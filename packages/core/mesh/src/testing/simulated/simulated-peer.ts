@@ -284,7 +284,9 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     const ask = (payload: Uint8Array, timeoutMs: number) =>
       this.#ask(connection, INTRODUCTION_METHOD, payload, { timeoutMs }, true);
     connection.introduced = this.probation
-      .run(peer, () => connection.readiness.introduce(ask))
+      .run(peer, connection.dialler === this.self ? "outbound" : "inbound", () =>
+        connection.readiness.introduce(ask),
+      )
       .then(() => this.#beReady(connection))
       .catch((error: unknown) => {
         if (this.connections.of(peer) === connection) void this.disconnect(peer);

@@ -30,6 +30,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     at: /^GET \/api\/v1\/backups: body\.items: was \[\]/,
     why: "A restored mesh lists the backup that it came from. Without it, rules, jobs and other signed parts could not be restored.",
   },
+  {
+    at: /POST \S+\/transfer: body\.token: was "1\.5", is "\d+\.\d+"$/,
+    why: "Tokens repeated after an old copy of a card, so they now begin with a time. Their format and order are the same.",
+  },
 ];
 
 /** What was found, without what is corrected. */

@@ -27,9 +27,25 @@ describe.each(recordings("pictl.json"))("a command line written for $commit", ({
   });
 });
 
-/** e8588053 added the fencing token to `pins get`, which takes none, and left it out of a batch, which needs it. */
+/**
+ * e8588053 added the fencing token to `pins get`, which takes none, and left it out of a batch, which needs it. Releases up to
+ * ca314f6b sent the SPI mode and word size as strings, which peers refuse.
+ */
 function corrected(request: SentRequest): SentRequest {
   if (request.ask.startsWith("GET /api/v1/gpio/{lamp}?token=")) return { ask: "GET /api/v1/gpio/{lamp}" };
+  // The recorded token was too short to be replaced with its name.
+  if (request.ask.endsWith("token=1.1")) return { ask: request.ask.replace(/1\.1$/, "{lamp-token}") };
+  if (request.ask === "POST /api/v1/gpio/{lamp}/spi") {
+    const { mode, bitsPerWord, ...rest } = request.body as {
+      readonly mode?: string;
+      readonly bitsPerWord?: string;
+    };
+    const numbers = {
+      ...(mode && { mode: Number(mode) }),
+      ...(bitsPerWord && { bitsPerWord: Number(bitsPerWord) }),
+    };
+    return { ...request, body: { ...rest, ...numbers } };
+  }
   if (request.ask !== "POST /api/v1/gpio/batch") return request;
   const { writes } = request.body as { readonly writes: readonly object[] };
   return { ...request, body: { writes: writes.map((write) => ({ token: "{lamp-token}", ...write })) } };

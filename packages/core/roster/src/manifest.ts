@@ -15,7 +15,7 @@ export const manifest = defineManifest({
     "cluster.node.removed": meshEvent({ name: z.string() }, () => info("was removed from the mesh")),
     "cluster.node.started": meshEvent(
       { name: z.string(), version: z.string(), bootEpoch: z.int() },
-      ({ version, bootEpoch }) => good(`started, version ${version}, boot ${bootEpoch}`),
+      ({ version }) => good(`started, version ${version}`),
     ),
     "cluster.node.stopping": meshEvent({ reason: z.string() }, ({ reason }) =>
       info(`is stopping: ${reason}`),

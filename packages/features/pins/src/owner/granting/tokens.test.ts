@@ -88,6 +88,12 @@ describe("Tokens", () => {
     expect(parseToken(await grant(tokens)).bootEpoch).toBe(bootEpoch + 51);
   });
 
+  it("reports a full disk as such", async () => {
+    const saveBootEpoch = () => Promise.reject(Object.assign(new Error("no space"), { code: "ENOSPC" }));
+    const tokens = new Tokens({ clock, saveBootEpoch, trustedNow: () => clock.now() }, { bootEpoch: 1 });
+    await expect(tokens.prepare()).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
+  });
+
   it("gives out no token while the epoch cannot be stored", async () => {
     const tokens = start();
     card.isBroken = true;

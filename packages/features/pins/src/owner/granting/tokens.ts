@@ -1,4 +1,5 @@
 import type { FencingToken, ReservationRecord } from "@pi-controller/hardware/schemas";
+import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { parseToken, tokenOf } from "../../ledger/token.ts";
 import type { PinOwnerComponents } from "../components.ts";
@@ -57,7 +58,7 @@ export class Tokens {
    * Chooses the epoch, and stores it so that the next run continues above it. Call it from the change queue before `next`.
    * Usually only the first call of a run writes to the disk.
    *
-   * @throws MeshError UNAVAILABLE if the epoch cannot be stored
+   * @throws MeshError RESOURCE_EXHAUSTED if the disk is full; UNAVAILABLE if the epoch cannot be stored for another reason
    */
   async prepare(): Promise<void> {
     const { clock, saveBootEpoch, trustedNow } = this.#components;
@@ -68,6 +69,8 @@ export class Tokens {
     const epoch = Math.max(this.#epoch, this.#unusedEpoch, seconds);
     if (epoch > this.#epoch) {
       await saveBootEpoch(epoch).catch((cause: unknown) => {
+        if (errorCode(cause) === "ENOSPC")
+          throw new MeshError("RESOURCE_EXHAUSTED", "Could not grant the pin: the disk is full", { cause });
         throw new MeshError("UNAVAILABLE", "Could not store the epoch of this node's tokens", { cause });
       });
       this.#epoch = epoch;

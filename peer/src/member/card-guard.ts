@@ -18,6 +18,8 @@ import { MeshError, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 const RETRY_MS = 10_000;
+/** The copy often comes over a new connection, which does not carry events yet. */
+const ANNOUNCE_AFTER_MS = 3_000;
 /** Keeps fields that this version does not know, because an old card also has an old program. */
 const rawRecordSchema = z.looseObject({});
 
@@ -162,12 +164,13 @@ export class CardGuard implements Service, KeptCopy {
   }
 
   async #publish(copy: StoredCopy): Promise<void> {
-    const { announce, caughtUp, documents } = this.#components;
-    // By then the other nodes can hear the event, and this node's alerts are running.
+    const { announce, caughtUp, clock, documents } = this.#components;
+    // By then this node's alerts are running.
     await caughtUp;
     if (this.#note.copy !== copy) return;
     await documents.own.collection(oldCardNotices).put(OLD_CARD_NOTICE, { foundAt: copy.foundAt });
-    announce();
+    await sleep(clock, ANNOUNCE_AFTER_MS, this.#stopping.signal);
+    if (this.#note.copy === copy) announce();
   }
 
   /** Resolves once the work has succeeded or the peer stops. The first attempt begins before this returns. */

@@ -29,7 +29,7 @@ function node() {
     },
   };
   const startPeer = () => new JobPins(ports, { pinsDirectory: async (id) => `/nonexistent/${id}` });
-  return { records, sockets, startPeer };
+  return { owner, records, sockets, startPeer };
 }
 
 describe("JobPins", () => {
@@ -60,6 +60,18 @@ describe("JobPins", () => {
 
     await restarted.release("a");
     expect([records.size, sockets.size]).toEqual([0, 0]);
+  });
+
+  it("releases a run's other pins if one cannot be made safe", async () => {
+    const { owner, records, sockets, startPeer } = node();
+    const pins = startPeer();
+    await pins.hold({ id: "a", jobName: "water", needs: { pins: ["GPIO17", "GPIO18"] } }, ada);
+    owner.release = async (id) => {
+      if (id === "GPIO17") throw new MeshError("UNAVAILABLE", "It does not answer");
+      records.delete(id);
+    };
+    await expect(pins.release("a")).rejects.toThrow("does not answer");
+    expect([[...records.keys()], sockets.size]).toEqual([["GPIO17"], 0]);
   });
 
   it("holds nothing if one pin is taken, and leaves the other run alone", async () => {

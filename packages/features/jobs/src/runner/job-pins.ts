@@ -103,14 +103,15 @@ export class JobPins {
   /** Puts a run's pins in their safe state and frees them. Call it when the run has ended, also if that was before a restart. */
   async release(id: string): Promise<void> {
     const owner = await this.#ports.owner();
-    for (const { holder, id: reservation, token } of await this.#reservationsOf(id)) {
-      await owner.release(
-        reservation,
-        { token: token ?? undefined, force: false },
-        trustedOrigin(id, holder),
-      );
-    }
+    // One device that refuses its safe transaction must not leave the others on.
+    const results = await Promise.allSettled(
+      (await this.#reservationsOf(id)).map(({ holder, id: reservation, token }) =>
+        owner.release(reservation, { token: token ?? undefined, force: false }, trustedOrigin(id, holder)),
+      ),
+    );
     await this.#close(id);
+    const failure = results.find((result) => result.status === "rejected");
+    if (failure !== undefined) throw failure.reason;
   }
 
   /** The pins and devices that anybody has reserved, such as `GPIO17`. */

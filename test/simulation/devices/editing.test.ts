@@ -1,5 +1,5 @@
 import { type DeviceUpdate, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
-import { nodeIdOf } from "@pi-controller/pins/testing";
+import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { type RuleInput, updateRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -35,6 +35,26 @@ describe("a new unit for a sensor", () => {
       problem: expect.stringContaining("air was a sensor of temperature in °F when the rule was saved"),
     });
     expect(home.events.filter(({ type }) => type === "rules.rule.failed")).toHaveLength(1);
+  });
+
+  it("is not misread on another node that gets the readings before the new settings", async () => {
+    const home = await Home.start(2);
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    await home.add("air", { ...air, serial: "28-0316a279b1ff", calibration: fahrenheit }, 1);
+    await home.run(1_000);
+    await home.addRule("warm", { thermostat: { ...thermostat, target: 60 } });
+    const changes = home.recordSwitching();
+    // The cut hides the edit from the thermostat, and the stalled disk holds the new settings back.
+    const mend = home.mesh.hub.links.cutOneWay(nodeIdOf(1), nodeIdOf(0));
+    home.mesh.stallDisk(1, 20_000);
+    const updated = home.mesh
+      .peer(1)
+      .procedures.call(updateDevice, toCelsius, contextOf("ada", { timeoutMs: 30_000 }));
+    await home.run(8_000);
+    mend();
+    await home.finish(updated);
+    await home.run(5_000);
+    expect([changes, (await home.rule("warm")).status]).toEqual([[], "suspended"]);
   });
 
   it("keeps the rule suspended across a restart, until it is saved", async () => {

@@ -44,7 +44,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
   const remote = new LazyService<RemoteStates>("remote device states", async () => {
     const { RemoteStates } = await import("./remote/remote-states.ts");
-    return new RemoteStates({ ...context, onState: (...update) => directory.publish(...update) });
+    return new RemoteStates({ ...context, catalog, onState: (...update) => directory.publish(...update) });
   });
   const directory: MeshDirectory = new MeshDirectory({ ...context, catalog, demands, local, remote });
   const api = new LazyService<DevicesApi>("devices API", async () => {

@@ -163,7 +163,12 @@ export class DevicesApi implements Service {
     const { directory, logger, network } = this.#components;
     if (node === network.self) return (name) => directory.stateOf(name);
     try {
-      const states = new Map((await requestStates(this.#components, node)).states);
+      const states = new Map(
+        (await requestStates(this.#components, node)).states.map(([name, { units: _units, ...state }]) => [
+          name,
+          state,
+        ]),
+      );
       return (name) => states.get(name);
     } catch (error) {
       logger.debug({ error, node }, "No device states from a node");

@@ -11,6 +11,7 @@ import type { Demands } from "../demands.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { type DeviceRecord, devicesCollection } from "../records.ts";
+import { unitsOf } from "../remote/protocol.ts";
 import { updatedSettings } from "../settings-update.ts";
 import { deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
 import { checkInterlock } from "./check-interlock.ts";
@@ -71,7 +72,11 @@ export class LocalDevices implements Service {
     this.#events = new DeviceEvents(components);
     this.#log = new StateLog({
       ...components,
-      currentStates: () => this.listed().map(({ name }) => [name, this.stateOf(name) ?? UNKNOWN]),
+      currentStates: () =>
+        this.listed().map((record) => [
+          record.name,
+          { ...(this.stateOf(record.name) ?? UNKNOWN), units: unitsOf(record) },
+        ]),
     });
     this.#publisher = new Publisher({
       ...components,
@@ -288,7 +293,7 @@ export class LocalDevices implements Service {
   #add(record: DeviceRecord): RunningDevice {
     const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
       this.#components.onState(current.name, state);
-      this.#log.add(current.name, state);
+      this.#log.add(current.name, { ...state, units: unitsOf(current) });
       this.#events.stateChanged(current, state, before);
     };
     const parts = {

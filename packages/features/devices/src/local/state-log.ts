@@ -1,4 +1,3 @@
-import type { DeviceState } from "@pi-controller/device-model";
 import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
 import { Emitter, sleepUntilWoken } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -28,7 +27,7 @@ export class StateLog {
     this.#generation = components.newId();
   }
 
-  add(name: string, state: DeviceState): void {
+  add(name: string, state: Change[1]): void {
     if (this.#changes.push([name, state]) > MAX_CHANGES) this.#changes.shift();
     this.#total++;
     this.#added.emit();

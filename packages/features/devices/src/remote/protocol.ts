@@ -1,4 +1,4 @@
-import { deviceNameSchema, deviceStateSchema } from "@pi-controller/device-model";
+import { type DeviceInfo, deviceNameSchema, deviceStateSchema } from "@pi-controller/device-model";
 import { encodeJson, readPayload } from "@pi-controller/mesh";
 import { invalidResponse, isGone, whileAlive } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -15,13 +15,23 @@ const MAX_ANSWER_BYTES = 1024 * 1024;
 
 export const statesRequestSchema = z.object({ cursor: z.string().max(64).optional() });
 
+const sentStateSchema = deviceStateSchema.extend({
+  /** The units of its values, as `unitsOf` gives them. Earlier releases leave them out. */
+  units: z.string().max(1_024).optional(),
+});
+
 const statesAnswerSchema = z.object({
   cursor: z.string().max(64),
   /** True if `states` has every device once, and false if it has each change since the cursor, in order. */
   isComplete: z.boolean(),
-  states: z.array(z.tuple([deviceNameSchema, deviceStateSchema])).max(MAX_CHANGES),
+  states: z.array(z.tuple([deviceNameSchema, sentStateSchema])).max(MAX_CHANGES),
 });
 export type StatesAnswer = z.infer<typeof statesAnswerSchema>;
+
+/** A text that changes when a device's values get another meaning, such as "temperature °C,humidity %". */
+export function unitsOf({ channels }: Pick<DeviceInfo, "channels">): string {
+  return channels.map(({ name, unit }) => `${name} ${unit}`).join();
+}
 
 /**
  * Asks a node for the states of its devices, or with a cursor waits for their changes.

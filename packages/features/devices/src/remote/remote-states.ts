@@ -2,12 +2,15 @@ import { isDeepStrictEqual } from "node:util";
 import type { DeviceState } from "@pi-controller/device-model";
 import { type Service, sleep, sleepUntilWoken } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { DeviceCatalog } from "../catalog.ts";
 import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
-import { requestStates, type StatesAnswer, unreachableState } from "./protocol.ts";
+import { UNKNOWN } from "../states.ts";
+import { requestStates, type StatesAnswer, unitsOf, unreachableState } from "./protocol.ts";
 
 export interface RemoteStatesComponents
   extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network"> {
+  readonly catalog: Pick<DeviceCatalog, "find">;
   readonly onState: (node: NodeId, name: string, state: DeviceState) => void;
 }
 
@@ -15,9 +18,14 @@ export interface RemoteStatesComponents
 const MIN_INTERVAL_MS = 20;
 const RETRY_MS = 1_000;
 
+interface Received {
+  readonly state: DeviceState;
+  readonly units: string | undefined;
+}
+
 interface Followed {
   readonly node: NodeId;
-  readonly states: Map<string, DeviceState>;
+  readonly states: Map<string, Received>;
   readonly ended: AbortController;
   readonly firstOutcome: PromiseWithResolvers<void>;
   /** Set while the node does not answer. */
@@ -45,7 +53,8 @@ export class RemoteStates implements Service {
   /** @returns undefined if the node is not followed, or has not reported on this device */
   stateOf(node: NodeId, name: string): DeviceState | undefined {
     const followed = this.#followed.get(node);
-    return followed?.unreachable ?? followed?.states.get(name);
+    const received = followed?.states.get(name);
+    return followed?.unreachable ?? (received && this.#usable(name, received));
   }
 
   /** Follows exactly these nodes from now on. */
@@ -106,14 +115,21 @@ export class RemoteStates implements Service {
     followed.unreachable = undefined;
     const before = answer.isComplete ? new Map(states) : undefined;
     if (answer.isComplete) states.clear();
-    for (const [name, received] of answer.states) {
+    for (const [name, { units, ...received }] of answer.states) {
       if (!states.has(name) && states.size >= MAX_DEVICES_PER_NODE) continue;
       // Watchers compare by identity, and must not take an old state in a complete answer for a new one.
-      const known = before?.get(name);
+      const known = before?.get(name)?.state;
       const state = known !== undefined && isDeepStrictEqual(known, received) ? known : received;
-      states.set(name, state);
-      this.#components.onState(node, name, state);
+      states.set(name, { state, units });
+      this.#components.onState(node, name, this.#usable(name, { state, units }));
     }
+  }
+
+  /** States and settings travel separately, so after an edit either can be the older. 68 °F must not pass for 68 °C meanwhile. */
+  #usable(name: string, { state, units }: Received): DeviceState {
+    const info = this.#components.catalog.find(name)?.info;
+    const isMisread = units !== undefined && info !== undefined && units !== unitsOf(info);
+    return isMisread && Object.keys(state.values).length > 0 ? UNKNOWN : state;
   }
 
   #lose(followed: Followed): void {

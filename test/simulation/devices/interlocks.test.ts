@@ -162,6 +162,15 @@ describe("an interlock", () => {
     expect(await closedAfter(home, 0, 10_000)).toEqual(["", "down"]);
   });
 
+  it("does not pulse an output whose longest time on runs out in the dead time after a restart", async () => {
+    const home = await shutter({ afterRestart: "last", deadTimeMs: 10_000, maxOnSeconds: 5 });
+    await home.set("up", "on");
+    await home.crash();
+    const changes = home.recordSwitching();
+    await home.run(11_000);
+    expect(changes).toEqual([]);
+  });
+
   it("gives way to a device that was added again under an earlier release", async () => {
     const home = await shutter();
     const { definitionsFile } = home.machine();

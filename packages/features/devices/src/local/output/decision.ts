@@ -100,7 +100,10 @@ function bySafety({ safety }: Facts, wish: Decision): Decision | undefined {
 }
 
 function byTimeLimit(facts: Facts): Decision | undefined {
-  if (deadlineOf(facts) > facts.nowMs) return undefined;
+  // The longest time on keeps running while an output waits for a dead time to return after a restart.
+  const { isApplied, restores } = facts.command ?? {};
+  const position = isApplied === false ? (restores ?? facts.position) : facts.position;
+  if (deadlineOf({ ...facts, position }) > facts.nowMs) return undefined;
   const text = timedEndOf(facts.command) <= facts.nowMs ? "its time ran out" : "it reached its time limit";
   // A servo returns to 0° instead of going limp.
   return { value: 0, by: { type: "timer" }, source: "time-limit", text, endsCommands: true };

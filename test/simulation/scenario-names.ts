@@ -1,4 +1,4 @@
 /** Kept apart from `scenarios.ts`, because options are parsed before a bug is planted, and so before the product may be imported. */
-export const scenarioNames = ["usual", "documents", "trust", "locks", "jobs"] as const;
+export const scenarioNames = ["usual", "documents", "trust", "locks", "jobs", "outputs"] as const;
 
 export type ScenarioName = (typeof scenarioNames)[number];

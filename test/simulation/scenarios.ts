@@ -1,6 +1,7 @@
 import { documentParts } from "./document-parts.ts";
 import { jobParts } from "./job-parts.ts";
 import { lockParts } from "./lock-parts.ts";
+import { outputParts, outputsStartOf } from "./output-parts.ts";
 import type { Plan } from "./plan/fault.ts";
 import { type PlanOptions, planOf, usualPlan, usualWeights } from "./plan/plan-of.ts";
 import { type Parts, usualParts } from "./run.ts";
@@ -13,6 +14,8 @@ export interface Scenario {
   readonly parts: (plan: Plan) => Parts;
   /** Overrides of the usual plan. */
   readonly plan?: Partial<Omit<PlanOptions, "peers" | "durationMs">>;
+  /** Draws the time at which a run begins, in ms since 1970. */
+  readonly startOf?: (seed: number) => number;
 }
 
 /**
@@ -50,6 +53,25 @@ const DOCUMENTS_PLAN: Scenario["plan"] = {
   weights: { ...usualWeights, "old-disk": 10, "lying-disk": 3, "bit-flip": 1.5, partition: 6 },
 };
 
+/** For devices and rules. Disks and processes are never slow, because the model knows the exact moment of every change. */
+const OUTPUTS_PLAN: Scenario["plan"] = {
+  strangers: 0,
+  beginning: "grown",
+  quietMs: 10_000,
+  maxFaultMs: 45_000,
+  faultsPerPeerMinute: 1,
+  weights: {
+    kill: 3,
+    stop: 2,
+    "power-off": 3,
+    partition: 3,
+    "cut-links": 1,
+    "clock-jump": 2,
+    "no-clock": 1,
+    "old-disk": 3,
+  },
+};
+
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   usual: { parts: usualParts },
   documents: { parts: documentParts, plan: DOCUMENTS_PLAN },
@@ -57,6 +79,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   locks: { parts: lockParts, plan: COORDINATION_PLAN },
   // Half past a minute, so that a schedule comes due in the midst of even a short run.
   jobs: { parts: jobParts, plan: { ...COORDINATION_PLAN, startMs: START_MS + 30_000 } },
+  outputs: { parts: outputParts, plan: OUTPUTS_PLAN, startOf: outputsStartOf },
 };
 
 /** The size of a run, and any overrides of its scenario's plan. */
@@ -67,5 +90,12 @@ export interface Scale extends Partial<Omit<PlanOptions, "peers" | "durationMs">
 
 /** Draws a scenario's faults from a seed. */
 export function scenarioPlan(name: ScenarioName, seed: number, { minutes, ...scale }: Scale): Plan {
-  return planOf(seed, { ...usualPlan, ...scenarios[name].plan, ...scale, durationMs: minutes * 60_000 });
+  const { plan, startOf } = scenarios[name];
+  return planOf(seed, {
+    ...usualPlan,
+    startMs: startOf?.(seed),
+    ...plan,
+    ...scale,
+    durationMs: minutes * 60_000,
+  });
 }

@@ -52,6 +52,20 @@ describe("Documents in a mesh whose nodes start from old copies of their disks",
   });
 });
 
+describe("Outputs in a mesh whose nodes, cards, clocks and sensors fail", () => {
+  it.each(SEEDS)("are always what the manual says (seed %i)", async (seed) => {
+    const lines: string[] = [];
+    const plan = scenarioPlan("outputs", seed, { peers: 3, minutes: 2 });
+    const result = await run(plan, { parts: scenarios.outputs.parts, trace: (line) => lines.push(line) });
+    expect(found(result)).toEqual({ seed, violations: [] });
+    // A model that allows anything would pass too, and so would outputs that nothing switches on.
+    const counts = lines.findLast((line) => line.includes("outputs checked"))?.match(/\{.*/)?.[0];
+    const { checks = 0, on = 0, undecided = 0 } = JSON.parse(counts ?? "{}") as Record<string, number>;
+    expect(on).toBeGreaterThan(checks / 20);
+    expect(undecided).toBeLessThan(checks / 20);
+  });
+});
+
 describe("A simulation", () => {
   it("is the same for the same seed, line by line, and another one for another", async () => {
     const traceOf = async (seed: number) => {

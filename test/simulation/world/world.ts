@@ -71,6 +71,8 @@ export class World {
   readonly forgetful = new Set<SimulatedMachine>();
   /** Told of what drivers of pins are told to do, in that moment. */
   readonly pinWatchers = new Set<(machine: SimulatedMachine, call: PinCall) => void>();
+  /** Told when a machine's process has ended. */
+  readonly exitWatchers = new Set<(machine: SimulatedMachine) => void>();
   /** By node: all entries that any machine ever had on its disk, the one that had it first, and when. */
   readonly entries = new Map<NodeId, readonly Entered[]>();
   readonly seed: number;
@@ -205,6 +207,7 @@ export class World {
   processEnded(machine: SimulatedMachine): void {
     this.#contacts.close(machine);
     this.localNetwork.deafen(machine.id);
+    for (const watcher of this.exitWatchers) watcher(machine);
   }
 
   machine(id: NodeId): SimulatedMachine | undefined {

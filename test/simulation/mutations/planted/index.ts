@@ -7,6 +7,7 @@ import { lockMutations } from "./locks.ts";
 import { membershipMutations } from "./membership.ts";
 import { nodesMutations } from "./nodes.ts";
 import { operationMutations } from "./operations.ts";
+import { outputMutations } from "./outputs.ts";
 import { requestMutations } from "./requests.ts";
 import { telemetryMutations } from "./telemetry.ts";
 import { trustMutations } from "./trust.ts";
@@ -23,6 +24,7 @@ export const mutations: readonly Mutation[] = [
   ...telemetryMutations,
   ...lockMutations,
   ...jobMutations,
+  ...outputMutations,
 ];
 
 /** @throws RangeError when there is none of this name */

@@ -1,0 +1,141 @@
+import { manifests } from "@pi-controller/catalog/manifests";
+import type { Sensors } from "@pi-controller/device-model";
+import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
+import type { PinsFeature } from "@pi-controller/pins";
+import { type RulesFeature, rulesFeature, type StoredRule } from "@pi-controller/rules";
+import { type Clock, decodePage, encodePage, type Random, sleep } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { FeatureParts } from "../../../peer/src/member/core.ts";
+import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
+// Members import these on first use, which would take real time; see `loadLazyModules`.
+import "../../../packages/features/devices/src/api/devices-api.ts";
+import "../../../packages/features/devices/src/local/local-devices.ts";
+import "../../../packages/features/devices/src/remote/remote-states.ts";
+import "../../../packages/features/rules/src/node/local-rules.ts";
+import "../../../packages/features/rules/src/registry.ts";
+import type { SimulatedMachine } from "../world/simulated-machine.ts";
+import { between, type Room } from "./house.ts";
+
+export interface HomeComponents {
+  readonly machine: SimulatedMachine;
+  readonly parts: FeatureParts;
+  readonly clock: Clock;
+  readonly pins: PinsFeature;
+  readonly room: Room;
+  readonly random: Random;
+  /** Called whenever the rules ask for the time. */
+  readonly onClockRead: () => void;
+  /** Called when the rules are on the disk, which is when a change takes effect. */
+  readonly onRulesWritten: () => void;
+}
+
+/** Devices and rules as they ship, with a simulated sensor and their files on the simulated disk. */
+export function homeFeatures(components: HomeComponents): { devices: DevicesFeature; rules: RulesFeature } {
+  const { machine, onClockRead, onRulesWritten, parts, pins } = components;
+  const context = parts.meshContext(manifests.rules);
+  const isSigned = (signature: string, digest: string) =>
+    context.evidence.verifyIntent(signature, digest).then(Boolean, () => false);
+  const devices = devicesFeature(
+    { ...parts.meshContext(manifests.devices), signatures: { current: () => isSigned } },
+    {
+      pins: pins.local,
+      sensors: sensorsIn(components),
+      machineTime: { bootId: machine.clock.bootId, uptimeMs: () => machine.clock.uptimeMs() },
+      rulesStarted: () => rules.started,
+      definitionsFile: fileOn(machine, "devices"),
+      statesFile: fileOn(machine, "device-states"),
+    },
+  );
+  const rulesFile = fileOn(machine, "rules");
+  const noJobs = () => Promise.reject(new MeshError("NOT_FOUND", "There are no jobs"));
+  const rules: RulesFeature = rulesFeature(
+    {
+      ...context,
+      now() {
+        onClockRead();
+        return context.now();
+      },
+      evidence: {
+        ...context.evidence,
+        // Simulated signatures are valid for ever, whatever has become of their users.
+        recallIntent(signature) {
+          const recalled = context.evidence.recallIntent(signature);
+          return userNamesOf(parts).includes(recalled.signer?.userName ?? "")
+            ? recalled
+            : { ...recalled, signer: undefined };
+        },
+      },
+    },
+    {
+      ...rulesPorts(parts),
+      devices: devices.directory,
+      alerts: { send: async () => {} },
+      jobs: { grant: noJobs, run: noJobs },
+    },
+    {
+      exists: () => textOn(machine, "rules") !== undefined,
+      open: async () => ({
+        read: async () => rulesOn(machine),
+        async write(stored) {
+          await rulesFile.write(JSON.stringify(stored));
+          onRulesWritten();
+        },
+      }),
+    },
+  );
+  return { devices, rules };
+}
+
+export function userNamesOf({ trust }: Pick<FeatureParts, "trust">): string[] {
+  return Array.from(trust.view.users.values(), ({ name }) => name);
+}
+
+/** @returns undefined if the rule is not on the machine's disk */
+export function revisionOf(machine: SimulatedMachine, rule: string): string | undefined {
+  return rulesOn(machine).find(({ spec }) => spec.name === rule)?.revision;
+}
+
+function rulesOn(machine: SimulatedMachine): StoredRule[] {
+  return JSON.parse(textOn(machine, "rules") ?? "[]") as StoredRule[];
+}
+
+function textOn({ disk }: SimulatedMachine, name: string): string | undefined {
+  return decodePage(disk.files.read(name)) as string | undefined;
+}
+
+/** One process's handle to a file that is replaced atomically. */
+function fileOn(
+  machine: SimulatedMachine,
+  name: string,
+): { read(): Promise<string | undefined>; write(text: string): Promise<void> } {
+  const { disk } = machine;
+  const { life } = disk;
+  return {
+    read: async () => textOn(machine, name),
+    async write(text) {
+      if (disk.life !== life) return new Promise(() => {});
+      disk.writeFile(name, encodePage(text));
+      disk.files.sync(name);
+    },
+  };
+}
+
+function sensorsIn({ clock, machine, random, room }: HomeComponents): Sensors {
+  return {
+    describe: async (source) => ({
+      source,
+      channels: [{ name: "temperature", type: "gauge", unit: "°C", decimals: 1 }],
+      claim: { type: "1-wire", serial: source.serial ?? "" },
+      minIntervalSeconds: 1,
+    }),
+    open: async () => ({
+      async read() {
+        await sleep(clock, between(random, 20, 200));
+        const temperature = room.read(machine.worldMs());
+        if (temperature === undefined) throw new MeshError("UNAVAILABLE", "Check its wires");
+        return { temperature };
+      },
+      close: async () => {},
+    }),
+  };
+}

@@ -1,0 +1,112 @@
+// How commands begin and end: "Operating" and "Interlocks" in docs/devices.md, and "When an input fails" in docs/rules.md.
+import type { SetAction } from "./events.ts";
+import { type Command, type Either, type NodeState, type Output, wallTimeOf } from "./state.ts";
+
+export function rivalsOf({ outputs }: NodeState, output: Output): Output[] {
+  const { interlock } = output.settings;
+  if (interlock === undefined) return [];
+  return [...outputs.values()].filter((other) => other !== output && other.settings.interlock === interlock);
+}
+
+/** Toggles and timed commands are never repeated. */
+function isClaimOn(output: string): (action: SetAction) => boolean {
+  return ({ device, forSeconds, value }) => device === output && value === "on" && forSeconds === undefined;
+}
+
+/** The command that counts now. Among fallbacks, off wins. */
+export function currentCommand(
+  { rules }: NodeState,
+  { claims, command, fallbacks, name }: Output,
+): Command | undefined {
+  const holds = ({ rule = "" }: Command): boolean => {
+    const run = rules.get(rule)?.run;
+    return (
+      run?.condition === "fired" &&
+      run.input === "present" &&
+      rules.get(rule)?.spec.actions?.some(isClaimOn(name)) === true
+    );
+  };
+  return fallbacks.find(({ isOn }) => !isOn) ?? fallbacks.at(-1) ?? command ?? claims.findLast(holds);
+}
+
+/** Ends the commands that match, or all of them, for good. */
+export function endCommands(output: Output, matches: (command: Command) => boolean = () => true): void {
+  if (output.command !== undefined && matches(output.command)) output.command = undefined;
+  output.claims = output.claims.filter((claim) => !matches(claim));
+  output.fallbacks = output.fallbacks.filter((fallback) => !matches(fallback));
+}
+
+/** After a stop or a change of wiring, only what a rule still wants comes back. */
+export function interrupt(output: Output): void {
+  if (output.command?.isOn === true) output.command = undefined;
+}
+
+/** Creates a command. One to go on ends those of the other outputs in the interlock. */
+export function issue(
+  state: NodeState,
+  output: Output,
+  command: Partial<Command> & Pick<Command, "isOn">,
+): Command {
+  for (const rival of command.isOn && !output.isHeld ? rivalsOf(state, output) : []) {
+    endCommands(rival, ({ isOn }) => isOn);
+    rival.mayRestore = false;
+  }
+  return {
+    givenAtMs: state.nowMs,
+    offsetMs: state.clock.offsetMs,
+    wallMs: wallTimeOf(state),
+    sinceMs: command.isOn ? undefined : state.nowMs,
+    ...command,
+  };
+}
+
+/** A command of a person, or of the rule that it names. */
+export function operate(
+  state: NodeState,
+  action: SetAction & { readonly rule?: string },
+  either: Either,
+): void {
+  const { device, forSeconds, rule, value } = action;
+  const output = state.outputs.get(device);
+  if (output === undefined || (rule === undefined ? state.isStopped : output.isHeld)) return;
+  if (rule === undefined) Object.assign(output, { isHeld: false, cardSettings: undefined });
+  const isOn = value === "toggle" ? !toggledFrom(state, output, either) : value === "on";
+  const command = issue(state, output, { isOn, rule, forMs: forSeconds && forSeconds * 1_000 });
+  output.command = command;
+  output.fallbacks = [];
+  output.mayRestore = false;
+  if (!isOn) output.claims = [];
+  else if (rule !== undefined && isClaimOn(device)(action)) {
+    output.claims = [...output.claims.filter((claim) => claim.rule !== rule), command];
+  }
+  if (state.isStopped) interrupt(output);
+}
+
+/** While a command waits, a toggle may reverse either that or the pin. */
+function toggledFrom(state: NodeState, output: Output, either: Either): boolean {
+  const { isOn = output.isOn } = currentCommand(state, output) ?? {};
+  return isOn === output.isOn || either() ? isOn : output.isOn;
+}
+
+/** What a rule does without its input. Off also ends the command before it. */
+export function fallBack(state: NodeState, output: Output, rule: string, isOn: boolean): void {
+  if (!isOn) {
+    interrupt(output);
+    output.mayRestore = false;
+  }
+  const fallback = issue(state, output, { isOn, rule });
+  output.fallbacks = [...output.fallbacks, fallback];
+}
+
+/** Starts the times of the commands that have reached their pins, and drops those that a hold refuses. */
+export function noteEffects(state: NodeState): void {
+  for (const output of state.outputs.values()) {
+    if (output.isHeld) endCommands(output, ({ isOn }) => isOn);
+    if (state.isStopped) continue;
+    const current = currentCommand(state, output);
+    if (current === undefined || current.sinceMs !== undefined || !output.isOn || output.mustGoOff) continue;
+    const applied = { ...current, sinceMs: state.nowMs };
+    if (output.fallbacks.length === 0) output.command = applied;
+    else output.fallbacks = output.fallbacks.map((each) => (each === current ? applied : each));
+  }
+}

@@ -1,0 +1,104 @@
+// What the model is told about one node. It is written from the manual, and imports nothing from the product.
+
+export interface SwitchSettings {
+  readonly gpio: number;
+  readonly afterRestart: "off" | "on" | "last";
+  readonly maxOnSeconds?: number | undefined;
+  readonly interlock?: string | undefined;
+  readonly deadTimeMs?: number | undefined;
+}
+
+export interface SetAction {
+  readonly type: "set";
+  readonly device: string;
+  readonly value: "on" | "off" | "toggle";
+  readonly forSeconds?: number | undefined;
+}
+
+interface InputTrigger {
+  readonly device: string;
+  readonly forSeconds?: number | undefined;
+}
+
+export type Trigger =
+  | (InputTrigger & { readonly type: "change"; readonly to?: "on" | "off" })
+  | (InputTrigger & {
+      readonly type: "reading";
+      readonly above?: number;
+      readonly below?: number;
+      readonly hysteresis: number;
+    })
+  | { readonly type: "time"; readonly at: string; readonly timeZone: "Europe/Berlin" };
+
+export interface Thermostat {
+  readonly sensor: string;
+  readonly output: string;
+  readonly mode: "heat" | "cool";
+  readonly target: number;
+  readonly hysteresis: number;
+  readonly minOnSeconds: number;
+  readonly minOffSeconds: number;
+  readonly overrideSeconds: number;
+}
+
+/** A rule as a user writes it: either a thermostat, or a trigger with actions. */
+export interface RuleSpec {
+  readonly name: string;
+  readonly onStale: "off" | "on" | "keep";
+  readonly staleAfterSeconds?: number | undefined;
+  readonly thermostat?: Thermostat;
+  readonly when?: Trigger;
+  readonly actions?: SetAction[];
+}
+
+/** A contact or a sensor. */
+export interface InputSettings {
+  readonly unit: string;
+  /** Only for a sensor. */
+  readonly intervalSeconds?: number | undefined;
+}
+
+/** A sensor's reading, or a contact's 0 or 1. */
+export interface Reading {
+  readonly value: number;
+  /** The unit in which it was taken, whatever the node believes. */
+  readonly unit: string;
+  /** When a sensor was read, by its own node's clock. */
+  readonly wallMs: number | undefined;
+}
+
+export type NodeEvent =
+  | { readonly type: "started"; readonly bootId: string }
+  | { readonly type: "ended" | "card-copied" | "card-restored" }
+  /** Another node has shown it these settings and enabled rules, which are newer than its card. */
+  | {
+      readonly type: "newer-copy";
+      readonly switches: Readonly<Record<string, object>>;
+      readonly rules: readonly object[];
+    }
+  /** The node has checked for emergency stops. */
+  | { readonly type: "ready"; readonly hasMissedStop: boolean }
+  /** It has heard of a stop that came and went while it was cut off. */
+  | { readonly type: "past-stop" }
+  | { readonly type: "stop"; readonly isStopped: boolean }
+  /** `offsetMs` is the node's time minus the world's monotonic time. It is a guess while the node does not know the time. */
+  | { readonly type: "clock"; readonly offsetMs: number; readonly isKnown: boolean }
+  /** The node has read its clock, so it may have noticed a jump. */
+  | { readonly type: "clock-read" }
+  | { readonly type: "switch-saved"; readonly name: string; readonly settings: SwitchSettings }
+  | { readonly type: "rule-saved"; readonly spec: RuleSpec; readonly author: string }
+  | { readonly type: "rule-enabled"; readonly name: string; readonly author: string }
+  | { readonly type: "switch-deleted" | "rule-disabled" | "rule-deleted"; readonly name: string }
+  | { readonly type: "users"; readonly names: readonly string[] }
+  | { readonly type: "command"; readonly action: SetAction }
+  /** The node has learned of an input, on any node. Without settings, it was deleted. */
+  | { readonly type: "input-saved"; readonly name: string; readonly settings: InputSettings | undefined }
+  | { readonly type: "input-value"; readonly name: string; readonly reading: Reading }
+  /** A read has failed, or the input's node is out of reach. */
+  | { readonly type: "input-unknown"; readonly name: string };
+
+export interface PinChange {
+  readonly type: "pin";
+  readonly name: string;
+  readonly isOn: boolean;
+}

@@ -1,0 +1,128 @@
+// "After a restart" in docs/devices.md, and "Old cards" in docs/cards.md.
+import { isDeepStrictEqual } from "node:util";
+import { endCommands, issue } from "./commands.ts";
+import type { NodeEvent } from "./events.ts";
+import { limitOf, thermostatOf } from "./outputs.ts";
+import { reviewRules } from "./rules.ts";
+import {
+  type Command,
+  copyOf,
+  type Either,
+  type LastCommand,
+  type NodeState,
+  type Output,
+  wallTimeOf,
+} from "./state.ts";
+import { checkTimes } from "./time-rules.ts";
+
+/** Longer than any limit. */
+const UNKNOWN_DOWNTIME_MS = 7 * 86_400_000;
+const ROUNDING_MS = 2;
+
+export function start(state: NodeState, bootId: string, either: Either): void {
+  Object.assign(state, { phase: "starting", bootId, startedAtMs: state.nowMs, isStopped: false });
+  for (const output of state.outputs.values()) output.cardSettings = output.settings;
+  for (const rule of state.rules.values()) rule.isFromCard = true;
+  reviewRules(state, either);
+  checkTimes(state, either);
+}
+
+export function end(state: NodeState): void {
+  for (const output of state.outputs.values()) {
+    if (state.phase === "ready") output.last = lastCommandOf(state, output);
+    endCommands(output);
+    Object.assign(output, { isOn: false, onSinceMs: undefined, mustGoOff: false, mayRestore: true });
+  }
+  for (const rule of state.rules.values()) Object.assign(rule, { status: "inactive", run: undefined });
+  state.mayRecallStop ||= state.nowMs < state.graceEndsAtMs;
+  state.inputs.clear();
+  state.pauses.clear();
+  state.phase = "down";
+}
+
+function lastCommandOf(state: NodeState, output: Output): LastCommand | undefined {
+  const { command } = output;
+  if (command?.isOn !== true || thermostatOf(state, output) !== undefined) return undefined;
+  // The times of a command that was still waiting count from when it was given.
+  const { sinceMs = command.givenAtMs, onSinceMs = output.onSinceMs ?? sinceMs } = command;
+  const { bootId, clock, nowMs } = state;
+  return { command: { ...command, sinceMs, onSinceMs }, bootId, endedAtMs: nowMs, offsetMs: clock.offsetMs };
+}
+
+/** The node has checked for stops. */
+export function becomeReady(state: NodeState, hasMissedStop: boolean, either: Either): void {
+  const { isStopped, nowMs, startedAtMs } = state;
+  state.phase = "ready";
+  const outputs = [...state.outputs.values()];
+  for (const output of outputs) {
+    output.mayRestore &&= !hasMissedStop && !isStopped && !(state.mayRecallStop && either());
+    output.switched = { earliestMs: startedAtMs, latestMs: nowMs };
+    output.wentOff = { earliestMs: startedAtMs, latestMs: isStopped ? Infinity : nowMs };
+  }
+  state.mayRecallStop = false;
+  // If two outputs of an interlock are to come back, either one does.
+  for (const output of either() ? outputs : outputs.toReversed()) restore(state, output, either);
+}
+
+function restore(state: NodeState, output: Output, either: Either): void {
+  const { last, mayRestore, settings } = output;
+  const { nowMs } = state;
+  output.last = undefined;
+  const isWanted = settings.afterRestart === "on" || (settings.afterRestart === "last" && last !== undefined);
+  if (!mayRestore || !isWanted || thermostatOf(state, output) !== undefined) return;
+  const errorMs = last === undefined ? 0 : downtimeErrorOf(state, last, either);
+  const { forMs, onSinceMs = nowMs, rule, sinceMs = nowMs, wallMs = 0 } = last?.command ?? {};
+  // What is left of a timed command counts from when the output is on again.
+  const rest: Partial<Command> = { rule, wallMs, forMs: forMs && sinceMs + forMs - nowMs - errorMs };
+  const command = {
+    ...(settings.afterRestart === "last" && rest),
+    isOn: true,
+    onSinceMs: onSinceMs - errorMs,
+  };
+  if (limitOf(output, { ...command, sinceMs: nowMs }) > nowMs) output.command = issue(state, output, command);
+}
+
+/** Across a reboot, only the wall clock can tell how long the node was down. @returns how much longer than the truth that seems */
+function downtimeErrorOf(state: NodeState, last: LastCommand, either: Either): number {
+  if (last.bootId === state.bootId) return 0;
+  // The command was saved at some moment between these two.
+  const { command, endedAtMs } = last;
+  const offsetMs = command.offsetMs === last.offsetMs || either() ? last.offsetMs : command.offsetMs;
+  const errorMs = state.clock.offsetMs - offsetMs;
+  if (Math.abs(errorMs) <= ROUNDING_MS) return 0;
+  const hasGoneBack = (savedAtMs: number): boolean => wallTimeOf(state) < savedAtMs + offsetMs;
+  return hasGoneBack(command.givenAtMs) || (hasGoneBack(endedAtMs) && either())
+    ? UNKNOWN_DOWNTIME_MS
+    : errorMs;
+}
+
+export function copyCard(state: NodeState): void {
+  state.image = copyOf(state);
+  end(state.image);
+}
+
+export function restoreCard(state: NodeState): void {
+  const { mayRecallStop, outputs, rules } = copyOf(state.image ?? state);
+  Object.assign(state, { mayRecallStop, outputs, rules, image: undefined });
+}
+
+/** From now on, only what the card and the newer copy agree on may switch on. */
+export function distrustCard(state: NodeState, newer: NodeEvent & { readonly type: "newer-copy" }): void {
+  for (const rule of state.rules.values()) {
+    rule.isOutdated ||=
+      rule.isFromCard && rule.isEnabled && !newer.rules.some((spec) => isSame(spec, rule.spec));
+  }
+  for (const output of state.outputs.values()) {
+    const { cardSettings, name, settings } = output;
+    if (cardSettings === undefined) continue;
+    output.isHeld ||= isSame(settings, cardSettings) && !isSame(settings, newer.switches[name] ?? {});
+    if (settings.afterRestart !== "last") continue;
+    output.last = undefined;
+    endCommands(output, ({ onSinceMs }) => onSinceMs !== undefined);
+  }
+}
+
+/** A field that is undefined counts as left out. */
+function isSame(one: object, other: object): boolean {
+  return isDeepStrictEqual(JSON.parse(JSON.stringify(one)), JSON.parse(JSON.stringify(other)));
+}

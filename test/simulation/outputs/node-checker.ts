@@ -1,0 +1,115 @@
+import type { NodeEvent, PinChange } from "./model/events.ts";
+import { advance, apply } from "./model/node.ts";
+import { notePin, verdictOf } from "./model/outputs.ts";
+import { copyOf, type Either, initialState, type NodeState } from "./model/state.ts";
+
+/** Timers are rounded to whole milliseconds, so a pin may change this much before or after its time. */
+const TOLERANCE_MS = 5;
+/** Absorbs the rounding of sums of times. */
+const EPSILON_MS = 0.001;
+const MAX_STATES = 2_000;
+
+/** Changes a state, and returns what the pins contradict in it, if anything. */
+type Step = (state: NodeState, either: Either) => string | undefined;
+
+/**
+ * Keeps all states that the model allows for one node, and drops those that its pins contradict. The node is wrong once none is left.
+ */
+export class NodeChecker {
+  #states: NodeState[] = [initialState()];
+  #lastMs = 0;
+
+  /** Every state that the node may be in. */
+  get states(): readonly NodeState[] {
+    return this.#states;
+  }
+
+  /**
+   * Follows all that happened in one moment. The events count first, because a pin changes before a request is answered.
+   *
+   * @returns what is wrong, if anything
+   */
+  follow(atMs: number, happenings: readonly (NodeEvent | PinChange)[]): string | undefined {
+    const steps: Step[] = [];
+    if (atMs - TOLERANCE_MS > this.#lastMs + TOLERANCE_MS) {
+      steps.push((state, either) => {
+        advance(state, atMs - TOLERANCE_MS, either);
+        return lateOutput(state);
+      });
+    }
+    this.#lastMs = atMs;
+    steps.push((state, either) => {
+      advance(state, atMs + EPSILON_MS, either);
+      for (const event of happenings) {
+        if (event.type === "pin") continue;
+        apply(state, event, either);
+        advance(state, state.nowMs, either);
+      }
+      for (const change of happenings) {
+        const problem = change.type === "pin" ? changePin(state, change, either) : undefined;
+        if (problem !== undefined) return problem;
+      }
+      return undefined;
+    });
+    for (const step of steps) {
+      const problem = this.#take(step);
+      if (problem !== undefined) return problem;
+    }
+    return undefined;
+  }
+
+  #take(step: Step): string | undefined {
+    const outcomes = this.#states.flatMap((state) => everyOutcome(state, step));
+    const left = outcomes.flatMap(({ problem, state }) => (problem === undefined ? [state] : []));
+    if (left.length === 0) return [...new Set(outcomes.map(({ problem }) => problem))].join("; or ");
+    this.#states =
+      left.length === 1 ? left : [...new Map(left.map((state) => [keyOf(state), state])).values()];
+    return this.#states.length > MAX_STATES ? `the model allows more than ${MAX_STATES} states` : undefined;
+  }
+}
+
+/** Runs a step on copies of a state, once for each sequence of answers to the model's questions. */
+function everyOutcome(before: NodeState, step: Step): { state: NodeState; problem: string | undefined }[] {
+  const outcomes = [];
+  const untried: boolean[][] = [[]];
+  for (let answers = untried.pop(); answers !== undefined; answers = untried.pop()) {
+    const state = copyOf(before);
+    const given: boolean[] = [];
+    const problem = step(state, () => {
+      const answer = answers[given.length];
+      if (answer === undefined) untried.push([...given, true]);
+      given.push(answer ?? false);
+      return answer ?? false;
+    });
+    outcomes.push({ state, problem });
+  }
+  return outcomes;
+}
+
+function keyOf(state: NodeState): string {
+  return JSON.stringify(state, (_key, value: unknown) => (value instanceof Map ? [...value] : value));
+}
+
+function lateOutput(state: NodeState): string | undefined {
+  for (const output of state.outputs.values()) {
+    const { isOn, why } = verdictOf(state, output);
+    if (isOn === undefined || isOn === output.isOn || (isOn && state.nowMs < state.graceEndsAtMs)) continue;
+    return `${output.name} is ${isOn ? "off" : "on"}, but should be ${isOn ? "on" : "off"}: ${why}`;
+  }
+  return undefined;
+}
+
+function changePin(state: NodeState, { isOn, name }: PinChange, either: Either): string | undefined {
+  const output = state.outputs.get(name);
+  if (output === undefined) return isOn ? `${name} went on, but does not exist` : undefined;
+  if (output.isOn === isOn) return undefined;
+  const atMs = state.nowMs;
+  if (verdictOf(state, output).isOn === !isOn) advance(state, atMs + TOLERANCE_MS, either);
+  const verdict = verdictOf(state, output);
+  state.nowMs = atMs;
+  if (verdict.isOn === !isOn) {
+    return `${name} went ${isOn ? "on" : "off"}, but should stay ${isOn ? "off" : "on"}: ${verdict.why}`;
+  }
+  notePin(state, output, isOn);
+  return undefined;
+}

@@ -1,0 +1,239 @@
+import type { DeviceDirectory, DeviceState } from "@pi-controller/device-model";
+import type { Feature } from "@pi-controller/feature";
+import type { PinsFeature } from "@pi-controller/pins";
+import { type Clock, Subscriptions } from "@pi-controller/runtime";
+import type { FeatureParts } from "../../../peer/src/member/core.ts";
+import type { PinCall } from "../gpio/watched-pins.ts";
+import type { SimulatedMachine } from "../world/simulated-machine.ts";
+import type { World } from "../world/world.ts";
+import { homeFeatures, userNamesOf } from "./home-features.ts";
+import { CONTACT_GPIO, gpiosOf, nameOn, Room, SWITCHES, unitOf } from "./house.ts";
+import type { NodeEvent, PinChange } from "./model/events.ts";
+import { WatchedCard } from "./watched-card.ts";
+
+export interface Moment {
+  readonly atMs: number;
+  readonly happenings: (NodeEvent | PinChange)[];
+}
+
+interface Process {
+  readonly parts: FeatureParts;
+  readonly clock: Clock;
+  readonly pins: PinsFeature;
+  readonly directory: DeviceDirectory;
+  readonly subscriptions: Subscriptions;
+  /** The latest event of each kind that is noted only when it changes. */
+  readonly noted: Map<string, string>;
+  timeOffsetMs: number;
+  isReady: boolean;
+}
+
+/** A smaller change of a node's time is rounding. */
+const CLOCK_JUMP_MS = 1.5;
+
+/**
+ * Gives a machine devices and rules, and notes for the model what reaches them: the values of inputs, the time, stops and users.
+ * It also notes what their pins do. It never asks what they have decided.
+ */
+export class WatchedNode {
+  readonly machine: SimulatedMachine;
+  readonly room: Room;
+  readonly card: WatchedCard;
+  /** Called after each write of its rules. */
+  onRulesWritten: () => void = () => {};
+  readonly #world: World;
+  readonly #high = new Set<number>();
+  #moments: Moment[] = [];
+  #process: Process | undefined;
+
+  constructor(world: World, machine: SimulatedMachine) {
+    this.#world = world;
+    this.machine = machine;
+    this.card = new WatchedCard(world, machine, (event) => this.note(event));
+    this.room = new Room(world.random(`room ${machine.name}`));
+  }
+
+  /** Undefined while no process runs. */
+  get directory(): DeviceDirectory | undefined {
+    return this.#process?.directory;
+  }
+
+  get isReady(): boolean {
+    return this.machine.isRunning && this.#process?.isReady === true;
+  }
+
+  /** Call it before the machine starts. */
+  install(): void {
+    const { machine } = this;
+    machine.moreFeatures = (parts, clock, pins) => this.#createFeatures(parts, clock, pins);
+    this.#world.pinWatchers.add((each, call) => each === machine && this.#onPinCall(call));
+    this.#world.exitWatchers.add((each) => {
+      if (each !== machine) return;
+      this.#end();
+      this.#high.clear();
+    });
+  }
+
+  note(happening: NodeEvent | PinChange): void {
+    this.#sampleClock();
+    this.#add(happening);
+  }
+
+  /** Returns what has happened since the last call. The last moment is now. */
+  takeMoments(): readonly Moment[] {
+    this.#sampleClock();
+    // Nothing announces a stop that is over when the node hears of it.
+    if (this.#process?.isReady === true) void this.#sampleStops(this.#process);
+    this.#now();
+    const moments = this.#moments;
+    this.#moments = [];
+    return moments;
+  }
+
+  isOn(letter: (typeof SWITCHES)[number]): boolean {
+    return gpiosOf(letter).some((gpio) => this.#high.has(gpio));
+  }
+
+  setDoor(isClosed: boolean): void {
+    this.room.isDoorClosed = isClosed;
+    this.machine.peer?.pinSimulation?.pins.set(CONTACT_GPIO, isClosed ? "low" : null);
+  }
+
+  #createFeatures(parts: FeatureParts, clock: Clock, pins: PinsFeature): Feature[] {
+    const { card, machine, room } = this;
+    card.onStart(parts);
+    const { devices, rules } = homeFeatures({
+      ...{ machine, room, parts, clock, pins },
+      random: this.#world.random(`reads ${machine.name} ${machine.worldMs()}`),
+      onClockRead: () => this.note({ type: "clock-read" }),
+      onRulesWritten: () => this.onRulesWritten(),
+    });
+    const start = async (): Promise<void> => {
+      const notes = { subscriptions: new Subscriptions(), noted: new Map(), timeOffsetMs: 0, isReady: false };
+      this.#begin({ parts, clock, pins, directory: devices.directory, ...notes });
+    };
+    // The watching begins before the rules start, and ends before they stop.
+    const before = { name: "start of watching", start, stop: async () => {} };
+    const after = { name: "end of watching", start: async () => {}, stop: async () => this.#end() };
+    return [{ oldCardPart: card.part }, devices, { services: [before] }, rules, { services: [after] }];
+  }
+
+  #begin(process: Process): void {
+    const { directory, parts, pins, subscriptions } = process;
+    const inputs = this.#world.machines.flatMap((each) => [nameOn(each, "air"), nameOn(each, "door")]);
+    const noteUsers = () => this.#noteChange("users", { type: "users", names: userNamesOf(parts) });
+    const noteSettings = () => {
+      for (const name of inputs) {
+        const info = directory.get(name);
+        const settings = info && {
+          unit: info.channels[0]?.unit ?? "",
+          intervalSeconds: info.intervalSeconds,
+        };
+        this.#noteChange(name, { type: "input-saved", name, settings });
+      }
+    };
+    this.#process = process;
+    noteUsers();
+    noteSettings();
+    this.note({ type: "started", bootId: this.machine.clock.bootId });
+    subscriptions.add(
+      parts.trust.observe(noteUsers),
+      directory.observe(noteSettings),
+      directory.watch(inputs, (name, state) => this.#onInput(name, state)),
+      // The pin owner follows the same documents, so it is asked after it has had its turn.
+      pins.local.observe(() => void process.clock.setTimer(() => void this.#sampleStops(process), 0)),
+    );
+    void this.#sampleStops(process);
+  }
+
+  #end(): void {
+    if (this.#process === undefined) return;
+    this.#process.subscriptions.end();
+    this.#process = undefined;
+    this.note({ type: "ended" });
+  }
+
+  async #sampleStops(process: Process): Promise<void> {
+    const pins = await process.pins.local.owner().then(
+      (owner) => owner.describe(),
+      () => undefined,
+    );
+    if (this.#process !== process || pins === undefined) return;
+    const isStopped = pins.stops.length > 0;
+    const stop = { type: "stop", isStopped } as const;
+    if (this.#isNews("stop", stop)) this.note(stop);
+    else if (!isStopped && pins.lastStopAt !== this.card.lastStopAt) this.note({ type: "past-stop" });
+    if (!process.isReady) {
+      this.note({ type: "ready", hasMissedStop: pins.lastStopAt !== this.card.lastStopAt });
+      this.card.onReady({ isStopped });
+      this.setDoor(this.room.isDoorClosed);
+    }
+    process.isReady = true;
+    if (!isStopped) this.card.lastStopAt = pins.lastStopAt;
+  }
+
+  #sampleClock(): void {
+    const process = this.#process;
+    if (process === undefined) return;
+    const { trust } = process.parts;
+    const offsetMs = trust.now() - this.machine.worldMs();
+    if (Math.abs(offsetMs - process.timeOffsetMs) > CLOCK_JUMP_MS) process.timeOffsetMs = Math.ceil(offsetMs);
+    const event = {
+      type: "clock",
+      offsetMs: process.timeOffsetMs,
+      isKnown: trust.clock.status().basis !== "unknown",
+    } as const;
+    if (this.#isNews("clock", event)) this.#add(event);
+  }
+
+  #onInput(name: string, { at, values }: DeviceState): void {
+    const { closed, temperature } = values;
+    const reading =
+      temperature === undefined
+        ? closed === undefined
+          ? undefined
+          : { value: closed, unit: "", wallMs: undefined }
+        : { value: temperature, unit: unitOf(temperature), wallMs: Date.parse(at ?? "") };
+    this.note(
+      reading === undefined ? { type: "input-unknown", name } : { type: "input-value", name, reading },
+    );
+  }
+
+  #onPinCall(call: PinCall): void {
+    const letter = SWITCHES.find((each) => gpiosOf(each).includes(call.line));
+    if (letter === undefined || call.kind === "let-go") return;
+    const wasOn = this.isOn(letter);
+    if (call.kind === "drive" && call.level === "high") this.#high.add(call.line);
+    else this.#high.delete(call.line);
+    if (this.isOn(letter) !== wasOn)
+      this.note({ type: "pin", name: nameOn(this.machine, letter), isOn: !wasOn });
+  }
+
+  #noteChange(kind: string, event: NodeEvent): void {
+    if (this.#isNews(kind, event)) this.note(event);
+  }
+
+  #isNews(kind: string, event: NodeEvent): boolean {
+    const text = JSON.stringify(event);
+    if (this.#process?.noted.get(kind) === text) return false;
+    this.#process?.noted.set(kind, text);
+    return true;
+  }
+
+  #add(happening: NodeEvent | PinChange): void {
+    const { atMs, happenings } = this.#now();
+    if (happening.type !== "clock-read")
+      this.#world.trace.add(atMs, `${this.machine.name} ${JSON.stringify(happening)}`);
+    else if (happenings.at(-1)?.type === "clock-read") return;
+    happenings.push(happening);
+  }
+
+  #now(): Moment {
+    const atMs = this.machine.worldMs();
+    const last = this.#moments.at(-1);
+    if (last?.atMs === atMs) return last;
+    const moment = { atMs, happenings: [] };
+    this.#moments.push(moment);
+    return moment;
+  }
+}

@@ -51,6 +51,7 @@ export function locksFeature(
   let loading: Promise<LockEngine> | undefined;
   let loaded: LockEngine | undefined;
   let isOldCopy = context.isCardChanged;
+  const started = Promise.withResolvers<void>();
 
   async function createEngine(): Promise<LockEngine> {
     const Engine = await loadEngine();
@@ -99,6 +100,7 @@ export function locksFeature(
         sets.observe(wakeIfVoter),
       );
       wakeIfVoter();
+      started.resolve();
     },
     async stop() {
       startedAtMs = undefined;
@@ -123,6 +125,13 @@ export function locksFeature(
       ),
     ],
     services: [service],
+    oldCardPart: {
+      name: "locks",
+      async applyChangedCard() {
+        await started.promise;
+        await (await loading)?.noteOldCopy();
+      },
+    },
     metrics: () => metrics.collect(loaded),
   };
 }

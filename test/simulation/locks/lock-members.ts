@@ -1,7 +1,7 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature } from "@pi-controller/feature";
 import type { Locks, LocksOptions } from "@pi-controller/locks";
-import { createLocks, type VoterSet, voterSetsCollection } from "@pi-controller/locks/testing";
+import { createLocks, originOf, type VoterSet, voterSetsCollection } from "@pi-controller/locks/testing";
 import type { Clock } from "@pi-controller/runtime";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
@@ -70,7 +70,7 @@ export class LockMembers {
   }
 
   #learn(world: World, set: VoterSet): void {
-    if (this.#set !== undefined && set.lineage !== this.#set.lineage) {
+    if (this.#set !== undefined && originOf(set) !== originOf(this.#set)) {
       world.violation("lock-voters", "two first sets of voters were formed");
     } else if (
       set.epoch === this.#set?.epoch &&

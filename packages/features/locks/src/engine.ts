@@ -9,6 +9,7 @@ import { Acquirer } from "./proposer/acquirer.ts";
 import { Leases } from "./proposer/leases.ts";
 import { Quorum } from "./proposer/quorum.ts";
 import { Waiters } from "./proposer/waiters.ts";
+import { ForeignLeases } from "./protocol/foreign-leases.ts";
 import { KnownSet } from "./protocol/known-set.ts";
 import {
   type ReplyEnvelope,
@@ -52,6 +53,7 @@ export class LockEngine {
   readonly acquirer: Acquirer;
   readonly leases: Leases;
   readonly #components: EngineComponents;
+  readonly #foreign: ForeignLeases;
   readonly #known: KnownSet;
   readonly #transport: Transport;
   readonly #voter: Voter;
@@ -63,14 +65,16 @@ export class LockEngine {
 
   constructor(components: EngineComponents, timing: LockTiming) {
     const self = components.network.self;
-    const known = new KnownSet(components);
+    const foreign = new ForeignLeases(components.clock, timing);
+    const known = new KnownSet({ ...components, foreign });
     const answerLocally = (request: RequestEnvelope) => this.#answer(request, self);
     const seen = new SeenProgress();
     const transport = new Transport({ ...components, known, seen, answerLocally }, timing);
-    const shared = { ...components, self, known, seen, transport };
+    const shared = { ...components, self, foreign, known, seen, transport };
     const changer = new SetChanger({ ...shared, onChanged: (set) => this.#reportSet(set) }, timing);
     const quorum = new Quorum({ ...shared, changer });
     this.#components = components;
+    this.#foreign = foreign;
     this.#known = known;
     this.#transport = transport;
     this.#changer = changer;
@@ -143,8 +147,10 @@ export class LockEngine {
   }
 
   async #answer(request: RequestEnvelope, from: NodeId): Promise<ReplyEnvelope> {
-    if (request.operation !== "wake") return this.#voter.answer(request, from);
-    this.#waiters.wake(parseRequest("wake", request.body).name);
+    const { body, operation } = request;
+    if (operation === "wake") this.#waiters.wake(parseRequest(operation, body).name);
+    else if (operation === "concede") this.#foreign.noteConcession(parseRequest(operation, body), from);
+    else return this.#voter.answer(request, from);
     return { body: {} };
   }
 

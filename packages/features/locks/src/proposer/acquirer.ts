@@ -3,6 +3,7 @@ import { backoffMs, type Clock, type Random, sleep } from "@pi-controller/runtim
 import { MeshError } from "@pi-controller/schema";
 import { MAX_LOCKS } from "../limits.ts";
 import type { AcquireRequest, Lease } from "../locks.ts";
+import type { ForeignLeases } from "../protocol/foreign-leases.ts";
 import type { ReplyOf } from "../protocol/messages.ts";
 import { newestNote } from "../protocol/notes.ts";
 import { TokenClock } from "../protocol/tokens.ts";
@@ -15,6 +16,7 @@ import type { Waiters } from "./waiters.ts";
 interface AcquirerComponents {
   readonly clock: Clock;
   readonly random: Random;
+  readonly foreign: ForeignLeases;
   readonly quorum: Quorum;
   readonly transport: Transport;
   readonly waiters: Waiters;
@@ -81,7 +83,7 @@ export class Acquirer {
   }
 
   async #attempt({ holder, name, signal, ttlMs, waitMs }: AcquireRequest): Promise<Outcome> {
-    const { clock, quorum, transport } = this.#components;
+    const { clock, foreign, quorum, transport } = this.#components;
     // Each round has a lease id of its own, so that withdrawing one never touches the next.
     let [id, token] = ["", 0];
     const withdraw = ({ replies, set }: Round<ReplyOf<"acquire">>) => {
@@ -93,6 +95,7 @@ export class Acquirer {
     const { verdict, ...round } = await quorum.poll({
       operation: "acquire",
       body: ({ generation }) => {
+        this.#tokens.observe(foreign.highestToken);
         [id, token] = [randomBytes(16).toString("hex"), this.#tokens.next(generation)];
         return { name, id, token, holder, ttlMs, isWaiting: waitMs > 0 };
       },
@@ -102,6 +105,11 @@ export class Acquirer {
       },
       onUndecided: withdraw,
     });
+    // The voters may not know of those leases yet, and those of earlier releases never do.
+    if (verdict.result === "granted" && foreign.remainingMs > 0) {
+      withdraw(round);
+      throw recovering(foreign.remainingMs);
+    }
     const validUntilMs = round.startedAtMs + ttlMs;
     if (verdict.result === "granted" && clock.monotonic() < validUntilMs && signal?.aborted !== true) {
       const notes = Array.from(round.replies.values(), (reply) => ("note" in reply ? reply.note : undefined));

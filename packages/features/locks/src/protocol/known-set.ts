@@ -1,10 +1,13 @@
 import type { Collection } from "@pi-controller/document";
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
+import type { ForeignLeases } from "./foreign-leases.ts";
+import { areRivals } from "./lineage.ts";
 import { isNewer, type SetId, type VoterSet } from "./voter-set.ts";
 
 interface KnownSetComponents {
   readonly sets: Collection<VoterSet>;
   readonly logger: Logger;
+  readonly foreign: ForeignLeases;
 }
 
 /** The newest set of voters that this peer has heard of. Only sets that have been decided get here. */
@@ -23,7 +26,11 @@ export class KnownSet {
   }
 
   learn(set: VoterSet | undefined): void {
-    if (!isNewer(set, this.#current)) return;
+    const current = this.#current;
+    const isNews = isNewer(set, current);
+    if (set !== undefined && current !== undefined && areRivals(set, current))
+      this.#components.foreign.noteRival(isNews ? current : set);
+    if (!isNews) return;
     this.#current = set;
     this.#changes.emit();
   }
@@ -44,11 +51,13 @@ export class KnownSet {
 
   /** Writes the current set into the mesh document unless it is there, and removes older ones. Never rejects. */
   async publish(): Promise<void> {
-    const { logger, sets } = this.#components;
+    const { foreign, logger, sets } = this.#components;
     const set = this.#current;
     if (set === undefined) return;
     try {
       if (sets.get(keyOf(set)) === undefined) await sets.put(keyOf(set), set);
+      // A rival's record makes a peer wait even if it restarts meanwhile.
+      if (foreign.remainingMs > 0) return;
       for (const other of sets.all()) if (isNewer(set, other)) await sets.delete(keyOf(other));
     } catch (error) {
       logger.warn({ error }, "Could not publish the lock voters");

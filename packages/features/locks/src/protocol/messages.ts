@@ -129,6 +129,8 @@ export const operations = {
   ...setOperations,
   /** From a voter to a peer that waits for this lock. */
   wake: { request: z.object({ name }), reply: empty },
+  /** From a voter of a set that was replaced without a handover, to all members: how long its leases may still be valid. */
+  concede: { request: z.object({ set: voterSetSchema, remainingMs, highestToken: token }), reply: empty },
 };
 export type Operation = keyof typeof operations;
 export type RequestOf<Op extends Operation> = z.infer<(typeof operations)[Op]["request"]>;

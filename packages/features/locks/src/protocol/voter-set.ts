@@ -15,7 +15,7 @@ export type Seat = z.infer<typeof seatSchema>;
 export const setIdSchema = z.object({
   /** How often an admin has forced a new set. */
   generation: z.int().min(0).max(MAX_GENERATION),
-  /** Chosen at random for the first set and for each forced one, and inherited by their successors. */
+  /** Chosen at random for the first set and for each forced one, and inherited by their successors; see `lineage.ts`. */
   lineage: randomIdSchema,
   epoch: z.int().min(1),
 });

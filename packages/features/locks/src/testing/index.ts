@@ -9,3 +9,4 @@ export { MemoryStorage } from "./memory-storage.ts";
 export const createLocks: typeof locksFeature = (context, ports, options) =>
   locksFeature(context, ports, { ...options, loadEngine: async () => LockEngine });
 export { LeaseStore } from "../cluster/lease-store.ts";
+export { originOf } from "../protocol/lineage.ts";

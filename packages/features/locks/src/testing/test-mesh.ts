@@ -18,6 +18,8 @@ export interface TestMachine {
   readonly disk: MemoryStorage;
   /** Its copy of the mesh document's collection. */
   readonly sets: Map<string, VoterSet>;
+  /** Called when `shareSets` has changed it. */
+  readonly setObservers: Set<() => void>;
   /** The members that it knows of; undefined for all. */
   members: readonly NodeId[] | undefined;
   isDiskBroken: boolean;
@@ -73,6 +75,7 @@ export class TestMesh {
     this.machines.set(id, {
       id,
       ...parts,
+      setObservers: new Set(),
       members: undefined,
       isDiskBroken: false,
       boots: 0,
@@ -117,7 +120,7 @@ export class TestMesh {
         },
         events: { emit: (type, { data }) => void this.events.push({ type, data }) },
         storage: this.#storageOf(machine),
-        sets: collectionOf(machine.sets),
+        sets: collectionOf(machine),
         admissions: () =>
           this.#membersOf(machine).map((node) => ({
             node,
@@ -138,6 +141,7 @@ export class TestMesh {
   crash(id: NodeId): void {
     const machine = this.machine(id);
     machine.engine = undefined;
+    machine.setObservers.clear();
     this.network.kill(id);
     machine.clock.reboot({ wallMs: machine.clock.now() });
   }
@@ -145,6 +149,15 @@ export class TestMesh {
   async stop(id: NodeId): Promise<void> {
     await this.run(this.at(id).stop());
     this.crash(id);
+  }
+
+  /** Gives every machine the records of all, as an exchange of documents does. */
+  shareSets(): void {
+    const records = [...this.machines.values()].flatMap(({ sets }) => [...sets]);
+    for (const { setObservers, sets } of this.machines.values()) {
+      for (const [key, set] of records) sets.set(key, set);
+      for (const observer of setObservers) observer();
+    }
   }
 
   /** Lets time pass until `work` has settled. */
@@ -200,13 +213,17 @@ export class TestMesh {
   }
 }
 
-/** Records do not spread, so peers have to learn of sets from each other's replies. */
-function collectionOf(records: Map<string, VoterSet>): Collection<VoterSet> {
+/** Records do not spread by themselves, so peers have to learn of sets from each other's replies. */
+function collectionOf({ setObservers, sets: records }: TestMachine): Collection<VoterSet> {
   return {
     get: (id) => records.get(id),
     all: () => [...records.values()],
     put: async (id, set) => void records.set(id, set),
     delete: async (id) => void records.delete(id),
-    observe: () => () => {},
+    observe(listener) {
+      const observer = () => listener([]);
+      setObservers.add(observer);
+      return () => void setObservers.delete(observer);
+    },
   };
 }

@@ -1,5 +1,6 @@
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { ForeignLeases } from "../protocol/foreign-leases.ts";
 import type { PromiseReport, PublicPromise, ReplyOf, RequestOf, Terms } from "../protocol/messages.ts";
 import { withDrift } from "../protocol/timing.ts";
 import { tokenRange } from "../protocol/tokens.ts";
@@ -15,6 +16,7 @@ export interface VoterListener {
 
 interface LockVoterComponents {
   readonly clock: Clock;
+  readonly foreign: ForeignLeases;
   readonly state: VoterState;
   readonly listener: VoterListener;
 }
@@ -46,7 +48,7 @@ export class LockVoter {
     { isWaiting, name, ...terms }: RequestOf<"acquire">,
     from: NodeId,
   ): Promise<ReplyOf<"acquire">> {
-    const { clock, state } = this.#components;
+    const { clock, foreign, state } = this.#components;
     const nowMs = clock.monotonic();
     this.#requireOwnGeneration(terms.token);
     const present = state.promises.get(name, nowMs);
@@ -55,7 +57,8 @@ export class LockVoter {
       return { result: "held", token: present.token, remainingMs: present.expiresAtMs - nowMs };
     }
     if (present === undefined) {
-      if (state.recoveryMs > 0) return { result: "recovering", remainingMs: state.recoveryMs };
+      const remainingMs = Math.max(state.recoveryMs, foreign.remainingMs);
+      if (remainingMs > 0) return { result: "recovering", remainingMs };
       if (state.promises.isFull) return { result: "full" };
       this.#expire(name, nowMs);
       if (!state.promises.grant(name, terms, nowMs)) {

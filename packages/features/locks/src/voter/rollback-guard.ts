@@ -6,6 +6,7 @@ import type { Progress } from "../protocol/messages.ts";
 import type { LockTiming } from "../protocol/timing.ts";
 import type { Transport } from "../protocol/transport.ts";
 import { isNewer, MAX_VOTERS, nodesOf, type SetId } from "../protocol/voter-set.ts";
+import type { Concession } from "./concession.ts";
 import type { VoterState } from "./voter-state.ts";
 
 /** Short enough for a request that arrives meanwhile to be answered in time. A later answer still counts. */
@@ -16,6 +17,7 @@ export interface RollbackGuardComponents
   readonly self: NodeId;
   readonly known: KnownSet;
   readonly transport: Pick<Transport, "gather" | "worthAsking">;
+  readonly concession: Pick<Concession, "announce">;
   readonly state: VoterState;
 }
 
@@ -76,7 +78,7 @@ export class RollbackGuard {
 
   /** @param seen this voter's progress, as the witness last saw it. @param set the witness's, if it has said so */
   noteSeen(seen: Progress | undefined, witness: NodeId, set?: SetId): void {
-    const { known, logger, state } = this.#components;
+    const { concession, known, logger, state } = this.#components;
     if (seen === undefined || !state.wasRolledBack(seen)) return;
     if (this.#isOnlyVoter() && !isNewer(set, known.current)) {
       logger.error(
@@ -86,6 +88,7 @@ export class RollbackGuard {
       state.outwait(seen, this.#timing.maxTtlMs);
     } else {
       logger.error({ witness }, "The disk has lost writes of the lock voter, so its data was discarded");
+      if (this.#isOnlyVoter()) concession.announce();
       state.discard();
     }
   }

@@ -1,11 +1,14 @@
 import type { NodeId } from "@pi-controller/schema";
 import { isHigherBallot } from "../protocol/ballots.ts";
+import type { ForeignLeases } from "../protocol/foreign-leases.ts";
+import { successorLineage } from "../protocol/lineage.ts";
 import type { Ballot, ReplyOf, RequestOf } from "../protocol/messages.ts";
 import { isNewer, isSameSet, type SetId, type VoterSet } from "../protocol/voter-set.ts";
 import type { VoterState } from "./voter-state.ts";
 
 interface SetVoterComponents {
   readonly self: NodeId;
+  readonly foreign: ForeignLeases;
   readonly state: VoterState;
   /** Whether this peer has exchanged documents with that one since it started. */
   readonly hasMet: (node: NodeId) => boolean;
@@ -23,7 +26,9 @@ export class SetVoter {
   }
 
   status(set: SetId | undefined): ReplyOf<"status"> {
-    const { header, progress, recoveryMs } = this.#components.state;
+    const { foreign, state } = this.#components;
+    const { header, progress } = state;
+    const recoveryMs = Math.max(state.recoveryMs, foreign.remainingMs);
     return { store: progress?.store, isSeated: set !== undefined && isSameSet(header.set, set), recoveryMs };
   }
 
@@ -85,5 +90,7 @@ export class SetVoter {
 }
 
 function isPredecessor(set: VoterSet, next: VoterSet): boolean {
-  return isSameSet(set, { ...next, epoch: next.epoch - 1 });
+  // An earlier release proposes a successor with the same lineage.
+  const isInherited = [set.lineage, successorLineage(set)].includes(next.lineage);
+  return isInherited && next.generation === set.generation && next.epoch === set.epoch + 1;
 }

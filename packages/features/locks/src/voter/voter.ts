@@ -1,5 +1,6 @@
-import { unlessLate } from "@pi-controller/runtime";
+import { Subscriptions, unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { ForeignLeases } from "../protocol/foreign-leases.ts";
 import {
   type Operation,
   operations,
@@ -9,12 +10,17 @@ import {
 } from "../protocol/messages.ts";
 import type { LockTiming } from "../protocol/timing.ts";
 import { isNewer, isSameSet, type SetId } from "../protocol/voter-set.ts";
+import { Concession, type ConcessionComponents } from "./concession.ts";
 import { LockVoter, type VoterListener } from "./lock-voter.ts";
 import { RollbackGuard, type RollbackGuardComponents } from "./rollback-guard.ts";
 import { SetVoter } from "./set-voter.ts";
 import { VoterState, type VoterStateComponents } from "./voter-state.ts";
 
-interface VoterComponents extends VoterStateComponents, Omit<RollbackGuardComponents, "state"> {
+interface VoterComponents
+  extends VoterStateComponents,
+    Omit<RollbackGuardComponents, "concession" | "state"> {
+  readonly transport: ConcessionComponents["transport"] & RollbackGuardComponents["transport"];
+  readonly foreign: ForeignLeases;
   readonly listener: VoterListener;
   readonly hasMet: (node: NodeId) => boolean;
 }
@@ -26,7 +32,9 @@ export class Voter {
   readonly #state: VoterState;
   readonly #locks: LockVoter;
   readonly #sets: SetVoter;
+  readonly #concession: Concession;
   readonly #guard: RollbackGuard;
+  readonly #subscriptions = new Subscriptions();
   /** Resolves when this voter may cast its first vote. */
   readonly #checked = Promise.withResolvers<void>();
   #isChecked = false;
@@ -40,7 +48,11 @@ export class Voter {
     this.#state = new VoterState(components, timing);
     this.#locks = new LockVoter({ ...components, state: this.#state });
     this.#sets = new SetVoter({ ...components, state: this.#state });
-    this.#guard = new RollbackGuard({ ...components, state: this.#state }, timing);
+    this.#concession = new Concession({ ...components, state: this.#state });
+    this.#guard = new RollbackGuard(
+      { ...components, concession: this.#concession, state: this.#state },
+      timing,
+    );
   }
 
   /** The number of locks that this node has promised. */
@@ -50,6 +62,7 @@ export class Voter {
 
   /** Begins the check that comes before the first vote, so that no request has to wait for it later. */
   start(): void {
+    this.#subscriptions.add(this.#components.known.observe(() => this.#concession.check()));
     this.#load().catch((error: unknown) =>
       this.#components.logger.warn({ error }, "Could not read the lock voter's data"),
     );
@@ -84,6 +97,8 @@ export class Voter {
   async stop(): Promise<void> {
     const { clock, logger } = this.#components;
     this.#isStopped = true;
+    this.#subscriptions.end();
+    this.#concession.stop();
     this.#locks.stop();
     if (!this.#isLoaded) return;
     try {
@@ -118,6 +133,7 @@ export class Voter {
         const { next, set } = this.#state.header;
         this.#isLoaded = true;
         this.#components.known.learn(next ?? set);
+        if (!this.#isStopped) this.#concession.check();
         this.#guard.applyOldCopy();
         if (!this.#isStopped) this.#locks.sweep();
         void this.#check();

@@ -3,6 +3,7 @@ import { backoffMs, rendezvousOrder, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { RETRY_AFTER_MS } from "../limits.ts";
 import type { KnownSet } from "../protocol/known-set.ts";
+import { firstLineage, successorLineage } from "../protocol/lineage.ts";
 import { randomId } from "../protocol/random-id.ts";
 import type { LockTiming } from "../protocol/timing.ts";
 import type { Transport } from "../protocol/transport.ts";
@@ -76,6 +77,7 @@ export class SetChanger {
     if (voters === undefined) return;
     const proposed = {
       ...current,
+      lineage: successorLineage(current),
       epoch: current.epoch + 1,
       voters,
       previous: current.voters,
@@ -146,7 +148,7 @@ export class SetChanger {
     if (voters === undefined) return;
     const first = {
       generation: 0,
-      lineage: randomId(random),
+      lineage: firstLineage(random, members.length),
       epoch: 1,
       voters,
       previous: [],

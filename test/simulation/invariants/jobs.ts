@@ -1,5 +1,4 @@
 import { jobKindOf } from "@pi-controller/jobs/contract";
-import { RETENTION } from "@pi-controller/jobs/testing";
 import type { JobMachines } from "../jobs/job-machines.ts";
 import { type Execution, hasSucceeded, type RunHistory } from "../jobs/run-history.ts";
 import type { Submission } from "../workload/job-submissions.ts";
@@ -8,7 +7,7 @@ import type { Invariant } from "./invariant.ts";
 
 interface JobRecords {
   readonly history: RunHistory;
-  readonly machines: Pick<JobMachines, "keepersOf">;
+  readonly machines: Pick<JobMachines, "wasErased">;
   /** By the job's name. */
   readonly submissions: ReadonlyMap<string, Submission>;
 }
@@ -32,19 +31,12 @@ export function jobInvariants(records: JobRecords): readonly Invariant[] {
 }
 
 function outcomes({ history, machines, submissions }: JobRecords): Invariant {
-  /** A node that has to trust a clock that is far ahead takes finished jobs for old, and removes them. */
-  let mayHavePruned = false;
   return {
     name: "job-outcomes",
-    check({ clock, machines: all }) {
-      mayHavePruned ||= all.some((machine) => machine.clock.now() > clock.now() + RETENTION.ageMs);
-    },
-    *settled({ forgetful }) {
+    *settled() {
       for (const [name, job] of submissions) {
         if (job.id === undefined || job.withdrawal !== undefined) continue;
-        // An old copy may take a job with it, but only if no healthy disk has it.
-        const mayBeGone = forgetful.size > 0 || (mayHavePruned && history.of(name).length > 0);
-        if (mayBeGone && machines.keepersOf(job.id).length === 0) continue;
+        if (machines.wasErased(job.id)) continue;
         const problem = outcomeProblemOf(job, history.of(name));
         if (problem !== undefined) yield `${name} ${problem}`;
       }

@@ -27,8 +27,8 @@ export class SimulatedJobDatabase implements DatabaseSource {
     this.#opened?.exec("ROLLBACK; BEGIN");
   }
 
-  hasJob(id: string): boolean {
-    return this.#rows("SELECT 1 FROM jobs WHERE id = ?", id).length > 0;
+  jobIds(): string[] {
+    return this.#rows("SELECT id FROM jobs").map(([id]) => String(id));
   }
 
   hasWaitingRuns(node: string): boolean {

@@ -23,6 +23,7 @@ const REPORTED_WITHIN_MS = 2_000;
 export class JobMachines {
   readonly #history: RunHistory;
   readonly #equipment = new Map<SimulatedMachine, Equipment>();
+  readonly #erased = new Set<string>();
 
   constructor(history: RunHistory) {
     this.#history = history;
@@ -42,9 +43,13 @@ export class JobMachines {
     };
   }
 
-  /** The machines whose database has this job. */
-  keepersOf(id: string): SimulatedMachine[] {
-    return [...this.#equipment].filter(([, { database }]) => database.hasJob(id)).map(([machine]) => machine);
+  /** Whether an old copy has erased the job from the last disk that had it. */
+  wasErased(id: string): boolean {
+    return this.#erased.has(id) && !this.#isStored(id);
+  }
+
+  #isStored(id: string): boolean {
+    return [...this.#equipment.values()].some(({ database }) => database.jobIds().includes(id));
   }
 
   #of(machine: SimulatedMachine): Equipment {
@@ -57,11 +62,16 @@ export class JobMachines {
     const { database } = this.#of(machine);
     // A node may be the only one that knows of its own one-off job.
     const hadWaitingRuns = database.hasWaitingRuns(machine.id);
+    const writeBack = database.copy();
     return {
       isTolerable: () => true,
       isWitnessed: () =>
         !hadWaitingRuns && machine.worldMs() - this.#history.lastStartMs(machine) > REPORTED_WITHIN_MS,
-      restore: database.copy(),
+      restore: () => {
+        const before = database.jobIds();
+        writeBack();
+        for (const id of before) if (!this.#isStored(id)) this.#erased.add(id);
+      },
     };
   }
 }

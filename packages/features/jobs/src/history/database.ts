@@ -62,10 +62,19 @@ const CREATE_WITNESSED_RUNS = `
     PRIMARY KEY (job, node)
   ) WITHOUT ROWID`;
 
+/** See `HistoryAge`. Also added without a new `version`. */
+const CREATE_HISTORY_MARKS = `
+  CREATE TABLE IF NOT EXISTS history_marks (
+    age_ms INTEGER NOT NULL,
+    run_sequence INTEGER NOT NULL,
+    job_row INTEGER NOT NULL
+  )`;
+
 /** @param path in an existing directory, or `:memory:` */
 export function openJobDatabase(path: string): DatabaseSync {
   return openDatabase(jobDatabaseFile(path), tables, (database) => {
     database.exec(CREATE_WITNESSED_RUNS);
+    database.exec(CREATE_HISTORY_MARKS);
     return database;
   });
 }

@@ -1,11 +1,13 @@
 import { Reconciler, SingleTimer } from "@pi-controller/runtime";
 import type { SchedulerContext } from "../ports.ts";
 import type { Runner } from "../runner/runner.ts";
+import { HistoryAge, type Mark, NO_ROWS } from "./history-age.ts";
 import type { JobStore } from "./job-store.ts";
 import type { Sql } from "./sql.ts";
 
 /** What each node keeps. Whichever limit is reached first applies; runs that have not ended are always kept. */
 export const RETENTION = {
+  /** Both by the wall clock and by how long the peer has run. */
   ageMs: 30 * 86_400_000,
   oneOffJobs: 2_000,
   /** Of one job on one node. */
@@ -31,6 +33,7 @@ export interface RetentionComponents extends Pick<SchedulerContext, "clock" | "l
 /** Removes old and deleted jobs, with their runs and output. */
 export class Retention {
   readonly #components: RetentionComponents;
+  readonly #age: HistoryAge;
   readonly #passes: Reconciler;
   readonly #soon: SingleTimer;
   readonly #idle: SingleTimer;
@@ -39,6 +42,7 @@ export class Retention {
   constructor(components: RetentionComponents) {
     const { clock, logger } = components;
     this.#components = components;
+    this.#age = new HistoryAge(components);
     this.#passes = new Reconciler(clock, () =>
       this.#prune().catch((error: unknown) => logger.warn({ error }, "Could not remove old jobs")),
     );
@@ -69,10 +73,11 @@ export class Retention {
     const { now, sql } = this.#components;
     const oldestMs = now() - RETENTION.ageMs;
     this.#idle.set(IDLE_MS);
+    const old = this.#canAge() ? this.#age.advance(RETENTION.ageMs) : NO_ROWS;
     // A one-off job goes together with its runs, because it would look as if it had never run without them.
     await this.#removeRuns(
-      "ended_ms < ? AND job IN (SELECT id FROM jobs WHERE expires_ms IS NULL)",
-      oldestMs,
+      "ended_ms < ? AND sequence <= ? AND job IN (SELECT id FROM jobs WHERE expires_ms IS NULL)",
+      ...[oldestMs, old.runSequence],
     );
     await this.#removeRuns(`job IN (SELECT id FROM jobs WHERE state = 'deleted' AND NOT is_executing)`);
     const isObsolete = "job IN (SELECT id FROM jobs WHERE state = 'deleted')";
@@ -87,26 +92,31 @@ export class Retention {
         "SELECT id FROM runs WHERE job = ? AND node = ? ORDER BY sequence DESC LIMIT -1 OFFSET ?";
       await this.#removeRuns(`ended_ms IS NOT NULL AND id IN (${excess})`, job, node, RETENTION.runsPerJob);
     }
-    await this.#removeJobs(oldestMs);
+    await this.#removeJobs(oldestMs, old);
     await this.#removeExcessOutput();
-    const canAge = sql.all(
-      "SELECT 1 FROM runs UNION ALL SELECT 1 FROM jobs WHERE expires_ms IS NOT NULL LIMIT 1",
-    );
-    if (canAge.length === 0) this.#idle.cancel();
+    if (!this.#canAge()) this.#idle.cancel();
   }
 
-  async #removeJobs(oldestMs: number): Promise<void> {
+  #canAge(): boolean {
+    const any = "SELECT 1 FROM runs UNION ALL SELECT 1 FROM jobs WHERE expires_ms IS NOT NULL LIMIT 1";
+    return this.#components.sql.all(any).length > 0;
+  }
+
+  async #removeJobs(oldestMs: number, old: Mark): Promise<void> {
     const { now, sql, store } = this.#components;
     const jobs = sql.all<{ id: string; expiresAtMs: number }>(
       `SELECT id, expires_ms AS expiresAtMs FROM jobs WHERE ${IS_CLOSED} AND (
-         (expires_ms < ?1 AND NOT EXISTS (SELECT 1 FROM runs WHERE job = jobs.id AND ended_ms >= ?1))
+         (expires_ms < ?1 AND rowid <= ?3
+           AND NOT EXISTS (SELECT 1 FROM runs WHERE job = jobs.id AND (ended_ms >= ?1 OR sequence > ?4)))
          OR id IN (SELECT id FROM jobs WHERE expires_ms IS NOT NULL ORDER BY rowid DESC LIMIT -1 OFFSET ?2))`,
-      ...[oldestMs, RETENTION.oneOffJobs],
+      ...[oldestMs, RETENTION.oneOffJobs, old.jobRow, old.runSequence],
     );
     for (const job of jobs) {
       await this.#removeRuns("job = ?", job.id);
       const isStillClosed = sql.all(`SELECT 1 FROM jobs WHERE id = ? AND ${IS_CLOSED}`, job.id).length > 0;
-      if (isStillClosed) store.forgetJob(job);
+      if (!isStillClosed) continue;
+      store.forgetJob(job);
+      this.#age.noteJobRemoved();
     }
     if (jobs.length === 0) return;
     sql.run(

@@ -1,5 +1,4 @@
 export { openJobDatabase } from "../history/database.ts";
-export { RETENTION } from "../history/retention.ts";
 export type { DatabaseSource } from "../history/sql.ts";
 export { oldCopyWatch } from "../old-copy.ts";
 export type { RunExit, Runner, RunRequest } from "../runner/runner.ts";

@@ -1,0 +1,48 @@
+import { expect, it } from "vitest";
+import { TestMesh } from "../testing/test-mesh.ts";
+
+const DAY_MS = 86_400_000;
+
+async function meshWithHistory(): Promise<{ mesh: TestMesh; id: string }> {
+  const mesh = await TestMesh.start(["pi-a"]);
+  const { id } = await mesh.submit({ command: ["true"] });
+  await mesh.clock.advance(120_000);
+  return { mesh, id };
+}
+
+it("keeps a finished job when the clock jumps a year ahead", async () => {
+  const { id, mesh } = await meshWithHistory();
+  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  await mesh.clock.advance(DAY_MS);
+  expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded" }]);
+});
+
+it("keeps a finished job when the node starts with a clock that is a year ahead", async () => {
+  const { id, mesh } = await meshWithHistory();
+  await mesh.kill("pi-a");
+  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  await mesh.boot("pi-a");
+  await mesh.clock.advance(DAY_MS);
+  expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded" }]);
+});
+
+it("keeps the runs of a schedule when the clock jumps a year ahead", async () => {
+  const mesh = await TestMesh.start(["pi-a"]);
+  await mesh.submit({ name: "daily", command: ["true"], schedule: { cron: "@daily" } });
+  await mesh.clock.advance(1.5 * DAY_MS);
+  const [first] = await mesh.runs("daily");
+  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  await mesh.clock.advance(DAY_MS / 2);
+  expect(await mesh.runs("daily")).toContainEqual(first);
+});
+
+it("does not take a new job for as old as one that it has removed", async () => {
+  const { id: old, mesh } = await meshWithHistory();
+  await mesh.clock.advance(32 * DAY_MS);
+  await expect(mesh.job(old)).rejects.toMatchObject({ code: "NOT_FOUND" });
+  const { id } = await mesh.submit({ command: ["true"] });
+  await mesh.clock.advance(10_000);
+  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  await mesh.clock.advance(DAY_MS);
+  expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
+});

@@ -38,12 +38,15 @@ export class NodeChecker {
       });
     }
     this.#lastMs = atMs;
+    // Two timers that end together are still two causes, and a pin may follow both.
+    const changed = happenings.flatMap((each) => (each.type === "pin" ? each.name : []));
+    const hasChangedTwice = new Set(changed).size < changed.length;
     steps.push((state, either) => {
-      advance(state, atMs + EPSILON_MS, either);
+      advance(state, atMs + EPSILON_MS, either, hasChangedTwice);
       for (const event of happenings) {
         if (event.type === "pin") continue;
         apply(state, event, either);
-        advance(state, state.nowMs, either);
+        if (!hasChangedTwice) advance(state, state.nowMs, either);
       }
       for (const change of happenings) {
         const problem = change.type === "pin" ? changePin(state, change, either) : undefined;

@@ -17,8 +17,12 @@ interface Deadline {
   happen(): void;
 }
 
-/** Lets time pass, with all that falls due on the way. */
-export function advance(state: NodeState, toMs: number, either: Either): void {
+/**
+ * Lets time pass, with all that falls due on the way.
+ *
+ * @param mayPause whether it may return between two things that are due at `toMs`
+ */
+export function advance(state: NodeState, toMs: number, either: Either, mayPause = false): void {
   while (state.phase !== "down") {
     const due = deadlinesOf(state, either).filter(({ atMs }) => atMs <= toMs);
     const nextMs = Math.min(...due.map(({ atMs }) => atMs));
@@ -29,6 +33,7 @@ export function advance(state: NodeState, toMs: number, either: Either): void {
     state.nowMs = Math.max(state.nowMs, next.atMs);
     next.happen();
     noteEffects(state);
+    if (mayPause && next.atMs > toMs - 1 && either()) break;
   }
   state.nowMs = Math.max(state.nowMs, toMs);
 }
@@ -67,13 +72,13 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       start(state, event.bootId, either);
       break;
     case "ended":
-      end(state);
+      end(state, either);
       break;
     case "ready":
       becomeReady(state, event.hasMissedStop, either);
       break;
     case "card-copied":
-      copyCard(state);
+      copyCard(state, either);
       break;
     case "card-restored":
       restoreCard(state);

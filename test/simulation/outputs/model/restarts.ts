@@ -27,11 +27,17 @@ export function start(state: NodeState, bootId: string, either: Either): void {
   checkTimes(state, either);
 }
 
-export function end(state: NodeState): void {
+export function end(state: NodeState, either: Either): void {
   for (const output of state.outputs.values()) {
-    if (state.phase === "ready") output.last = lastCommandOf(state, output);
+    if (state.phase === "ready") output.last = lastCommandOf(state, output, either);
     endCommands(output);
-    Object.assign(output, { isOn: false, onSinceMs: undefined, mustGoOff: false, mayRestore: true });
+    Object.assign(output, {
+      isOn: false,
+      onSinceMs: undefined,
+      waitedMs: undefined,
+      mustGoOff: false,
+      mayRestore: true,
+    });
   }
   for (const rule of state.rules.values()) Object.assign(rule, { status: "inactive", run: undefined });
   state.mayRecallStop ||= state.nowMs < state.graceEndsAtMs;
@@ -40,11 +46,15 @@ export function end(state: NodeState): void {
   state.phase = "down";
 }
 
-function lastCommandOf(state: NodeState, output: Output): LastCommand | undefined {
+function lastCommandOf(state: NodeState, output: Output, either: Either): LastCommand | undefined {
   const { command } = output;
   if (command?.isOn !== true || thermostatOf(state, output) !== undefined) return undefined;
   // The times of a command that was still waiting count from when it was given.
-  const { sinceMs = command.givenAtMs, onSinceMs = output.onSinceMs ?? sinceMs } = command;
+  const { sinceMs = command.givenAtMs } = command;
+  // So may the longest time on of one that had waited, which can only end it sooner.
+  const { waitedMs = 0 } = output;
+  const earlierMs = waitedMs > ROUNDING_MS && either() ? waitedMs : 0;
+  const { onSinceMs = (output.onSinceMs ?? sinceMs) - earlierMs } = command;
   const { bootId, clock, nowMs } = state;
   return { command: { ...command, sinceMs, onSinceMs }, bootId, endedAtMs: nowMs, offsetMs: clock.offsetMs };
 }
@@ -96,9 +106,9 @@ function downtimeErrorOf(state: NodeState, last: LastCommand, either: Either): n
     : errorMs;
 }
 
-export function copyCard(state: NodeState): void {
+export function copyCard(state: NodeState, either: Either): void {
   state.image = copyOf(state);
-  end(state.image);
+  end(state.image, either);
 }
 
 export function restoreCard(state: NodeState): void {

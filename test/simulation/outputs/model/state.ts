@@ -39,6 +39,8 @@ export interface Output {
   isOn: boolean;
   /** What the longest time on counts from. */
   onSinceMs?: number | undefined;
+  /** How long the command that switched it on had to wait. */
+  waitedMs?: number | undefined;
   /** What the dead time counts from. */
   wentOff: Range;
   /** What the shortest times count from. */

@@ -141,6 +141,16 @@ describe("an interlock", () => {
     expect(closed(home)).toBe("up");
   });
 
+  it("warns on both outputs when a mistyped name splits it", async () => {
+    const home = await shutter();
+    expect((await home.state("up")).warning).toBeUndefined();
+    const { state } = await home.call(updateDevice, { name: "down", interlock: "shuter" });
+    expect([state.warning, (await home.state("up")).warning]).toEqual([
+      "No other output is in its interlock, shuter",
+      "No other output is in its interlock, shutter",
+    ]);
+  });
+
   it("keeps the dead time after a restart, and restores only one output", async () => {
     const home = await shutter({ afterRestart: "last" });
     await home.set("up", "on");

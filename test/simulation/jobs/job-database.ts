@@ -45,13 +45,13 @@ export class SimulatedJobDatabase implements DatabaseSource {
     const names = this.#rows(
       "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'",
     );
-    const tables = names.map(([name]) => ({ name, rows: this.#rows(`SELECT * FROM ${name}`) }));
+    const tables = names.map(([name]) => ({ name, rows: this.#rows(`SELECT * FROM ${String(name)}`) }));
     return () => {
       this.#opened = undefined;
       for (const { name, rows } of tables) {
         for (const values of rows)
           this.open()
-            .prepare(`INSERT INTO ${name} VALUES (${values.map(() => "?").join()})`)
+            .prepare(`INSERT INTO ${String(name)} VALUES (${values.map(() => "?").join()})`)
             .run(...values);
       }
       this.#commit();

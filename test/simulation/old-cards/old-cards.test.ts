@@ -1,5 +1,5 @@
 import { dismissOldCard, listOldCards, restoreOldCard } from "@pi-controller/backups/contract";
-import { deleteDevice, listDevices, updateDevice } from "@pi-controller/devices/contract";
+import { deleteDevice, getDevice, listDevices, updateDevice } from "@pi-controller/devices/contract";
 import {
   clearStop,
   clearStopOfAll,
@@ -70,7 +70,8 @@ describe("a node that starts from an old copy while another node is on", () => {
     const house = await restoredHouse();
     expect([everHigh(house), house.high]).toEqual([AGREED, AGREED]);
     expect(await house.rules()).toEqual({ cold: "suspended", frost: "active", sauna: "suspended" });
-    for (const name of ["fan", "pump"]) expect((await house.state(name)).reason?.source).toBe("old-card");
+    expect((await house.state("fan")).reason?.source).toBe("old-card");
+    expect((await house.state("pump")).reason?.text).toBe("its node started from a copy of its card");
     const { items } = await house.call(listReservations, { namespace: "default" });
     expect(items.map(({ resource }) => resource).sort()).toEqual([`GPIO${VALVE}`, `GPIO${STEADY}`]);
     expect(await notices(house)).toEqual([house.pi.id]);
@@ -133,6 +134,7 @@ describe("a node that starts from an old copy while another node is on", () => {
       problem: expect.stringContaining("old copy"),
     });
     await expect(house.set("lamp", "on")).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+    expect(await house.call(getDevice, { name: "lamp" })).toMatchObject({ missing: true });
     const restore = async (dryRun: boolean) =>
       (await house.call(restoreOldCard, { node, dryRun })).changes.map(
         ({ name, state }) => `${name} ${state}`,
@@ -140,6 +142,7 @@ describe("a node that starts from an old copy while another node is on", () => {
     expect(await restore(true)).toEqual(["fan planned", "lamp planned", "evening planned"]);
     expect(await restore(false)).toEqual(["fan done", "lamp done", "evening done"]);
     expect(await restore(true)).toEqual([]);
+    expect((await house.state("fan")).reason?.source).not.toBe("old-card");
     await house.set("lamp", "on");
     expect(house.high).toEqual([...AGREED, LAMP]);
     expect(await house.rules()).toMatchObject({ evening: "active" });

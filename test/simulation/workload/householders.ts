@@ -180,7 +180,7 @@ class Householder {
 
   /** The change counts from when it is on the disk. Its answer can come seconds later, or never. */
   async #changeRule<Input extends z.ZodObject>(
-    procedure: ProcedureDefinition<Input, z.ZodType>,
+    procedure: ProcedureDefinition<Input>,
     input: z.input<Input> & { readonly name: string },
     event: NodeEvent,
   ): Promise<void> {
@@ -222,7 +222,7 @@ class Householder {
 
   /** @returns whether it succeeded */
   async #call<Input extends z.ZodObject>(
-    procedure: ProcedureDefinition<Input, z.ZodType>,
+    procedure: ProcedureDefinition<Input>,
     input: z.input<Input>,
     user = "ada",
   ): Promise<boolean> {

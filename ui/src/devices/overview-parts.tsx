@@ -45,7 +45,7 @@ function UnreachableNodes() {
 /** More failures than this share one item, so that they do not push the devices off the screen. */
 const MAX_SINGLE_ITEMS = 3;
 
-/** Devices that have failed or have the same name. Those of a node that is down are covered by the node's item. */
+/** Devices that have failed, have a warning or have the same name. Those of a node that is down are covered by the node's item. */
 export function DeviceAttention() {
   const store = useDeviceStore();
   const seesNodes = useMay()("list", "nodes");
@@ -68,6 +68,17 @@ export function DeviceAttention() {
           </AttentionItem>
         ))
       )}
+      {devices.map(({ name, displayName }) => {
+        const { status, warning } = store.stateOf(name);
+        return (
+          status !== "failed" &&
+          warning !== undefined && (
+            <AttentionItem key={name} severity="warning" title={`Check ${displayName}`} link={link(name)}>
+              {warning}
+            </AttentionItem>
+          )
+        );
+      })}
       {devices
         .filter(({ duplicates = [] }) => duplicates.length > 0)
         .map(({ name }) => (

@@ -52,7 +52,9 @@ export const devices: Section<NewDevice> = {
   schema: createDevice.input,
   async load(mesh) {
     const { items } = await mesh.call(listDevices, {});
-    return items.map(({ name, node, settings }) => ({ name, node, ...settings }));
+    return items
+      .filter(({ missing }) => missing !== true)
+      .map(({ name, node, settings }) => ({ name, node, ...settings }));
   },
   save: (mesh, spec, before) =>
     before === undefined

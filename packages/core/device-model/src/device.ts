@@ -100,7 +100,7 @@ export const deviceStateSchema = z.object({
   at: timestampSchema.optional(),
   /** Why the status is not `ok`. */
   problem: z.string().max(500).optional(),
-  /** Set while a sensor keeps failing in short bursts, even if its last read worked. */
+  /** What needs attention although the device works: a sensor keeps failing briefly, or an output is alone in its interlock. */
   warning: z.string().max(500).optional(),
   /** Set on the `unknown` state after an edit that makes the next values incomparable with the last: their units, by channel. */
   reset: z.record(channelNameSchema, z.string().max(16)).optional(),

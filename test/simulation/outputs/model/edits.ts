@@ -1,4 +1,5 @@
 // What saving and deleting does: "Editing" in docs/devices.md.
+import { isDeepStrictEqual } from "node:util";
 import { interrupt } from "./commands.ts";
 import type { SwitchSettings } from "./events.ts";
 import { deadTimeOf, notePin, verdictOf } from "./outputs.ts";
@@ -14,6 +15,7 @@ export function saveSwitch(state: NodeState, name: string, settings: SwitchSetti
   const isLeaving = settings.interlock !== output.settings.interlock;
   const isMoved = settings.gpio !== output.settings.gpio;
   pauseInterlock(state, output, isLeaving);
+  if (!isDeepStrictEqual(settings, output.settings)) output.isHeld = false;
   output.settings = settings;
   if (!isLeaving && !isMoved) return;
   interrupt(output);

@@ -123,7 +123,9 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
     case "rule-deleted":
       replaceRule(state, event.name, undefined);
       break;
-    default:
+    case "input-saved":
+    case "input-unknown":
+    case "input-value":
       applyToInput(state, event, either);
   }
   reviewRules(state, either);

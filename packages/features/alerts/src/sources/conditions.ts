@@ -74,7 +74,7 @@ function machineConditions({ alarms, clock, nodes, roster }: ConditionSources): 
 
 function deviceConditions({ devices, nodes }: ConditionSources): Condition[] {
   const own = devices.list().filter(({ node }) => node === nodes.self);
-  return own.flatMap(({ displayName, name }) => {
+  return own.flatMap(({ displayName, kind, name }) => {
     const { problem, status, warning } = devices.stateOf(name);
     const common = { topic: "sensors", severity: "warning" } as const;
     const where = `${displayName} on ${nodes.nameOf(nodes.self)}`;
@@ -95,6 +95,6 @@ function deviceConditions({ devices, nodes }: ConditionSources): Condition[] {
       text: warning ?? "",
       recoveryTitle: `${displayName} is reliable again`,
     };
-    return [failed, unreliable];
+    return kind === "sensor" ? [failed, unreliable] : [failed];
   });
 }

@@ -13,6 +13,7 @@ export function viewOf(
     nodeName: nodes.nameOf(node),
     settings: record.settings,
     state,
+    ...(record.isMissing === true && { missing: true }),
     ...(duplicates.length > 0 && { duplicates: duplicates.map((each) => each.node) }),
   };
 }

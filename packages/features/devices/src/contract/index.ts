@@ -13,6 +13,8 @@ export const deviceSchema = deviceInfoSchema.extend({
   /** As they were given, without defaults. */
   settings: z.object(deviceSettingsSchema.shape),
   state: deviceStateSchema,
+  /** Set if it is only listed, because its node started from an old card that lacks it. Creating it brings it back. */
+  missing: z.boolean().optional(),
   /** Other nodes with a device of this name, which can happen when the mesh was split. */
   duplicates: z.array(nodeIdSchema).optional(),
 });

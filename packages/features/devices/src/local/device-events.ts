@@ -45,7 +45,7 @@ export class DeviceEvents {
       this.#failing.add(id);
       this.#later(() => events.emit("devices.device.failed", { node, data: { name, problem } }));
     }
-    if (warning !== undefined && before.warning === undefined) {
+    if (status === "failed" && warning !== undefined && before.warning === undefined) {
       this.#later(() => events.emit("devices.device.unreliable", { node, data: { name, problem } }));
     }
     if (status === "ok" && this.#failing.delete(id)) {

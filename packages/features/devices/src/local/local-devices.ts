@@ -277,7 +277,9 @@ export class LocalDevices implements Service {
     }
     await stop();
     await this.#releaseUnused();
-    if (edit.dropsSavedState) this.#saved.set(record.id, {});
+    // Saving new settings ends the hold after an old card, as when the newer ones are restored.
+    const { isHeld: _isHeld, ...saved } = this.#saved.get(record.id);
+    this.#saved.set(record.id, edit.dropsSavedState ? {} : saved);
     await device.start(edit.keepsOutput ? "keep" : "off", record);
     // A counter's new total must not be undone by a power cut.
     await this.#saved.saveNow();

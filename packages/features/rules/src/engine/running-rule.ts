@@ -22,7 +22,8 @@ export function outputProblem(
   { devices }: Pick<RulesComponents, "devices">,
   output: string,
 ): string | undefined {
-  const { problem = "no reason given", status } = devices.stateOf(output);
+  const { problem = "no reason given", reason, status } = devices.stateOf(output);
   if (status === "stopped") return `An emergency stop holds ${output}`;
+  if (reason?.source === "old-card") return `${output} is held off: ${reason.text}`;
   return status === "failed" ? `${output} has failed: ${problem}` : undefined;
 }

@@ -41,7 +41,6 @@ export type OutputStart = "restart" | "off" | "keep";
 const RETRY_MS = 1_000;
 /** A command is answered after an interlock's dead time if that ends this soon, and otherwise at once. */
 const MAX_ANSWER_DELAY_MS = 3_000;
-const OLD_CARD = "its node started from a copy of its card";
 
 /**
  * The only writer of a switch, dimmer or servo. Commands and demands change what holds; the controller then computes the value
@@ -187,7 +186,7 @@ export class OutputController {
     if (this.#afterRestart === "last" && output !== undefined && output.value !== restingValue(settings)) {
       saved.set(id, others);
       this.#saver.reset();
-      this.#intent.forgetRestored(this.#resting({ type: "restart" }, "old-card", OLD_CARD));
+      this.#intent.forgetRestored(this.#restAfterCopy());
     }
     if (hold) saved.set(id, { ...saved.get(id), isHeld: true });
     this.#passes.request();
@@ -208,9 +207,14 @@ export class OutputController {
     return this.#components.saved.get(this.#record.id).isHeld === true;
   }
 
+  #restAfterCopy(): Decision {
+    return this.#resting({ type: "restart" }, "restart", "its node started from a copy of its card");
+  }
+
   #hold(): Decision | undefined {
     if (!this.#isHeld) return undefined;
-    const text = "its node started from an old copy of its card, so it waits for a person to operate it";
+    const text =
+      "its node started from an old copy of its card, so it waits for a person to operate or edit it";
     return { ...this.#resting({ type: "restart" }, "old-card", text), endsCommands: true };
   }
 
@@ -284,7 +288,8 @@ export class OutputController {
     commands.endOverrides((command) => overrideEndOf(command, thermostat) <= clock.monotonic());
     const decision = decide(this.#facts());
     const { by, command, source, text, value } = decision;
-    if (decision.endsCommands === true) commands.end({ by, source, text, value }, isOn);
+    if (decision.endsCommands === true)
+      commands.end(source === "old-card" ? this.#restAfterCopy() : { by, source, text, value }, isOn);
 
     const isDue = !this.#pin.isInSync || value !== this.#pin.position.value;
     const result = isDue ? await this.#pin.write(held, decision) : "written";
@@ -312,7 +317,11 @@ export class OutputController {
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     if (this.#afterRestart !== "off" && block?.status !== "stopped")
       this.#saver.update(this.#positionToRestore());
-    if (!isBusy) this.#report({ block, deadlineMs, decision: isSettled ? next : applied, position });
+    const isAlone = facts.interlock?.isAlone === true;
+    const warning = isAlone
+      ? `No other output is in its interlock, ${this.#record.settings.interlock}`
+      : undefined;
+    if (!isBusy) this.#report({ block, deadlineMs, decision: isSettled ? next : applied, position, warning });
   }
 
   #report(outcome: Outcome): void {

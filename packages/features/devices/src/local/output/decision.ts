@@ -51,6 +51,8 @@ export interface InterlockFacts {
   /** One that is not known to be off. It is stuck if its pin cannot be written. */
   readonly energized: { readonly name: string; readonly isStuck: boolean } | undefined;
   readonly deadUntilMs: number;
+  /** There are no others, which is what a mistyped name looks like. */
+  readonly isAlone: boolean;
 }
 
 export interface Facts {

@@ -50,6 +50,7 @@ export class Interlock {
       commanded: commanded?.commandedBy && { name: commanded.name, by: commanded.commandedBy },
       energized: energized && { name: energized.name, isStuck: energized.isFailed },
       deadUntilMs: Math.max(this.#deadUntilMs, lastOffMs + this.#deadTimeMs()),
+      isAlone: others.length === 0,
     };
   }
 

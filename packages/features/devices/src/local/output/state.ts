@@ -13,12 +13,13 @@ export interface Outcome {
   readonly decision: Decision;
   /** When it turns itself off, by the monotonic clock. Infinite if never. */
   readonly deadlineMs: number;
+  readonly warning: string | undefined;
 }
 
 /** An output's state as users see it. @param now one instant on the monotonic clock and in ms since 1970 */
 export function stateOf(
   { channels }: DeviceRecord,
-  { block, deadlineMs, decision, position }: Outcome,
+  { block, deadlineMs, decision, position, warning }: Outcome,
   now: { readonly monotonicMs: number; readonly wallMs: number },
 ): DeviceState {
   if (block?.status === "failed") return failedState(block.error, now.wallMs);
@@ -30,6 +31,7 @@ export function stateOf(
     values: value === null ? {} : { [channels[0]?.name ?? ""]: value },
     at: timestamp(now.wallMs),
     ...(block !== undefined && { problem: problemOf(block.error) }),
+    ...(warning !== undefined && { warning }),
     ...(changedBy !== undefined && { changedBy, changedAt }),
     ...until(deadlineMs),
     reason: { ...reasonOf(decision), ...until(Math.min(decision.untilMs ?? Infinity, deadlineMs)) },
@@ -37,13 +39,14 @@ export function stateOf(
 }
 
 /** Equal for outcomes that users cannot tell apart. */
-export function fingerprintOf({ block, deadlineMs, decision, position }: Outcome): string {
+export function fingerprintOf({ block, deadlineMs, decision, position, warning }: Outcome): string {
   return JSON.stringify([
     block?.error.message,
     deadlineMs,
     reasonOf(decision),
     decision.untilMs,
     position.value,
+    warning,
   ]);
 }
 

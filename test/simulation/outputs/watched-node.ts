@@ -30,6 +30,8 @@ interface Process {
 
 /** A smaller change of a node's time is rounding. */
 const CLOCK_JUMP_MS = 1.5;
+/** Two timers for the same moment can differ by a floating-point error. */
+const SAME_MOMENT_MS = 1e-6;
 
 /**
  * Gives a machine devices and rules, and notes for the model what reaches them: the values of inputs, the time, stops and users.
@@ -231,7 +233,7 @@ export class WatchedNode {
   #now(): Moment {
     const atMs = this.machine.worldMs();
     const last = this.#moments.at(-1);
-    if (last?.atMs === atMs) return last;
+    if (last !== undefined && atMs - last.atMs < SAME_MOMENT_MS) return last;
     const moment = { atMs, happenings: [] };
     this.#moments.push(moment);
     return moment;

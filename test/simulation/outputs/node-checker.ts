@@ -49,7 +49,10 @@ export class NodeChecker {
         if (!hasChangedTwice) advance(state, state.nowMs, either);
       }
       for (const change of happenings) {
-        const problem = change.type === "pin" ? changePin(state, change, either) : undefined;
+        const problem =
+          change.type === "pin"
+            ? changePin(state, { ...change, mayPause: hasChangedTwice }, either)
+            : undefined;
         if (problem !== undefined) return problem;
       }
       return undefined;
@@ -102,12 +105,16 @@ function lateOutput(state: NodeState): string | undefined {
   return undefined;
 }
 
-function changePin(state: NodeState, { isOn, name }: PinChange, either: Either): string | undefined {
+function changePin(
+  state: NodeState,
+  { isOn, mayPause, name }: PinChange & { readonly mayPause: boolean },
+  either: Either,
+): string | undefined {
   const output = state.outputs.get(name);
   if (output === undefined) return isOn ? `${name} went on, but does not exist` : undefined;
   if (output.isOn === isOn) return undefined;
   const atMs = state.nowMs;
-  if (verdictOf(state, output).isOn === !isOn) advance(state, atMs + TOLERANCE_MS, either);
+  if (verdictOf(state, output).isOn === !isOn) advance(state, atMs + TOLERANCE_MS, either, mayPause);
   const verdict = verdictOf(state, output);
   state.nowMs = atMs;
   if (verdict.isOn === !isOn) {

@@ -20,7 +20,7 @@ interface Deadline {
 /**
  * Lets time pass, with all that falls due on the way.
  *
- * @param mayPause whether it may return between two things that are due at `toMs`
+ * @param mayPause whether it may return between two things that are due; only for a step of a few milliseconds
  */
 export function advance(state: NodeState, toMs: number, either: Either, mayPause = false): void {
   while (state.phase !== "down") {
@@ -33,7 +33,7 @@ export function advance(state: NodeState, toMs: number, either: Either, mayPause
     state.nowMs = Math.max(state.nowMs, next.atMs);
     next.happen();
     noteEffects(state);
-    if (mayPause && next.atMs > toMs - 1 && either()) break;
+    if (mayPause && either()) break;
   }
   state.nowMs = Math.max(state.nowMs, toMs);
 }

@@ -2,7 +2,9 @@ import { type Clock, silentLogger } from "@pi-controller/runtime";
 import {
   AddressLimit,
   type AuthorityKey,
+  authorityStatement,
   type Keyring,
+  keepersOf,
   LoginLimit,
   limitedKeyring,
   type NodeKey,
@@ -84,7 +86,7 @@ export function acting(principal: Principal, address?: string): Acting {
   return { ...origin(address), principal };
 }
 
-/** Adds an admin besides the one who founded a mesh: of the last one nobody can take the role. */
+/** Adds an admin besides the one who founded a mesh, because the last one cannot be demoted. */
 export async function addAdmin({ trust, hasher, authority }: TestMesh): Promise<void> {
   const user = { name: "grace", roles: ["admin"], oidcSubject: null, password: TEST_PASSWORD };
   const { envelopes } = await newUser(
@@ -93,4 +95,5 @@ export async function addAdmin({ trust, hasher, authority }: TestMesh): Promise<
     authority,
   );
   await trust.publish(envelopes);
+  await trust.publish([await authorityStatement(trust, keepersOf(trust.view), authority)]);
 }

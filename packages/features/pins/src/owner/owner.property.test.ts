@@ -36,6 +36,8 @@ class Explanation {
   /** Those of grants that are over: nobody may ever write under one again. */
   readonly stale: { readonly held: OwnedReservation; readonly by: string }[] = [];
   isStopped = false;
+  /** The lines that became free during a stop, and have not been granted since. */
+  readonly #freedDuringStop = new Set<number>();
   #seen = 0;
 
   /** Follows what the owner tells, in its order. */
@@ -44,7 +46,7 @@ class Explanation {
       const known = this.known.get(String(data["reservation"]));
       if (known === undefined) continue;
       if (type === "gpio.reservation.granted") {
-        this.pins.set(known.line, { id: known.id, drives: known.initial });
+        this.#granted(known);
       } else if (type === "gpio.reservation.ended") this.#ended(known);
     }
     this.#seen = machine.events.length;
@@ -59,9 +61,9 @@ class Explanation {
 
   stopped(): void {
     this.isStopped = true;
+    for (const known of this.known.values()) known.wasStopped = true;
     for (const known of this.#holders()) {
       known.kept = null;
-      known.wasStopped = true;
       this.pins.set(known.line, { id: known.id, drives: safe(known.onExpire, "input") });
     }
   }
@@ -75,9 +77,17 @@ class Explanation {
     }
   }
 
+  /** A request that has waited through a stop does not get its initial level, and clearing the stop changes no pin. */
+  #granted({ id, initial, line, onExpire, wasStopped }: Known): void {
+    const isUntouched = this.#freedDuringStop.delete(line);
+    const afterStop = isUntouched ? (this.pins.get(line)?.drives ?? "input") : safe(onExpire, "input");
+    this.pins.set(line, { id, drives: wasStopped ? afterStop : initial });
+  }
+
   #ended(known: Known): void {
     const pin = this.pins.get(known.line);
     if (pin?.id !== known.id) return;
+    if (this.isStopped) this.#freedDuringStop.add(known.line);
     this.pins.set(known.line, { id: null, drives: safe(known.onExpire, pin.drives) });
   }
 

@@ -90,7 +90,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       state.mayRecallStop = true;
       break;
     case "stop":
-      setStop(state, event.isStopped);
+      setStop(state, event.isStopped, either);
       break;
     case "clock":
       state.clock = event;
@@ -157,11 +157,18 @@ function applyToInput(
   }
 }
 
-function setStop(state: NodeState, isStopped: boolean): void {
+function setStop(state: NodeState, isStopped: boolean, either: Either): void {
   if (isStopped === state.isStopped) return;
   state.isStopped = isStopped;
   state.graceEndsAtMs = state.nowMs + GRACE_MS;
   for (const output of state.outputs.values()) {
+    // A stop that is cleared in the moment in which a start ends may never reach the commands that rules gave during the start.
+    const { beforeStop } = output;
+    const isAtStart = beforeStop?.atMs === state.nowMs;
+    if (!isStopped && isAtStart && beforeStop.command !== undefined && either())
+      output.command = beforeStop.command;
+    output.beforeStop =
+      state.phase === "starting" ? { atMs: state.nowMs, command: output.command } : undefined;
     if (isStopped) interrupt(output);
     else
       output.wentOff = {

@@ -55,6 +55,8 @@ export interface Output {
   cardSettings?: SwitchSettings | undefined;
   /** After an old card, until a person operates it. */
   isHeld: boolean;
+  /** Its command when a starting node learned of a stop. */
+  beforeStop?: { readonly atMs: number; readonly command: Command | undefined } | undefined;
   /** False once something has set it since the start. */
   mayRestore: boolean;
   /** It has to go off before anything else happens to it. */

@@ -34,6 +34,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     at: /POST \S+\/transfer: body\.token: was "1\.5", is "\d+\.\d+"$/,
     why: "Tokens repeated after an old copy of a card, so they now begin with a time. Their format and order are the same.",
   },
+  {
+    at: /^A second node: (POST|PUT) \/api\/v1\/gpio\S*: body\.token: was "\d+\.1", is "\d+\.1"$/,
+    why: "The first token of every node was 1.1, so the recording has one name for both. Tokens now begin with a time.",
+  },
 ];
 
 /** What was found, without what is corrected. */

@@ -278,7 +278,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await house.send("PUT", "/api/v1/devices/air", { unset: ["calibration"] });
   });
 
-  it("sets a counter, and keeps a count that was set while its form was open", async () => {
+  it("does not overwrite a count that was set while the edit form was open", async () => {
     const water = { name: "water", node: await nodeOf(house), kind: "counter", gpio: 23, unit: "L" };
     expect(await house.send("POST", "/api/v1/devices", water)).toMatchObject({ status: 201 });
     await page.goto(`${house.url}/devices/water`);

@@ -5,9 +5,9 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** What the manual states, less a margin for clocks that drift. */
+/** The longest wait for the mesh after a start, 15 s, minus a margin for clock drift. */
 const CATCH_UP_MS = 14_900;
-/** From a record's arrival until a start that is already under way has happened. */
+/** A run that was already starting when its deletion arrived may still begin this much later. */
 const REACTION_MS = 2_000;
 
 interface StaleOrdersRecords {

@@ -89,7 +89,7 @@ describe("the safe transaction of a form", () => {
   const requestFor = (resource: string, safeBytes: string) =>
     requestOf({ ...emptyDraft, safeBytes, spiMode: "3", watchdogMs: "200" }, { ...place, resource });
 
-  it("has one I2C write for each group of bytes, and allows a watchdog", () => {
+  it("turns each group of typed bytes into one I2C write", () => {
     expect(requestFor("i2c-1:0x20", "12 00; 13 ff")).toMatchObject({
       safeTransaction: {
         operations: [

@@ -58,7 +58,7 @@ describe.each(HISTORIES)("an early image that meets a mesh whose first lock was 
     expect(await mesh.acquire("a")).toBeUndefined();
   });
 
-  it("delays grants until its own leases are over, and no longer", async () => {
+  it("makes the mesh wait with new grants until the leases of the image have ended", async () => {
     const { lone, mesh } = await split(firstLock);
     await meet(mesh);
     const next = await mesh.hold("c", { name: "gate", waitMs: LONE_TTL_MS + 3_000 });

@@ -37,13 +37,13 @@ export interface Output {
   settings: SwitchSettings;
   /** As observed at the pin. */
   isOn: boolean;
-  /** What the longest time on counts from. */
+  /** When it went on. `maxOnSeconds` counts from then. */
   onSinceMs?: number | undefined;
   /** How long the command that switched it on had to wait. */
   waitedMs?: number | undefined;
-  /** What the dead time counts from. */
+  /** When it last went off. The dead time of its interlock counts from then. */
   wentOff: Range;
-  /** What the shortest times count from. */
+  /** When it last went on or off. A thermostat's shortest times count from then. */
   switched: Range;
   command?: Command | undefined;
   /** What rules without their input have asked for since that command. */

@@ -13,7 +13,7 @@ import { LevelSlider } from "../tiles/level-slider.tsx";
 interface Properties {
   readonly device: ListedDevice;
   readonly status: DeviceState["status"];
-  /** What it is set to, even if it still waits for its interlock. Undefined unless the output is working. */
+  /** The output's value, or the one that it will have after a dead time. Undefined unless the output is working. */
   readonly value: number | undefined;
 }
 

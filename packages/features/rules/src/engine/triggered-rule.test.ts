@@ -97,7 +97,7 @@ describe("a reading", () => {
     expect(home.alerts).toHaveLength(alerts);
   });
 
-  it("goes safe when the sensor fails, and back without a second alert or job", async () => {
+  it("resumes after a lost sensor without repeating its alert or job", async () => {
     const home = await TestHome.start();
     await home.create({ when: hot, actions: [set("pump", "on"), alert, { type: "job", job: "photo" }] });
     await home.feed("air", 35);

@@ -87,7 +87,7 @@ spec:
                     power-budget:
                       type: string
                       maxLength: 16
-                      description: What all pins of the namespace may take together, as 500mW or 2W.
+                      description: The total power that the namespace's pins may draw, such as 500mW or 2W.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?m?W$')
                           message: must be a power such as 500mW or 2W

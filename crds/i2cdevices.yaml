@@ -66,7 +66,7 @@ spec:
               properties:
                 nodeSelector:
                   maxProperties: 16
-                  description: "Labels that the Kubernetes node must have. Left out: any node of the cluster that fits."
+                  description: "Labels that the Kubernetes node must have. If omitted, any suitable node of the cluster is used."
                   type: object
                   additionalProperties:
                     type: string
@@ -83,13 +83,13 @@ spec:
                   description: Address of the device on the bus, such as 0x48.
                   x-kubernetes-validations:
                     - rule: self.matches('^0x[0-7][0-9A-Fa-f]$')
-                      message: must be an address of 7 bits such as 0x48
+                      message: must be a 7-bit address such as 0x48
                 deviceType:
                   description: A label for the device, such as bme280. It has no effect.
                   type: string
                   maxLength: 63
                 safeTransaction:
-                  description: What to send to the device at an emergency stop, and after the object is deleted or its lease
+                  description: What to send to the device on an emergency stop, and after the object is deleted or its lease
                     expires.
                   type: object
                   properties:

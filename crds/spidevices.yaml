@@ -63,7 +63,7 @@ spec:
               properties:
                 nodeSelector:
                   maxProperties: 16
-                  description: "Labels that the Kubernetes node must have. Left out: any node of the cluster that fits."
+                  description: "Labels that the Kubernetes node must have. If omitted, any suitable node of the cluster is used."
                   type: object
                   additionalProperties:
                     type: string
@@ -85,7 +85,7 @@ spec:
                   type: string
                   maxLength: 63
                 safeTransaction:
-                  description: What to send to the device at an emergency stop, and after the object is deleted or its lease
+                  description: What to send to the device on an emergency stop, and after the object is deleted or its lease
                     expires.
                   type: object
                   properties:

@@ -64,12 +64,12 @@ function install() {
     stdio: ["ignore", 2, 2],
   });
   if (result.status !== 0) {
-    console.error("Dependencies could not be installed: see above. Is the npm registry within reach?");
+    console.error("Dependencies could not be installed: see above. Is the npm registry reachable?");
     process.exit(1);
   }
   if (!existsSync(runtime)) {
     console.error(
-      `There is no Node runtime package for ${process.platform}-${process.arch}; linux x64 and arm64 work.`,
+      `There is no Node runtime package for ${process.platform}-${process.arch}; only linux x64 and arm64 are supported.`,
     );
     process.exit(1);
   }

@@ -71,16 +71,16 @@ if (process.platform === "linux" && existsSync(runtime)) {
             env: { ...process.env, ...compilers, npm_config_nodedir: runtimePackage },
           });
     if (built?.status === 0 && loads(directory)) {
-      console.log(`Built ${name} for the Node of the peer.`);
+      console.log(`Built ${name} for the peer's Node version.`);
     } else {
       const reason =
         built === undefined
-          ? "there is no node-gyp"
+          ? "node-gyp was not found"
           : (built.stderr.match(/^gyp ERR! stack (.*)$/m)?.[1] ?? "see node-gyp");
       // An installation goes on without; a package does not.
       if (process.argv.length > 2) process.exitCode = 1;
       console.log(
-        `Skipped ${name} (${reason}): the peer runs, but cannot use ${purpose}. To have it: sudo apt install build-essential python3, then node scripts/build-addons.mjs`,
+        `Skipped ${name} (${reason}): the peer runs, but cannot use ${purpose}. To build it: sudo apt install build-essential python3, then node scripts/build-addons.mjs`,
       );
     }
   }

@@ -26,7 +26,7 @@ export type Succeed = (directory: string, command: readonly string[]) => Promise
 /** Builds something that tests need, unless it is there; says how long it took, or which packages to install. */
 export async function buildOnce({ what, directory, result, programs, build }: Build): Promise<void> {
   if (existsSync(result)) {
-    console.log(`The ${what} is there: ${result}`);
+    console.log(`The ${what} is already built: ${result}`);
     return;
   }
   const missing = missingPackages(programs);
@@ -51,5 +51,5 @@ export async function buildOnce({ what, directory, result, programs, build }: Bu
 
 async function succeed(directory: string, command: readonly string[]): Promise<void> {
   const code = await run(command, { cwd: directory, stdio: ["ignore", "inherit", "inherit"] });
-  if (code !== 0) throw new Error(`${command[0]} ended with ${code}`);
+  if (code !== 0) throw new Error(`${command[0]} exited with code ${code}`);
 }

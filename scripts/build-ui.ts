@@ -14,7 +14,7 @@ export async function buildUi(): Promise<void> {
   const startedMs = performance.now();
   const vite = join(repositoryRoot, "ui", "node_modules", ".bin", "vite");
   const code = await run([vite, "build", "--logLevel", "warn"], { cwd: join(repositoryRoot, "ui") });
-  if (code !== 0) throw new Error("The web UI did not build: see above.");
+  if (code !== 0) throw new Error("The web UI failed to build: see above.");
   writeFileSync(stamp, sources);
   console.log(`Built the web UI (${secondsSince(startedMs)}).`);
 }

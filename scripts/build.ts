@@ -79,7 +79,7 @@ exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"
  */
 const ENTRY = `// Starts the peer, from compiled code where there is some.
 if (Number(process.versions.node.split(".")[0]) < 24) {
-  console.error("Pi-Controller needs Node 24 or later; this is " + process.version + ". Name another one with NODE=...");
+  console.error("Pi-Controller needs Node 24 or later; this is " + process.version + ". Choose another one with NODE=...");
   process.exit(1);
 }
 const { enableCompileCache, flushCompileCache } = process.getBuiltinModule("node:module");
@@ -211,7 +211,7 @@ function warnOfWideSources(): void {
     const wide = /[^\0-\u00ff]/.exec(readFileSync(join(bundleDirectory, file), "utf8"));
     if (wide === null) continue;
     const near = wide.input.slice(Math.max(0, wide.index - 40), wide.index + 10);
-    console.warn(`dist/${file} takes twice the memory, for one character that should be escaped: ${near}`);
+    console.warn(`dist/${file} uses twice the memory because of an unescaped non-Latin-1 character: ${near}`);
   }
 }
 

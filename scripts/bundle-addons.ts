@@ -19,7 +19,7 @@ const notRun = new Set(["doc", "example", "examples", "test", "integration-test"
  */
 export function copyAddons(directory: string, installation: string): string[] {
   const from = join(installation, "packages", "core", "hardware", "node_modules");
-  if (!existsSync(from)) throw new Error(`The packages with native parts should be in ${from}`);
+  if (!existsSync(from)) throw new Error(`The packages with native addons were not found in ${from}`);
   const copied = new Set<string>();
   for (const name of packages) copy(from, name, join(directory, "node_modules"), copied);
   return [...copied];

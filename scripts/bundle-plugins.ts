@@ -181,6 +181,7 @@ export const schemasWhenUsed: Plugin = {
 /** Reads a library's file, with a passage replaced. @throws Error if a new version of the library has changed that passage */
 function patched(path: string, passage: string, replacement: string, count = 1): string {
   const parts = readFileSync(path, "utf8").split(passage);
-  if (parts.length !== count + 1) throw new Error(`${path} no longer has exactly ${count} of ${passage}`);
+  if (parts.length !== count + 1)
+    throw new Error(`${path} no longer contains exactly ${count} occurrences of ${passage}`);
   return parts.join(replacement);
 }

@@ -17,7 +17,7 @@ export function refuseNamesOfCommonJs({ inputs }: Metafile): void {
         `(?<!\\{\\s*default(: \\w+)?,?\\s*\\} = await )\\bimport\\("${original.replace(/\W/g, "\\$&")}"\\)`,
       );
       if (named.test(readFileSync(join(repositoryRoot, file), "utf8"))) {
-        throw new Error(`${file}: take only the default of import("${original}"), which is CommonJS`);
+        throw new Error(`${file}: use only the default export of import("${original}"), which is CommonJS`);
       }
     }
   }

@@ -11,9 +11,9 @@ import { repositoryManifest, secondsSince } from "./processes.ts";
 
 const USAGE = `Usage: npm run container -- [--arch ARCHITECTURE]...
 
-Makes a container image for each architecture, in dist/packages, with files for Compose and Kubernetes that run it: see docs/container.md.
+Builds a container image for each architecture, in dist/packages, with files for Compose and Kubernetes that run it: see docs/container.md.
 
-  --arch ARCHITECTURE  ${Object.keys(architectures).join(" or ")}; both when left out
+  --arch ARCHITECTURE  ${Object.keys(architectures).join(" or ")}; both by default
 `;
 
 async function main(): Promise<void> {
@@ -32,7 +32,9 @@ async function main(): Promise<void> {
     const file = join(packagesDirectory, `pi-controller_${version}_${architecture}.oci.tar`);
     await makeContainerImage({ packageFile: packages[index] ?? "", architecture, version, to: file });
     const megabytes = (statSync(file).size / 1_000_000).toFixed(1);
-    console.log(`Made the image for ${architecture} (${megabytes} MB, ${secondsSince(startedMs)}).\n${file}`);
+    console.log(
+      `Built the image for ${architecture} (${megabytes} MB, ${secondsSince(startedMs)}).\n${file}`,
+    );
   }
   writeDeploymentFiles(packagesDirectory, version);
 }

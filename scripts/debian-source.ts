@@ -149,6 +149,6 @@ function apt(directory: string, args: readonly string[]): string {
 function findFile(directory: string, name: RegExp): string {
   const file = readdirSync(directory).find((entry) => name.test(entry));
   if (file === undefined)
-    throw new Error(`apt-get says that it downloaded ${String(name)}, but it is not there`);
+    throw new Error(`apt-get reported that it downloaded ${String(name)}, but the file is missing`);
   return join(directory, file);
 }

@@ -9,12 +9,12 @@ import { makePackages } from "./package.ts";
 
 const USAGE = `Usage: npm run image -- --from IMAGE [--to FILE] [--settings FILE] [--url ADDRESS]
 
-Puts Pi-Controller into an image of Raspberry Pi OS Lite (64-bit), which stays as it is. Needs no root.
+Adds Pi-Controller to a copy of a Raspberry Pi OS Lite (64-bit) image. Does not need root.
 
   --from IMAGE     the image that you have downloaded, .img or .img.xz
-  --to FILE        the new image; beside the other one when left out
-  --settings FILE  name, Wi-Fi, join token and more for the Pis that start from it: a pi-controller.yaml, see docs/image.md
-  --url ADDRESS    where others will download the new image: for the manifest beside it, which Raspberry Pi Imager opens
+  --to FILE        the new image; by default next to the original
+  --settings FILE  name, Wi-Fi, join token and more for the Pis that boot from it: a pi-controller.yaml, see docs/image.md
+  --url ADDRESS    where others will download the new image: used in the manifest for Raspberry Pi Imager
 `;
 
 async function main(): Promise<void> {
@@ -37,12 +37,12 @@ async function main(): Promise<void> {
     values.to ?? join(dirname(from), `${basename(from).replace(/(\.img)?(\.xz)?$/i, "")}-pi-controller.img`);
   // Before all that takes time.
   if (values.url !== undefined && !/^https?:\/\/\S+$/.test(values.url)) {
-    throw new Error("--url: expected an address, as https://example.org/pi-controller.img");
+    throw new Error("--url: expected a URL such as https://example.org/pi-controller.img");
   }
   const missing = [from, ...(values.settings === undefined ? [] : [values.settings])].find(
     (path) => !existsSync(path),
   );
-  if (missing !== undefined) throw new Error(`There is no file ${missing}`);
+  if (missing !== undefined) throw new Error(`File not found: ${missing}`);
   const { text, setupCode, hostName } =
     values.settings === undefined
       ? newCardFile()
@@ -57,8 +57,8 @@ async function main(): Promise<void> {
   });
   const manifest = `${to.replace(/\.img$/i, "")}.rpi-imager-manifest`;
   await writeImagerManifest(manifest, { image: to, initFormat, url: values.url });
-  console.log(`Made ${to}. Open ${manifest} with Raspberry Pi Imager 2, write the image to a card, and start the Pi with it.
-Its page is then at https://${hostName}.local:8080 after a few minutes.`);
+  console.log(`Created ${to}. Open ${manifest} with Raspberry Pi Imager 2, write the image to a card, and boot the Pi from it.
+Its web page will be at https://${hostName}.local:8080 after a few minutes.`);
   if (setupCode !== undefined) console.log(`Set-up code: ${setupCode}`);
 }
 

@@ -5,7 +5,7 @@ import relativeLinks from "markdownlint-rule-relative-links";
 import { expect, it } from "vitest";
 import { repositoryRoot } from "./processes.ts";
 
-it("every link in the project's documents leads to a file and a heading that are there", async () => {
+it("every link in the project's documents points to an existing file and heading", async () => {
   const files = globSync("**/*.md", { cwd: repositoryRoot, exclude: ["**/node_modules", "**/dist"] });
   expect(files).toContain("README.md");
   const found = await lint({

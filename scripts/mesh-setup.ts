@@ -42,7 +42,7 @@ export function randomPassword(): string {
 /** The set-up code that an unclaimed peer keeps in its data directory, once it has made it. */
 export async function setupCodeIn(dataDirectory: string): Promise<string> {
   const file = join(dataDirectory, "setup-code");
-  await until(`${file} is there`, () => Promise.resolve(existsSync(file)));
+  await until(`${file} exists`, () => Promise.resolve(existsSync(file)));
   return readFileSync(file, "utf8").trim();
 }
 
@@ -66,7 +66,7 @@ export async function claimMesh(
 ): Promise<MeshAccess> {
   const userName = FIRST_USER;
   const password = options.password ?? randomPassword();
-  await until("the peer answers", async () => (await ask("/api/v1/session")).status === 200);
+  await until("the peer responds", async () => (await ask("/api/v1/session")).status === 200);
   await send(ask, "/api/v1/setup", { code: options.code, meshName: options.meshName, userName, password });
   return createAccess(ask, { userName, password });
 }
@@ -150,5 +150,5 @@ async function until(what: string, condition: () => Promise<boolean>): Promise<v
     if (await condition().catch(() => false)) return;
     await new Promise((wake) => setTimeout(wake, POLL_MS));
   }
-  throw new Error(`Not within ${CLAIMED_WITHIN_MS} ms: ${what}`);
+  throw new Error(`Timed out after ${CLAIMED_WITHIN_MS} ms waiting until ${what}`);
 }

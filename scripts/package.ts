@@ -16,12 +16,12 @@ import { secondsSince } from "./processes.ts";
 
 const USAGE = `Usage: npm run package -- [--arch ARCHITECTURE]... [--url ADDRESS] [--sign-with KEY]
 
-Makes a Debian package for each architecture, in dist/packages, unless it is there already for these sources. That folder
-is an apt repository of all packages in it, for any web server: see docs/install.md.
+Builds a Debian package for each architecture in dist/packages, unless one already exists for these sources. That folder
+is an apt repository that any web server can serve: see docs/install.md.
 
-  --arch ARCHITECTURE  ${Object.keys(architectures).join(" or ")}; both when left out
-  --url ADDRESS        where machines will find the folder, as https://pi-a.local/packages; the folder itself when left out
-  --sign-with KEY      one of your keys in gpg; when left out one that is made at first, and kept in
+  --arch ARCHITECTURE  ${Object.keys(architectures).join(" or ")}; both by default
+  --url ADDRESS        where machines will find the folder, such as https://pi-a.local/packages; by default the folder itself
+  --sign-with KEY      one of your gpg keys; by default a key is generated on the first run and kept in
                        ${ownKeyDirectory()}
 `;
 
@@ -53,7 +53,7 @@ async function build(wanted: readonly Architecture[]): Promise<void> {
     rmSync(stampOf(architecture), { force: true });
     const file = await packFor(architecture, dependencies[index] ?? "");
     const megabytes = (statSync(file).size / 1_000_000).toFixed(1);
-    console.log(`Made the package for ${architecture} (${megabytes} MB, ${secondsSince(startedMs)}).`);
+    console.log(`Built the package for ${architecture} (${megabytes} MB, ${secondsSince(startedMs)}).`);
   }
 }
 
@@ -70,19 +70,19 @@ function stampOf(architecture: Architecture): string {
 function addressOf(url: string | undefined): string {
   if (url === undefined) return pathToFileURL(packagesDirectory).href;
   const isUsable = URL.canParse(url) && /^(?:https?:\/\/|file:\/)[^\s'"]+$/.test(url);
-  if (!isUsable) throw new Error("--url: expected an address, as https://pi-a.local/packages");
+  if (!isUsable) throw new Error("--url: expected a URL such as https://pi-a.local/packages");
   return url.replace(/\/+$/, "");
 }
 
 async function makeRepository(address: string, keyName: string | undefined): Promise<void> {
   // What people have done with packages alone until now goes on without it.
   if (keyName === undefined && findProgram("gpg") === undefined) {
-    console.log("The folder is no apt repository: signing one takes Debian's package gnupg.");
+    console.log("No apt repository was created: signing it requires the Debian package gnupg.");
     return;
   }
   const key = await (keyName === undefined ? keptKey(ownKeyDirectory()) : userKey(keyName));
   await writeRepository(packagesDirectory, { address, key });
-  console.log(`Made an apt repository, for ${address}, signed with the key ${key.fingerprint}.`);
+  console.log(`Created an apt repository for ${address}, signed with the key ${key.fingerprint}.`);
 }
 
 async function main(): Promise<void> {

@@ -35,7 +35,7 @@ export function runProgram(
   child.stdout?.on("data", (chunk: Buffer) => stdout.push(chunk));
   child.stderr?.on("data", (chunk: Buffer) => stderr.push(chunk));
   child.on("error", (error: NodeJS.ErrnoException) => {
-    const missing = `${program} is missing: install Debian's package ${debianPackage}`;
+    const missing = `${program} is missing: install the Debian package ${debianPackage}`;
     reject(error.code === "ENOENT" ? new Error(missing) : error);
   });
   child.on("close", (code) =>

@@ -29,7 +29,7 @@ function madePage({ file, make, part }: (typeof pages)[number]): string {
   const [before = "", , after] = text.split(
     new RegExp(`(?<=<!-- ${part}: npm run reference -->\\n)([^]*)(?=<!-- end -->)`),
   );
-  if (after === undefined) throw new Error(`${file} has no place for ${part}`);
+  if (after === undefined) throw new Error(`${file} has no marker for ${part}`);
   return `${before}\n${make()}\n\n${after}`;
 }
 
@@ -50,8 +50,6 @@ const outdated = files.filter(({ file, made }) => {
   return true;
 });
 if (process.argv.includes("--check") && outdated.length > 0) {
-  console.error(
-    `Not as the definitions have it: ${outdated.map(({ file }) => file).join(", ")}. Run: npm run reference`,
-  );
+  console.error(`Out of date: ${outdated.map(({ file }) => file).join(", ")}. Run: npm run reference`);
   process.exitCode = 1;
 }

@@ -24,7 +24,7 @@ export function routeTables(): string {
     const routes = definitions.filter((definition) => exported.includes(definition)).map(routeOf);
     return { title: titleOf(name), routes };
   });
-  return [...features, { title: "Logins, set-up and other routes", routes: plainRoutes() }]
+  return [...features, { title: "Logins, setup and other routes", routes: plainRoutes() }]
     .filter(({ routes }) => routes.length > 0)
     .map(({ title, routes }) => `### ${title}\n\n${tableOf(routes)}`)
     .join("\n\n");

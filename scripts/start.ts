@@ -324,7 +324,7 @@ const ports = apiPorts.flatMap((api, index) => {
 });
 const [firstPorts, ...otherPorts] = ports;
 if (firstPorts === undefined || ports.length < flags.peers) {
-  console.error(`Not enough free ports: ${flags.peers} are needed, from port ${flags.port} on.`);
+  console.error(`Not enough free ports: ${flags.peers} are needed, starting at port ${flags.port}.`);
   process.exit(1);
 }
 try {
@@ -358,7 +358,7 @@ ${tips(peers).join("\n")}
 
 ${clusters.description}
 
-A mesh of ${peers.length} ${peers.length === 1 ? "peer" : "peers"} is running after ${secondsSince(startedMs)}. Ctrl-C ends it.
+A mesh of ${peers.length} ${peers.length === 1 ? "peer" : "peers"} is running after ${secondsSince(startedMs)}. Ctrl-C stops it.
 Open any of these pages:
 ${rows.join("\n")}
 ${loginText(access)}

@@ -8,8 +8,8 @@ const { values } = parseArgs({ options: { kubeconfig: { type: "string" } } });
 const file = values.kubeconfig === undefined ? undefined : resolve(values.kubeconfig);
 if (file === undefined || !existsSync(file)) {
   console.error(
-    `${file === undefined ? "" : `There is no ${file}. `}Usage: npm run test:kubernetes -- --kubeconfig FILE
-FILE is a kubeconfig as K3s writes it. The tests make a namespace there, and remove it.`,
+    `${file === undefined ? "" : `File not found: ${file}. `}Usage: npm run test:kubernetes -- --kubeconfig FILE
+FILE is a kubeconfig as K3s writes it. The tests create a namespace in that cluster, and delete it afterwards.`,
   );
   process.exit(2);
 }

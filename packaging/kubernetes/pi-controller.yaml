@@ -582,7 +582,7 @@ spec:
                 maxLength: 4
                 type: string
                 x-kubernetes-validations:
-                - message: must be an address of 7 bits such as 0x48
+                - message: must be a 7-bit address such as 0x48
                   rule: self.matches('^0x[0-7][0-9A-Fa-f]$')
               bus:
                 default: 1
@@ -615,7 +615,7 @@ spec:
                 format: date-time
                 type: string
               safeTransaction:
-                description: What to send to the device at an emergency stop, and
+                description: What to send to the device on an emergency stop, and
                   after the object is deleted or its lease expires.
                 properties:
                   operations:
@@ -1109,7 +1109,7 @@ spec:
                 format: date-time
                 type: string
               safeTransaction:
-                description: What to send to the device at an emergency stop, and
+                description: What to send to the device on an emergency stop, and
                   after the object is deleted or its lease expires.
                 properties:
                   bitsPerWord:

@@ -17,7 +17,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("a peer", () => {
-  it("stops in the middle of becoming a member, and does not take that for a failure", async () => {
+  it("reports no failure if it is stopped while becoming a member", async () => {
     const config = await loadConfig({
       argv: [
         ...["--name", "first", "--data-dir", directory, "--listen", "127.0.0.1", "--no-mdns"],

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createLog, parseLevels, withJournalPriority } from "./log.ts";
 
 describe("parseLevels", () => {
-  it("takes one level for all, and others by component", () => {
+  it("parses a base level and levels by component", () => {
     const levels = parseLevels("warn,mesh=debug,api=error");
     expect(levels.base).toBe("warn");
     expect([...levels.components]).toEqual([
@@ -21,7 +21,7 @@ describe("createLog", () => {
     expect(written.map((line) => line.slice(0, line.indexOf("{")))).toEqual(["", "<4>", "<3>"]);
   });
 
-  it.each(["error", "err"])("writes what an error says that stands in the field %s", async (field) => {
+  it.each(["error", "err"])("logs the message and stack of an error in the field %s", async (field) => {
     const written: string[] = [];
     const lines = { write: (line: string) => written.push(line) };
     const log = await createLog({ logLevel: "info", logFormat: "json" }, { name: "pi-a" }, lines);

@@ -26,7 +26,7 @@ async function main(argv: readonly string[]): Promise<void> {
   if (command === "doctor") return doctor(argv.slice(1));
   const isStatus = command === "status";
   const isBoardPlugin = command === "board-plugin";
-  // This process test-restores a backup; see backup-trial/throw-away-peer.ts.
+  // This process test-restores a backup; see backup-trial/temporary-peer.ts.
   if (command === "trial") process.stdin.on("end", () => process.exit(0)).resume();
   const config = await readConfig(isStatus || isBoardPlugin || command === "trial" ? argv.slice(1) : argv);
   if (config === undefined) return;

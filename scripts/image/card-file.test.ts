@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { readCardSettings } from "../../peer/src/card/card-settings.ts";
 import { newCardFile, withSetupCode } from "./card-file.ts";
 
-describe("the file for people on a card", () => {
-  it("has a set-up code, and all that it shows is right once it is filled in", () => {
+describe("the card's settings file", () => {
+  it("has a set-up code, and examples that are valid when uncommented", () => {
     const { text, setupCode } = newCardFile();
     expect(readCardSettings(Buffer.from(text))).toMatchObject({
       problems: [],
@@ -20,7 +20,7 @@ describe("the file for people on a card", () => {
     });
   });
 
-  it("gets a set-up code when it has no way in, and keeps its own", () => {
+  it("gets a set-up code only if it has none", () => {
     const added = withSetupCode(Buffer.from("name: pi-a"), "my.yaml");
     expect(added).toMatchObject({
       hostName: "pi-a",
@@ -35,7 +35,7 @@ describe("the file for people on a card", () => {
     });
   });
 
-  it("is refused with all of its wrong lines", () => {
+  it("is rejected with a list of all invalid lines", () => {
     const make = () => withSetupCode(Buffer.from("name: a b\ntime-server: c/d\n"), "my.yaml");
     expect(make).toThrow(/^my\.yaml, line 1: name: .*\nmy\.yaml, line 2: time-server: /);
   });

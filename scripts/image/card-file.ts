@@ -16,8 +16,8 @@ export interface CardFile {
 /** A file to fill in, with a set-up code of its own. */
 export function newCardFile(): CardFile {
   const setupCode = newSetupCode();
-  const text = `# Settings of this Raspberry Pi, read at each start. Remove the # in front of those that you want.
-# Lines with errors are named in pi-controller-errors.txt beside this file.
+  const text = `# Settings for this Raspberry Pi, read at each boot. Remove the # in front of those that you want.
+# Lines with errors are listed in pi-controller-errors.txt next to this file.
 
 #name: pi-kitchen
 setup-code: ${setupCode}

@@ -38,16 +38,16 @@ export async function layoutOf(path: string): Promise<DiskLayout> {
     }))
     .filter(({ type }) => type !== 0);
   const [boot, root] = partitions;
-  if (boot?.type === GPT_TYPE) throw unexpected("it has a GPT, as images for PCs do");
+  if (boot?.type === GPT_TYPE) throw unexpected("it has a GPT partition table, like a PC image");
   if (boot === undefined || root === undefined || partitions.length !== 2) {
     throw unexpected(`it has ${partitions.length} partitions`);
   }
   if (!FAT_TYPES.has(boot.type) || root.type !== LINUX_TYPE) {
-    throw unexpected(`its partitions are of the types ${hex(boot.type)} and ${hex(root.type)}`);
+    throw unexpected(`its partition types are ${hex(boot.type)} and ${hex(root.type)}`);
   }
   const end = Math.max(boot.offset + boot.bytes, root.offset + root.bytes);
   if (end > size) {
-    throw new Error(`The image is cut: it has ${size} of at least ${end} bytes. Download it again`);
+    throw new Error(`The image is truncated: it has ${size} of at least ${end} bytes. Download it again`);
   }
   return {
     bootOffset: boot.offset,
@@ -59,7 +59,7 @@ export async function layoutOf(path: string): Promise<DiskLayout> {
 /** From the superblock of an ext4 file system. */
 async function freeBytesOf(file: FileHandle, offset: number): Promise<number> {
   const superblock = await readAt(file, offset + 1024, 1024);
-  if (superblock.readUInt16LE(0x38) !== EXT4_MAGIC) throw unexpected("its second partition has no ext4");
+  if (superblock.readUInt16LE(0x38) !== EXT4_MAGIC) throw unexpected("its second partition is not ext4");
   const blockBytes = 1024 << superblock.readUInt32LE(0x18);
   return (superblock.readUInt32LE(0x0c) - superblock.readUInt32LE(0x08)) * blockBytes;
 }
@@ -71,7 +71,7 @@ async function readAt(file: FileHandle, position: number, length: number): Promi
 
 function unexpected(found: string): Error {
   return new Error(
-    `This is no image of Raspberry Pi OS: ${found}. Expected a FAT partition and an ext4 partition`,
+    `This is not a Raspberry Pi OS image: ${found}. Expected a FAT partition and an ext4 partition`,
   );
 }
 

@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
-it("has all that Imager needs before it writes the image and asks for user and Wi-Fi", async () => {
+it("contains everything that Imager needs to write and customize the image", async () => {
   const [image, manifest] = [join(directory, "new.img"), join(directory, "new.rpi-imager-manifest")];
   const content = Buffer.alloc(100_000, "a card");
   writeFileSync(image, content);

@@ -81,7 +81,7 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     expect(readdirSync(directory)).toEqual(before);
   };
 
-  it("adds the package, the unit that installs it, and files for people, and no byte to the size", async () => {
+  it("adds the package, its install unit and the boot files without growing the image", async () => {
     card();
     const before = readFileSync(from);
     expect(await make()).toBe("systemd");
@@ -118,7 +118,7 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     expect(readdirSync(directory).sort()).toEqual(["new.img", "raspios.img", "system"]);
   });
 
-  it("takes an image that xz has packed, and refuses one that is cut", async () => {
+  it("accepts an xz-compressed image, and rejects a truncated one", async () => {
     card();
     execFileSync("xz", ["-0", from]);
     from += ".xz";
@@ -130,43 +130,43 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     await expectRefused(/cannot be unpacked, download it again/);
   });
 
-  it("finds out that a system takes Imager's answers from cloud-init", async () => {
+  it("detects that the image uses cloud-init for Imager's settings", async () => {
     card();
     await new FatPartition(from, cardOffsets.boot).write("user-data", "#cloud-config\n");
     expect(await make()).toBe("cloudinit-rpi");
   });
 
-  it("refuses an image that is cut, and a file that is none", async () => {
+  it("rejects a truncated image, and a file that is not an image", async () => {
     card();
     truncateSync(from, statSync(from).size - 1);
-    await expectRefused(/is cut/);
+    await expectRefused(/is truncated/);
     writeFileSync(from, "a page of the download's server");
-    await expectRefused(/no image of Raspberry Pi OS: it has no partition table/);
+    await expectRefused(/not a Raspberry Pi OS image: it has no partition table/);
   });
 
   it.each([
     [[0x0c, 0x83, 0x83], /it has 3 partitions/],
-    [[0x83, 0x83], /types 0x83 and 0x83/],
+    [[0x83, 0x83], /types are 0x83 and 0x83/],
     [[0xee], /GPT/],
-  ])("refuses other partitions: %j", async (types, message) => {
+  ])("rejects the partition types %j", async (types, message) => {
     card({}, { types });
     await expectRefused(message);
   });
 
-  it("refuses the image for 32 bits, an old release, and one without room", async () => {
+  it("rejects a wrong architecture, an old release and an image without free space", async () => {
     card({ architecture: "amd64" });
     await expectRefused(/expected the 64-bit image/);
     card({ release: "11" });
     await expectRefused(/release 11: expected Raspberry Pi OS 12 or later/);
     card({}, { rootMebibytes: 16 });
-    await expectRefused(/too little room: \d+ MB are free, 20 MB are needed/);
+    await expectRefused(/not have enough free space: \d+ MB are free, 20 MB are needed/);
   });
 
-  it("refuses to replace a file, and to add the package twice", async () => {
+  it("refuses to overwrite a file, or to add the package twice", async () => {
     card();
     await make();
-    await expectRefused(/new\.img is there already/);
+    await expectRefused(/new\.img already exists/);
     [from, to] = [to, join(directory, "newer.img")];
-    await expectRefused(/has Pi-Controller in it already/);
+    await expectRefused(/already contains Pi-Controller/);
   });
 });

@@ -51,7 +51,7 @@ export async function makeImage({
 }: ImageOptions): Promise<InitFormat> {
   const target = resolve(to);
   if (existsSync(target))
-    throw new Error(`${to} is there already: remove it, or name another file with --to`);
+    throw new Error(`${to} already exists: remove it, or choose another file with --to`);
   // Named by us: the programs below take some characters of a name for something else.
   const directory = join(dirname(target), `.pi-controller-image-${randomUUID()}`);
   const [unfinished, files] = [join(directory, "card.img"), join(directory, "files")];
@@ -67,8 +67,8 @@ export async function makeImage({
     const { entry, bytes } = await unpackPackage(resolve(packageFile), files);
     if (rootFreeBytes < bytes + SPARE_BYTES) {
       throw new Error(
-        `The image has too little room: ${megabytes(rootFreeBytes)} MB are free, ` +
-          `${megabytes(bytes + SPARE_BYTES)} MB are needed. Take an image as it was downloaded`,
+        `The image does not have enough free space: ${megabytes(rootFreeBytes)} MB are free, ` +
+          `${megabytes(bytes + SPARE_BYTES)} MB are needed. Use an unmodified image`,
       );
     }
     await addUnits(files);
@@ -118,11 +118,11 @@ async function unpack(from: string, to: string): Promise<void> {
 async function checkSystem(system: Ext4Partition, architecture: Architecture): Promise<void> {
   const [program, release] = [await system.read("/usr/bin/dpkg"), await system.read("/usr/lib/os-release")];
   if (program === undefined || program.length < 20 || release === undefined) {
-    throw new Error("This is no image of Raspberry Pi OS: its second partition has no Debian system");
+    throw new Error("This is not a Raspberry Pi OS image: its second partition has no Debian system");
   }
   if (program.readUInt16LE(18) !== elfMachines[architecture]) {
     const wanted = architecture === "arm64" ? "64-bit image (arm64)" : `image for ${architecture}`;
-    throw new Error(`The image is for another processor: expected the ${wanted}`);
+    throw new Error(`The image is for a different architecture: expected the ${wanted}`);
   }
   const version = /^VERSION_ID="?(\d+)/m.exec(release.toString())?.[1];
   if (Number(version ?? 0) < OLDEST_RELEASE) {
@@ -131,7 +131,7 @@ async function checkSystem(system: Ext4Partition, architecture: Architecture): P
     );
   }
   if ((await system.read(`/${UNITS}/${UNIT}`)) !== undefined) {
-    throw new Error("The image has Pi-Controller in it already: take the one that was downloaded");
+    throw new Error("The image already contains Pi-Controller: use an unmodified image");
   }
 }
 

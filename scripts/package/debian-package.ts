@@ -73,9 +73,9 @@ export async function packFor(architecture: Architecture, dependencies: string):
     const code = await run(["dpkg-deb", "--root-owner-group", "-Zzstd", "-z6", "--build", root, file], {
       stdio: ["ignore", "ignore", "inherit"],
     });
-    if (code !== 0) throw new Error(`dpkg-deb ended with ${code}`);
+    if (code !== 0) throw new Error(`dpkg-deb exited with code ${code}`);
     const { size } = statSync(file);
-    if (size > MOST_BYTES) throw new Error(`${file} has ${size} bytes, more than ${MOST_BYTES}`);
+    if (size > MOST_BYTES) throw new Error(`${file} is ${size} bytes, over the limit of ${MOST_BYTES}`);
     return file;
   } finally {
     rmSync(root, { recursive: true, force: true });
@@ -111,7 +111,7 @@ async function stripNode(path: string, architecture: Architecture): Promise<void
     throw new Error(`A package for ${architecture} needs these Debian packages: ${missing.join(" ")}`);
   }
   const code = await run([program, path]);
-  if (code !== 0) throw new Error(`${program} ended with ${code}`);
+  if (code !== 0) throw new Error(`${program} exited with code ${code}`);
 }
 
 function checkNativeParts(program: string, architecture: Architecture): void {
@@ -120,11 +120,13 @@ function checkNativeParts(program: string, architecture: Architecture): void {
     if (file === undefined) throw new Error(`The package for ${architecture} lacks ${pattern}`);
     const content = readFileSync(join(program, file));
     if (content.readUInt16LE(18) !== elfMachines[architecture]) {
-      throw new Error(`${file} is for another processor than ${architecture}`);
+      throw new Error(`${file} was not built for ${architecture}`);
     }
     for (const [, minor] of content.toString("latin1").matchAll(/\bGLIBC_2\.(\d+)\b/g)) {
       if (Number(minor) > Number(GLIBC.split(".")[1])) {
-        throw new Error(`${file} needs glibc 2.${minor}, Debian 12 has ${GLIBC}: make the package there`);
+        throw new Error(
+          `${file} needs glibc 2.${minor}, but Debian 12 has ${GLIBC}: build the package on Debian 12`,
+        );
       }
     }
   }
@@ -142,7 +144,7 @@ function writeDocuments(directory: string, dependencies: string, architecture: A
   copyFileSync(join(repositoryRoot, "docs/install.md"), join(directory, "install.md"));
   const node = join(dependencies, "node_modules", `node-linux-${architectures[architecture]}`, "LICENSE");
   const parts = [
-    "Pi-Controller is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. It brings Node.js and packages of npm, under the licences below.\n",
+    "Pi-Controller is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. It includes Node.js and npm packages, under the licences below.\n",
     `Node.js\n\n${readFileSync(node, "utf8")}`,
     ...thirdPartyLicences(bundleDirectory),
   ];

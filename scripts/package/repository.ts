@@ -84,7 +84,7 @@ function readPackage(directory: string): (name: string) => Promise<PackageRecord
     const path = join(directory, name);
     const command = ["dpkg-deb", "--field", path];
     const { code, stdout, stderr } = await runProgram(command, { directory, debianPackage: "dpkg" });
-    if (code !== 0) throw new Error(`${path} is no Debian package: ${stderr.trim()}`);
+    if (code !== 0) throw new Error(`${path} is not a Debian package: ${stderr.trim()}`);
     const control = stdout.toString().trimEnd();
     const hash = createHash("sha256");
     await pipeline(createReadStream(path), hash);

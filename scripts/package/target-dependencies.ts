@@ -75,5 +75,5 @@ async function succeed(command: readonly string[], directory: string): Promise<v
     ),
   );
   const code = await run(command, { cwd: directory, env, stdio: ["ignore", "inherit", "inherit"] });
-  if (code !== 0) throw new Error(`${command.join(" ")} ended with ${code}`);
+  if (code !== 0) throw new Error(`${command.join(" ")} exited with code ${code}`);
 }

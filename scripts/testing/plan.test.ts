@@ -47,7 +47,7 @@ describe("npm test", () => {
     expect(namesOf("gate")).toEqual([IN_GATE]);
   });
 
-  it("has no list with an entry that matches no test", () => {
+  it("has no test list with an entry that matches nothing", () => {
     const paths = findTestFiles().map(({ path }) => path);
     const entries = [...datedTests, ...gateTests, ...slowTests];
     expect(entries.filter((entry) => !paths.some((path) => isListed([entry], path)))).toEqual([]);

@@ -28,7 +28,7 @@ describe.each(recordings("api.json"))(
         return today === undefined ? [] : compare(before, today).map((line) => `${route}: ${line}`);
       });
 
-    it("has each route", () => {
+    it("still has every route", () => {
       expect(Object.keys(now.routes)).toEqual(expect.arrayContaining(Object.keys(then.routes)));
     });
 
@@ -41,7 +41,7 @@ describe.each(recordings("api.json"))(
       expect(renamed).toEqual([]);
     });
 
-    it("accepts each request that was valid", () => {
+    it("accepts every request that used to be valid", () => {
       const refused = found((before, today) =>
         misfits(
           { schema: before.request, schemas: then.schemas },
@@ -59,7 +59,7 @@ describe.each(recordings("api.json"))(
       expect(uncorrected(strange)).toEqual([]);
     });
 
-    it("gives only answers that an older program understands", () => {
+    it("sends only responses that an older program understands", () => {
       const strange = found((before, today) =>
         Object.entries(today.answers).flatMap(([status, answer]) => {
           const expected = before.answers[status];
@@ -79,7 +79,7 @@ describe.each(recordings("api.json"))(
 );
 
 describe.each(recordings("mcp.json"))("the MCP tools, compared with those of $commit", ({ recorded }) => {
-  it.each(Object.entries(recorded))("%s accepts all arguments that were valid", (name, schema) => {
+  it.each(Object.entries(recorded))("%s accepts all arguments that used to be valid", (name, schema) => {
     expect(tools).toHaveProperty(name);
     const refused = misfits({ schema, schemas: {} }, { schema: tools[name] ?? {}, schemas: {} }, name);
     expect(uncorrected(refused)).toEqual([]);

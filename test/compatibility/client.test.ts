@@ -9,7 +9,7 @@ import { startPeers } from "./start-peers.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-it("a program that was written for the released client does what it did", async () => {
+it("a program written for the released client behaves as before", async () => {
   const [first, second] = pisOf((await startPeers(cleanup, [{}, {}])).names);
   const results = await work(first, second, certificateRequest);
   for (const { commit, recorded } of recordings("client.json")) expect(results, commit).toEqual(recorded);

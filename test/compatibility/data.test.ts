@@ -7,7 +7,7 @@ import { recordings } from "./releases.ts";
 import { startFor } from "./stored-data.ts";
 
 const CLAIMS = [
-  ["the data directory opens two years later, with everything in force", "found"],
+  ["the data directory opens two years later, with everything still valid", "found"],
   ["the data directory still has its history, runs and alerts an hour later", "recent"],
   ["the backup restores two years later", "restored"],
 ] as const;

@@ -9,24 +9,24 @@ const place = (schema: Schema) => ({ schema, schemas });
 const withSize = (changed: Schema): Schema => ({ ...jar, properties: { size: { ...size, ...changed } } });
 
 it.each<[string, Schema, Schema, string]>([
-  ["the same", jar, jar, ""],
-  ["the same by its name", { $ref: "#/components/schemas/Jar" }, jar, ""],
+  ["an identical schema", jar, jar, ""],
+  ["a reference to the same schema", { $ref: "#/components/schemas/Jar" }, jar, ""],
   ["a wider range", jar, withSize({ maximum: 10 }), ""],
-  ["one of several", jar, { anyOf: [{ type: "null" }, jar] }, ""],
+  ["one member of a union", jar, { anyOf: [{ type: "null" }, jar] }, ""],
   ["a narrower range", jar, withSize({ maximum: 8 }), "size: maximum: 9 does not fit 8"],
   ["another type", jar, withSize({ type: "string" }), 'size: type: "integer" does not fit "string"'],
   ["another default", withSize({ default: 1 }), withSize({ default: 2 }), "size: default: 1 does not fit 2"],
-  ["a field that is gone", jar, { ...jar, properties: {}, required: [] }, "size: is not taken any more"],
-  ["a field that must be there", { ...jar, required: [] }, jar, ': required: [] does not fit ["size"]'],
-  ["a value more", { enum: ["a", "b"] }, { enum: ["a"] }, ': enum: ["a","b"] does not fit ["a"]'],
-  ["a list of others", { type: "array", items: size }, { type: "array", items: jar }, "[]: type: "],
+  ["a removed field", jar, { ...jar, properties: {}, required: [] }, "size: is not taken any more"],
+  ["a newly required field", { ...jar, required: [] }, jar, ': required: [] does not fit ["size"]'],
+  ["a removed enum value", { enum: ["a", "b"] }, { enum: ["a"] }, ': enum: ["a","b"] does not fit ["a"]'],
+  ["another item type", { type: "array", items: size }, { type: "array", items: jar }, "[]: type: "],
   [
-    "a pattern",
+    "a new pattern",
     { type: "string" },
     { type: "string", pattern: "^a" },
     ': pattern: anything does not fit "^a"',
   ],
-])("sees %s", (_what, given, taker, expected) => {
+])("gives the right verdict for %s", (_what, given, taker, expected) => {
   const found = misfits(place(given), place(taker));
   expect(found.join("\n")).toContain(expected);
   expect(found.length === 0).toBe(expected === "");

@@ -20,7 +20,7 @@ const recorded = JSON.parse(readFileSync(file, "utf8")) as readonly Recorded[];
 describe.each(recorded)("a node of the first release: $procedure", (each) => {
   const { answer, input, method, procedure, request } = each;
 
-  it("is answered as it was", async () => {
+  it("gets the same response as before", async () => {
     const { feed, finish, network, serve } = await exchangeFixture();
     serve();
     for (const change of answer?.changes ?? [])
@@ -30,7 +30,7 @@ describe.each(recorded)("a node of the first release: $procedure", (each) => {
     expect({ answer: decodeJson(told) }).toMatchObject({ answer });
   });
 
-  it("is asked as it was", async () => {
+  it("receives the same request as before", async () => {
     const { answerWith, finish, procedures } = await exchangeFixture();
     const asked = answerWith(answer, method);
     const definition = procedures.definitions.find(({ name }) => name === procedure);

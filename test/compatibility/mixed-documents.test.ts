@@ -92,7 +92,7 @@ class Mesh {
       return new Set(prints.map((lines) => lines.toSorted().join())).size === 1;
     });
     for (const { log } of this.#peers)
-      expect(log).not.toMatch(/had a newer copy|forged copy|conflicting copies|is undone/);
+      expect(log).not.toMatch(/had a newer copy|forged copy|conflicting copies|is undone|Reverting changes/);
   }
 
   /** What a node's entry in the mesh document says, and whether it names the node's current generation. */
@@ -112,7 +112,7 @@ class Mesh {
 describe.skipIf(skipWithout(capabilities.history))(
   `the documents of a mesh with ${latestRelease.commit}`,
   () => {
-    it("stay equal while a node goes back and forward again", { timeout: TIMEOUT_MS }, async () => {
+    it("stay in sync while a node is downgraded and upgraded again", { timeout: TIMEOUT_MS }, async () => {
       await withCleanup(async (cleanup) => {
         const { program } = await buildRelease(latestRelease);
         const mesh = new Mesh(cleanup, await startMesh(cleanup, 3));

@@ -56,7 +56,7 @@ describe.skipIf(skipWithout(capabilities.history))(`a mesh with a peer of ${late
     { founder: "released", joiner: "current" },
     { founder: "current", joiner: "released" },
   ] as const)(
-    "works when the $founder peer founds it, and after one node upgrades and the other goes back",
+    "works when founded by the $founder peer, also after an upgrade and a downgrade",
     { timeout: TIMEOUT_MS },
     async ({ founder, joiner }, { expect }) => {
       const { peers, names } = await startPeers(cleanup, [versions[founder], versions[joiner]]);

@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => cleanup.run());
 
 describe.each(recordings("sdk.json"))("a program written for the SDK of $commit", ({ recorded }) => {
-  it("finds every function", () => {
+  it("still finds every function", () => {
     expect(recorded.functions.filter((path) => !functions.has(path))).toEqual([]);
   });
 

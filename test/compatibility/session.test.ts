@@ -25,7 +25,7 @@ describe.each(toPlay)("a program written for the API of $commit", ({ recorded })
   afterAll(() => cleanup.run());
 
   // Each part continues the previous one.
-  it.each(recorded)("gets the recorded answers: $about", async ({ about, steps }) => {
+  it.each(recorded)("gets the recorded responses: $about", async ({ about, steps }) => {
     const found = await player.differences(steps);
     expect(uncorrected(found.map((line) => `${about}: ${line}`))).toEqual([]);
   });

@@ -17,13 +17,13 @@ describe.each(recordings("settings.json"))("settings and scripts written for $co
   const cleanup = new Cleanup();
   afterAll(() => cleanup.run());
 
-  it.each(settings)("sets a peer as it did: $about", ({ prints, ...written }) => {
+  it.each(settings)("configures a peer as before: $about", ({ prints, ...written }) => {
     const program = [process.execPath, join(bundleDirectory, "peer.mjs")];
     const now = understood(written, { program, directory: cleanup.temporaryDirectory() });
     expect(differences(prints, now)).toEqual([]);
   });
 
-  it("finds each script of npm, with its flags", () => {
+  it("still has every npm script, with its flags", () => {
     for (const [name, offers] of Object.entries(scripts)) {
       expect(currentScripts[name], name).toEqual(expect.arrayContaining([...offers]));
     }

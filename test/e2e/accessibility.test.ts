@@ -65,13 +65,13 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
   });
   afterAll(() => cleanup.run());
 
-  it("has nothing for axe to find on the login page", async () => {
+  it("has no axe violations on the login page", async () => {
     const { page } = await openPage(cleanup, browser, peer.url);
     await page.getByRole("button", { name: "Log in", exact: true }).waitFor();
     await expectAccessible(page, "login");
   });
 
-  it("has nothing for axe to find on any page, nor in a dialog that a button there opens", async () => {
+  it("has no axe violations on any page or its dialogs", async () => {
     const { page } = await openAsAdmin(cleanup, browser, peer);
     const node = await page.getByRole("link", { name: "pi-a", exact: true }).getAttribute("href");
     const dialogs = new Set<string>();
@@ -81,7 +81,7 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
     expect(dialogs.size, [...dialogs].join(", ")).toBeGreaterThan(10);
   });
 
-  it("has nothing for axe to find on the pages of devices, nor in their dialogs", async () => {
+  it("has no axe violations on the device pages or their dialogs", async () => {
     const { node } = await peer.mesh();
     for (const device of DEVICES) {
       expect(await peer.send("POST", "/api/v1/devices", { ...device, node })).toMatchObject({ status: 201 });

@@ -23,7 +23,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
   });
   afterAll(() => ofAll.run());
 
-  it("get a target once it has passed its test", async () => {
+  it("add a target only after it passes its test", async () => {
     const [peer] = await startMesh(cleanup, 1);
     await fetch(`${peer.url}/api/v1/backup-kit`, {
       method: "POST",
@@ -66,7 +66,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     expect((restore?.x ?? 0) - (download?.x ?? 0) - (download?.width ?? 0)).toBeGreaterThan(4);
   });
 
-  it("begin with a kit to print, are proved, and become a mesh on a new node", async () => {
+  it("can be set up with an emergency kit, verified, and restored on a new node", async () => {
     const [first] = await startMesh(cleanup, 1);
     const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/backups" });
     await page.getByText("This mesh is not backed up").waitFor();
@@ -156,7 +156,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await form.getByLabel("Emergency kit key").fill("AGE-SECRET-KEY-1TYPING");
     await form.getByRole("textbox", { name: "Password", exact: true }).fill(first.access.password);
     await form.getByRole("button", { name: "Restore mesh" }).click();
-    await form.getByText("must begin with AGE-SECRET-KEY-1").waitFor();
+    await form.getByText("must start with AGE-SECRET-KEY-1").waitFor();
     await expectFits(setup, "setup-restore");
     await expectAccessible(setup, "the form that restores");
     await form.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");

@@ -50,7 +50,7 @@ describe.skipIf(skipWithout(capabilities.virtualMachines))("Debian 13 with cgrou
       ({ node } = await command<MeshView>("GET", "mesh"));
     });
 
-    it("has the doctor explain how to turn the memory cgroup on", async () => {
+    it("explains in the doctor's report how to enable the memory cgroup", async () => {
       expect(await finding("Cgroups")).toMatchObject({
         status: "warning",
         fix: expect.stringContaining("cgroup_enable=memory"),
@@ -110,7 +110,7 @@ describe.skipIf(skipWithout(capabilities.virtualMachines))("Debian 13 with cgrou
       expect(await messages("unit=probe&boot=0")).toEqual([]);
     });
 
-    it("has the doctor find the memory cgroup", async () => {
+    it("passes the doctor's memory cgroup check", async () => {
       expect(await finding("Cgroups")).toMatchObject({ status: "ok", detail: expect.stringContaining("v2") });
     });
 

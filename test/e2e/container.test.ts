@@ -71,7 +71,7 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
 });
 
 describe.skipIf(skipWithout(capabilities.otherProcessor))(
-  "the container image for the other processor",
+  "the container image for the other architecture",
   () => {
     it(
       "has all libraries that its program needs",

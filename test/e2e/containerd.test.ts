@@ -12,7 +12,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 it.skipIf(skipWithout(capabilities.containers))(
-  "runs containers in the network of a host, and ends with all of them",
+  "runs containers in a host's network namespace, and kills them when it stops",
   async () => {
     const ethernet = new Ethernet();
     cleanup.add(() => ethernet.remove());

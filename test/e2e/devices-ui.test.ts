@@ -55,7 +55,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     region("Devices", on).getByRole("listitem").filter({ hasText: name });
   const deviceOf = (name: string) => async () => (await house.request(`/api/v1/devices/${name}`)).body;
 
-  it("adds a relay on another node in one dialog, which shows where the wires go", async () => {
+  it("adds a relay on another node in one dialog, with a wiring diagram", async () => {
     await button("Add device").click();
     await field("Display name").fill("Garden pump");
     await field("Room (optional)").fill("Garden");
@@ -86,7 +86,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await expectUsable(page, "device");
   });
 
-  it("offers neither a used name nor a used pin, and adds and calibrates a sensor that a scan found", async () => {
+  it("adds and calibrates a scanned sensor, without offering a name or pin that is in use", async () => {
     await page.goto(`${house.url}/nodes/${await nodeOf(garden)}`);
     await tile("Garden pump").waitFor();
     await button("Add device").click();
@@ -212,7 +212,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
       await house.send("DELETE", `/api/v1/devices/${name}`, undefined);
   });
 
-  it("takes a thermostat's target with a decimal comma, and says until when a command overrides it", async () => {
+  it("accepts a decimal comma in a thermostat's target, and shows when an override ends", async () => {
     const heater = {
       name: "heater",
       displayName: "Heater",
@@ -264,7 +264,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await page.getByRole("switch", { name: "Heater", checked: true }).waitFor();
   });
 
-  it("names a sensor's rules before a calibration, and those that it has suspended afterwards", async () => {
+  it("lists a sensor's rules before a calibration, and the suspended ones afterwards", async () => {
     await page.goto(`${house.url}/devices/air`);
     await button("Calibrate").click();
     await page.getByText("These rules use it: frost-guard.").waitFor();
@@ -294,7 +294,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await expect.poll(deviceOf("water")).toMatchObject({ room: "Cellar", state: { values: { count: 7 } } });
   });
 
-  it("shows neither a number for a failed sensor, nor off for a relay that is stopped or out of reach", async () => {
+  it("shows no value for a failed sensor, or for a relay that is stopped or whose node is down", async () => {
     await page.goto(house.url);
     setSensors(garden, "bme280 unplugged");
     await page.getByText("<b>Air</b> has failed").waitFor();
@@ -311,6 +311,6 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await garden.kill("SIGKILL");
     await tile("Garden pump").getByText("Unknown", { exact: true }).waitFor();
     expect(await page.getByRole("switch").count()).toBe(0);
-    await region("Needs attention", annsPage).getByText("pi-b is unreachable").waitFor();
+    await region("Needs attention", annsPage).getByText("pi-b is not responding").waitFor();
   });
 });

@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     await allSee([again, early], ["pi-a", "pi-b"], "alive");
   });
 
-  it("join by token and address where there is no multicast, and the log says why mDNS found nobody", async () => {
+  it("join by token and address without multicast, and log why mDNS found no peers", async () => {
     const lan = ethernet({ multicast: false });
     const [firstHost, ...otherHosts] = NAMES.map((name) => lan.addHost(name));
     if (firstHost === undefined) throw new Error("There is no first host");

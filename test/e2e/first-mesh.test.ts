@@ -102,14 +102,14 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on fresh machin
     expect(await two.run(["curl", "--silent", "--insecure", `https://pi-a:${PORT}/`])).toContain("<title>");
   });
 
-  it("is set up over HTTPS with the code that the machine shows", async () => {
+  it("is set up over HTTPS with the set-up code that the machine shows", async () => {
     access = await claimMesh(askOver(laptop, one), { code: await shownCode(one), meshName: "garden" });
     await expect
       .poll(() => statusOf(one), { interval: 1_000 })
       .toContain("pi-a is a node of the mesh garden");
   });
 
-  it("finds a second machine, and admits it with its code", async () => {
+  it("finds a second machine, and admits it with its set-up code", async () => {
     await install(two, file);
     await approve(askOver(laptop, one), access, two, laptop);
     await expect

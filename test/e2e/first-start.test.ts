@@ -26,7 +26,7 @@ describe.skipIf(skipWithout(capabilities.emulatedPi))("an emulated Pi with a new
     2 * EMULATED_STAGE_MS,
   );
 
-  it("has pages of 16 KiB, like a Pi 5", () => {
+  it("uses 16 KiB memory pages, like a Pi 5", () => {
     expect(pi.shown()).toContain("Page size: 16384");
   });
 });

@@ -104,13 +104,13 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   it("says why a connection fails, and saves nothing", async () => {
     const plain = { caCertificate: null, url: `mqtt://127.0.0.1:${BROKER.plainPort}` };
     const failures: readonly (readonly [object, RegExp])[] = [
-      [{ brokerPassword: "wrong" }, /rejects the user name or password/],
+      [{ brokerPassword: "wrong" }, /rejected the user name or password/],
       [{ ...plain, userName: null, brokerPassword: null }, /requires a user name and password/],
       [{ caCertificate: null }, /certificate is self-signed/],
-      [{ url: `mqtts://127.0.0.1:${BROKER.plainPort}` }, /If this port has no TLS|does not use TLS/],
-      [{ ...plain, url: `mqtt://127.0.0.1:${BROKER.tlsPort}` }, /If this port has TLS/],
+      [{ url: `mqtts://127.0.0.1:${BROKER.plainPort}` }, /does not use TLS/],
+      [{ ...plain, url: `mqtt://127.0.0.1:${BROKER.tlsPort}` }, /If this port uses TLS/],
       [{ url: "mqtts://127.0.0.1:9" }, /connection was refused/],
-      [{ userName: LIMITED_USER }, /refuses messages to homeassistant\/.*access rules/],
+      [{ userName: LIMITED_USER }, /rejected messages to homeassistant\/.*access rules/],
     ];
     for (const [change, cause] of failures) {
       const detail = async () =>
@@ -137,7 +137,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     ]);
   });
 
-  it("shows every kind of device, and the nodes, with their classes, units and rooms", {
+  it("shows nodes and every kind of device with their classes, units and rooms", {
     timeout: 360_000,
   }, async () => {
     await homeAssistantReady;
@@ -237,7 +237,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     await performUntil("switch.turn_on", { entity_id: "switch.heater" }, "on");
   });
 
-  it("shows only sensors to a role that may not operate, and refuses its commands", async () => {
+  it("shows only sensors to a read-only role, and rejects its commands", async () => {
     expect(await a.send("PUT", "/api/v1/mqtt", { role: "monitor", skipTest: true })).toMatchObject({
       status: 200,
     });
@@ -255,7 +255,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     expect((await stateOf("pump")).values).toEqual({ on: 1 });
   });
 
-  it("keeps the password out of logs, files and answers", async () => {
+  it("keeps the password out of logs, files and responses", async () => {
     const paths = [a, b]
       .flatMap(({ dataDirectory }) => globSync("**", { cwd: dataDirectory, withFileTypes: true }))
       .filter((entry) => entry.isFile())
@@ -270,7 +270,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     expect(encodingsOf(BROKER.password).filter((form) => leftovers.includes(form))).toEqual([]);
   });
 
-  it("removes a deleted device, a removed node, and with the connection everything", async () => {
+  it("removes the entities of a deleted device, a removed node and a removed connection", async () => {
     await a.request("/api/v1/devices/door", { method: "DELETE" });
     await shows({ "binary_sensor.door": undefined, "binary_sensor.heater": "on" });
     const node = await nodeOf(b);
@@ -287,7 +287,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     await expect.poll(() => broker.retainedTopics()).toEqual([]);
   });
 
-  it("has logged no warning about our entities", () => {
+  it("logs no warnings about our entities", () => {
     const ours =
       /components\.(mqtt|sensor|binary_sensor|switch|light|number|button)\b|helpers\.(entity|template|frame|device_registry)|pi-controller/;
     // The broker was killed and frozen on purpose, and a busy machine makes everything slow.

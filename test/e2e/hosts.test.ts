@@ -50,7 +50,7 @@ const suites = [{ name: "hosts", suite: hostContractSuite }, ...(await Promise.a
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine with systemd", () => {
+describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a machine with systemd", () => {
   let machine: Machine;
   let files: ReturnType<typeof writeK3sFiles>;
   let sshPort: number;
@@ -146,7 +146,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     });
   });
 
-  it("brings the kubelet to the peer while that runs, and by a new socket after each start", async () => {
+  it("connects the kubelet to the running peer, through a new socket after each start", async () => {
     const host = throughHelper(k3sActions);
     await host.installK3s(files);
     await machine.run(["systemctl", "start", "pi-controller"]);
@@ -174,7 +174,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     await machine.run(["systemctl", "stop", "pi-controller"]);
   });
 
-  describe("what pods have left in the running system", () => {
+  describe("the state that pods leave behind", () => {
     const host = () => ({ ...throughHelper(hostActions), ...throughHelper(k3sActions) });
     const shell = (script: string) => machine.run(["sh", "-ec", script]);
     const leftovers = () =>
@@ -211,7 +211,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
       await shell(`umount -R ${K3S_DATA} && rm -r /var/lib/rancher && iptables -t nat -X OWNERS-CHAIN`);
     });
 
-    it("goes with K3s, while disks that are mounted for it stay", async () => {
+    it("is removed with K3s, but the disks mounted for K3s are kept", async () => {
       await installWithPod();
       await host().removeK3s();
       await expectOnlyOwnersThings();
@@ -228,11 +228,11 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     });
   });
 
-  it("lets nobody but the peer's group use the helper", async () => {
+  it("restricts the root helper to the peer's group", async () => {
     expect(await machine.run(["stat", "--format=%U:%G %a", HELPER_SOCKET])).toBe("root:pi-controller 660");
   });
 
-  it("becomes root by sudo with a password, and says what is wrong with a login", async () => {
+  it("becomes root through sudo with a password, and explains login failures", async () => {
     const connection = await login("mona");
     const access = await sshAccess(connection, PASSWORD);
     expect((await access.run("cat", ["/proc/self/loginuid", "-"], { input: "input" })).stdout).toMatch(

@@ -47,7 +47,7 @@ async function cardWith(settings: string): Promise<string> {
 }
 
 describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.images))(
-  "a card's image",
+  "the SD card image",
   () => {
     let lan: MachineLan;
     let pi: Machine;
@@ -62,28 +62,28 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
         everyMs: 1_000,
       });
 
-    it("installs the peer by itself at the first start, without a network, and leaves nothing of that", async () => {
+    it("installs the peer offline at first boot, and cleans up afterwards", async () => {
       await runs(pi);
       expect(await statusOf(pi)).toContain(`https://${pi.host.address}:8080`);
       const isGone = () => !existsSync(pi.path("/etc/issue.d/pi-controller-install.issue"));
       await waitFor("the installation has ended", isGone);
     });
 
-    it("takes name and set-up code from the card's file, and says which line cannot be done", async () => {
+    it("reads the name and set-up code from the card's file, and reports a line that fails", async () => {
       expect(await pi.run(["hostname"])).toBe("pi-kitchen");
       expect(await shownCode(pi)).toBe(CODE);
       const read = (path: string) => readFileSync(pi.path(path), "utf8");
       expect(read(`/${SETTINGS}`)).toContain("setup-code: taken\r\n");
       const errors = read("/boot/firmware/pi-controller-errors.txt");
       expect(errors).toContain(
-        "pi-controller.yaml, line 4: wifi could not be set: this system has no NetworkManager",
+        "pi-controller.yaml, line 4: wifi could not be set: NetworkManager is required",
       );
       const log = await pi.run(["journalctl", "--unit=pi-controller-card", "--output=cat"]);
       expect(log).toContain("pi-controller.yaml, line 4");
       for (const secret of [CODE, "wifi-secret"]) expect(log + errors).not.toContain(secret);
     });
 
-    it("lets an SSH key on the card log in as the first user, and the one before no longer", async () => {
+    it("authorizes the card's SSH key for the first user, replacing the previous key", async () => {
       await pi.run(["useradd", "--uid=1000", "--create-home", "--shell=/usr/sbin/nologin", "pi"]);
       const logIn = (key: string) =>
         pi.attempt([
@@ -110,7 +110,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       expect((await logIn("/root/first")).stderr).toContain("Permission denied");
     });
 
-    it("joins a mesh by itself, with a join token on the card", async () => {
+    it("joins a mesh automatically with a join token on the card", async () => {
       const ask = askOver(pi, pi);
       const access = await claimMesh(ask, { code: CODE, meshName: "garden" });
       const wanted = { uses: 1, expiresInHours: 1, password: access.password };

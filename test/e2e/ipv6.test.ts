@@ -49,7 +49,7 @@ async function addressesOfConnections(peer: PeerProcess): Promise<readonly strin
 }
 
 describe.skipIf(skipWithout(capabilities.namespaces))("on a LAN with IPv6", () => {
-  it("peers without IPv4 find and admit each other, and their page is trusted at its address", async () => {
+  it("peers without IPv4 form a mesh, and their certificates cover their addresses", async () => {
     const lan = ethernet();
     const [hostA, hostB] = [lan.addHost("pi-a", "IPv6"), lan.addHost("pi-b", "IPv6")];
     const [first, second] = await meetOn(hostA, hostB);
@@ -73,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("on a LAN with IPv6", () =
   it.each([
     ["both", "IPv6"],
     ["IPv6", "both"],
-  ] as const)("one with %s finds and admits one with %s", async (founder, other) => {
+  ] as const)("a peer (%s) finds and admits another (%s)", async (founder, other) => {
     const lan = ethernet();
     await meetOn(lan.addHost("pi-a", founder), lan.addHost("pi-b", other));
   });

@@ -65,7 +65,7 @@ const inContainer = (commands: string): Program => ({
   args: ["sh", "-c", commands],
 });
 
-describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with systemd", () => {
+describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with systemd", () => {
   let machine: Machine;
   let command: Command;
   let password: string;
@@ -144,7 +144,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     describeRunnerContract(name, underTest(shell));
     describeProcessContract(name, underTest(shell));
 
-    it("has systemd kill everything at the deadline, even if the supervisor is frozen", async () => {
+    it("kills all processes at the deadline, even if the supervisor is frozen", async () => {
       const id = await serve({
         program: shell("trap '' TERM; setsid sleep 601 & echo ready; wait"),
         deadlineMs: clock.monotonic() + 10 * RUN_WITHIN_MS,
@@ -172,7 +172,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
       await waitFor("its container is removed", async () => (await containers()) === "");
     });
 
-    it("kills a run that takes too much memory", async () => {
+    it("kills a run that exceeds its memory limit", async () => {
       // Bounded, in case the limit does not work.
       const program = shell("exec dd if=/dev/zero of=/dev/null bs=200M count=1");
       expect(await runToEnd(runner, { program, limits: { memoryBytes: 32 * MIB } })).toMatchObject({
@@ -199,7 +199,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
       expect(await sleepers()).toBe("");
     });
 
-    it("shows a secret to no other run, and on no command line", async () => {
+    it("hides a secret from other runs and from command lines", async () => {
       const secret = `secret-${newRunId()}`;
       const id = await serve({ program: shell("echo ready; exec sleep 600"), secrets: { TOKEN: secret } });
       onTestFinished(() => runner.remove(id));
@@ -215,7 +215,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     });
   });
 
-  it("keeps a run away from the peer, the helper, devices and its supervisor", async () => {
+  it("isolates a run from the peer, the helper, devices and its supervisor", async () => {
     const attempts = {
       keys: "ls /var/lib/pi-controller",
       helper: `test -w ${HELPER_SOCKET}`,
@@ -238,13 +238,13 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     expect(await show("pi_controller_jobs.slice", "MemoryMax")).toMatch(/^\d+$/);
   });
 
-  it("blames memory when a run's files take all of it", async () => {
+  it("reports out of memory when a run's files fill its memory", async () => {
     const program = onHost("exec dd if=/dev/zero of=file bs=4M count=25");
     const limits = { memoryBytes: 16 * MIB, diskBytes: 100 * MIB };
     expect(await runToEnd(runner, { program, limits })).toMatchObject({ reason: "out-of-memory" });
   });
 
-  it("runs as root only while a file that nobody else can write allows it", async () => {
+  it("runs as root only if a file that only root can write allows it", async () => {
     onTestFinished(async () => void (await machine.run(["rm", SETTINGS])));
     const request = { program: onHost("id -u; id -g"), asRoot: true };
     writeFileSync(machine.path(SETTINGS), "allow-root: true\n", { mode: 0o644 });
@@ -289,7 +289,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     await waitFor("the pin is free", async () => (await reservations()).length === 0);
   });
 
-  it("lends a job its pin across a restart of the peer, and frees it when the job ends", async () => {
+  it("keeps a job's pin reserved across a peer restart, and frees it when the job ends", async () => {
     const id = await submit(HOLD_PIN_HIGH, NEEDS_PIN);
     await waitFor("the job has set its pin", isHigh);
 
@@ -307,7 +307,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     await waitFor("the pin is free", async () => (await reservations()).length === 0);
   });
 
-  it("gives the peer an unprivileged terminal, whose last output outlives the shell but stays off the disk", async () => {
+  it("runs an unprivileged terminal whose last output outlives the shell, but only in memory", async () => {
     const { items } = await command<NodePage>("GET", "nodes");
     const terminals = `nodes/${items[0]?.id}/terminals`;
     const { id, key } = await command<TerminalSession>("POST", terminals, {
@@ -336,7 +336,7 @@ describe.skipIf(skipWithout(capabilities.machines))("runs on a machine with syst
     expect(await containers()).toBe("bystander");
   });
 
-  it("keeps results and output across a reboot, and reports what was running as lost", async () => {
+  it("keeps results and output across a reboot, and reports interrupted runs as lost", async () => {
     const finished = await runToEnd(runner, { program: onHost("exit 4") });
     const running = await serve({ program: onHost("echo ready; exec sleep 600") });
     await machine.reboot();

@@ -100,7 +100,7 @@ describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", ()
     }
   });
 
-  it("are gone from a frozen peer's machine before their replacements start, containers included", async () => {
+  it("are killed on a frozen peer's machine before their replacements start, containers included", async () => {
     const [frozen, spare] = [mesh.machine("pi-b"), mesh.machine("pi-c")];
     await Promise.all([importTestImage(frozen), importTestImage(spare), label(frozen, "freezes")]);
     holdJobs([frozen, spare]);
@@ -131,7 +131,7 @@ describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", ()
     ]);
   });
 
-  it.each(OUTAGES)("each end once, or are reported as failed, when a node loses its $of", async (outage) => {
+  it.each(OUTAGES)("finish once or are reported as failed when a node loses its $of", async (outage) => {
     const jobs = await runDuring(outage, mesh.machine("pi-c"));
     const reports = await waitUntilEnded(jobs);
     const runs = runsOf(jobs);

@@ -9,9 +9,9 @@ const SENSOR_TESTS = "test/kernel/sensors.kernel.test.ts";
 describe.skipIf(skipWithout(capabilities.kernel))(
   "under a kernel with GPIO, I2C, SPI and PWM interfaces",
   () => {
-    it("all tests of pins and buses pass", () =>
+    it("all pin and bus tests pass", () =>
       expectKernelTestsPass([`--exclude=${SENSOR_TESTS}`, `--exclude=${SOFTWARE_PWM_TESTS}`]));
 
-    it("all tests of sensors pass", () => expectKernelTestsPass([SENSOR_TESTS]));
+    it("all sensor tests pass", () => expectKernelTestsPass([SENSOR_TESTS]));
   },
 );

@@ -44,8 +44,8 @@ const isSkipped =
   skipWithout(capabilities.fakeTime) ||
   skipWithout(capabilities.porcupine);
 
-describe.skipIf(isSkipped)("five peers that everything happens to", () => {
-  it("lose nothing that they acknowledged, and give a pin or a lock to one at a time", {
+describe.skipIf(isSkipped)("five peers under random faults", () => {
+  it("lose no acknowledged write, and grant each pin and lock to one holder at a time", {
     timeout: SECONDS * 1_000 + REST_MS,
   }, async () => {
     const startMs = performance.now();

@@ -78,7 +78,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
   const expectOpen = async (machine: Machine, port: number) =>
     expect(await isOpen(machine, port, 60)).toBe(true);
 
-  it("have an address that leads to a node that is not set up, to a member once there is one, and to another when that is off", async () => {
+  it("share a mesh address that resolves to a new node, then to a member, and fails over", async () => {
     const [one, two] = machines;
     await waitFor("a new node is found", found, SLOWLY);
     expect(await page("--insecure")).toContain("<title>");
@@ -104,7 +104,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     await answering.powerOn();
   });
 
-  it("let in what they use, and take rules back by themselves that nobody confirms", async () => {
+  it("open the firewall for the ports they use, and roll back unconfirmed rules", async () => {
     const [one, two] = machines;
     const asking = (machine: Machine) => commandOver(askOver(laptop, machine), access);
     await waitFor(
@@ -184,15 +184,13 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     await expectOpen(one, OTHER_PORT);
   });
 
-  it("share a virtual address, which moves on when its node goes", async () => {
+  it("share a virtual address that fails over when its node goes down", async () => {
     const [one, two] = machines;
     const set = (address: string) =>
       commandOver(askOver(laptop, one), access)("PUT", "mesh/address", { address });
     await expect(set(laptop.host.address)).rejects.toThrow("in use by another machine");
     await expect(set(two.host.address)).rejects.toThrow("the address of a node");
-    await expect(set("192.0.2.1")).rejects.toThrow(
-      "must be an address in a network of this node: 10.99.0.0/24",
-    );
+    await expect(set("192.0.2.1")).rejects.toThrow("must be in one of this node's networks: 10.99.0.0/24");
     await set(VIRTUAL);
     const hasIt = async (machine: Machine) =>
       (await machine.attempt(["ip", "-4", "address", "show"])).stdout.includes(`${VIRTUAL}/32`);
@@ -232,7 +230,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     await waitFor("nobody has it", async () => (await holders()).length === 0, SLOWLY);
   });
 
-  it("open another port with the page, and leave no rules behind", async () => {
+  it("update the firewall when the web port changes, and remove the rules on uninstall", async () => {
     const [one] = machines;
     // The port of the page is another one from now on.
     writeFileSync(one.path("/etc/pi-controller/config.yaml"), "port: 8443\n");

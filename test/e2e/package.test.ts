@@ -42,9 +42,9 @@ async function pageOf(machine: Machine, from: Pick<Machine, "host">): Promise<st
   return (await askFrom(from.host, `https://${machine.host.address}:${PORT}/`)).text;
 }
 
-describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the other processor", () => {
+describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the other architecture", () => {
   it(
-    "has a peer that serves its page, and all native parts",
+    "contains a working peer and all native modules",
     async () => {
       const other = ownArchitecture() === "arm64" ? "amd64" : "arm64";
       const directory = cleanup.temporaryDirectory();
@@ -74,7 +74,7 @@ describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the o
 
 describe.skipIf(skipWithout(capabilities.kernel))("the package, under a kernel with GPIO", () => {
   it(
-    "makes PWM by software",
+    "generates software PWM",
     async () => {
       const directory = cleanup.temporaryDirectory();
       const [file = ""] = await makePackages([ownArchitecture()]);
@@ -145,7 +145,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
   const meshOf = async (machine: Machine) =>
     (await askOver(laptop, machine)("/api/v1/session")).body as { state: string; meshName: string };
 
-  it("says how to set it up to root, its group, the console and users who log in, and to nobody else", async () => {
+  it("shows setup instructions only to root, its group, the console and users who log in", async () => {
     const code = await shownCode(one);
     const url = `https://${one.host.address}:${PORT}`;
     await expect.poll(() => statusOf(one), { interval: 1_000 }).toContain(url);
@@ -161,12 +161,12 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     expect(readFileSync(one.path("/run/pi-controller/notice"), "utf8")).toContain(code);
   });
 
-  it("removes the code from the console once it is set up", async () => {
+  it("removes the set-up code from the console once it is set up", async () => {
     access = await claimMesh(askOver(laptop, one), { code: await shownCode(one), meshName: "garden" });
     await expect.poll(() => issueOf(one), { interval: 500 }).not.toContain("Set-up code");
   });
 
-  it("lets members of its Unix group use pictl without a login, and nobody else", async () => {
+  it("lets only members of its Unix group use pictl without logging in", async () => {
     await one.run(["useradd", "--create-home", "--groups", "pi-controller-admin", "mona"]);
     await one.run(["useradd", "--create-home", "nemo"]);
     const nodesFor = (user: string) =>
@@ -178,7 +178,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     expect(await nodesFor("nemo")).toMatchObject({ code: 2, stderr: expect.stringContaining("pictl login") });
   });
 
-  it("reads the journal without set-up codes, by a group that only its service has", async () => {
+  it("reads the journal through a group that only its service has, and redacts set-up codes", async () => {
     const command = commandOver(askOver(laptop, one), access);
     const { items } = await command<NodePage>("GET", "nodes?name=pi-a");
     const page = await command("GET", `nodes/${items[0]?.id}/journal?unit=pi-controller&search=setupCode`);
@@ -186,7 +186,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     expect(await one.run(["id", "pi-controller"])).not.toContain("systemd-journal");
   });
 
-  it("runs in a slice of its own, ahead of other services", async () => {
+  it("runs in its own slice, with priority over other services", async () => {
     const show = (unit: string, property: string) =>
       one.run(["systemctl", "show", `--property=${property}`, unit]);
     expect(await show("pi-controller", "ControlGroup")).toContain(
@@ -195,7 +195,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     expect(await show("pi_controller.slice", "CPUWeight")).toContain("CPUWeight=1000");
   });
 
-  it("measures, drives pins and opens devices in spite of its unit's limits", async () => {
+  it("collects metrics, drives pins and opens devices despite its unit's restrictions", async () => {
     const command = commandOver(askOver(laptop, one), access);
     const { items } = await command<NodePage>("GET", "nodes?name=pi-a");
     const id = items[0]?.id;
@@ -255,7 +255,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     await expect(add("/var/tmp/backups")).rejects.toThrow("systemd empties");
   });
 
-  it("comes back by itself after a kill and a reboot, as the member that it was", async () => {
+  it("restarts as the same member after a kill and after a reboot", async () => {
     const before = await mainPid(one);
     await one.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
     await waitFor("it is started again", async () => !["0", before].includes(await mainPid(one)));
@@ -264,7 +264,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     expect(await meshOf(one)).toMatchObject({ state: "member", meshName: "garden" });
   });
 
-  it("says what is wrong when it does not run", async () => {
+  it("explains what is wrong when the service is not running", async () => {
     writeFileSync(one.path("/etc/pi-controller/config.yaml"), "port: eighty\n");
     await one.attempt(["systemctl", "restart", "pi-controller"]);
     const { code, stdout, stderr } = await one.attempt(["pi-controller", "status"]);
@@ -282,7 +282,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     await becomesMember(askOver(laptop, one));
   });
 
-  it("leaves its mesh when root says so", async () => {
+  it("leaves its mesh on root's command", async () => {
     await one.run(["systemctl", "stop", "pi-controller"]);
     await one.run(["pi-controller", "--leave"]);
     await one.run(["systemctl", "start", "pi-controller"]);

@@ -37,7 +37,7 @@ let successor: GpioView;
 /** The pin that both sides ask for. */
 let contested: GpioView;
 
-describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's cable out", () => {
+describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's cable unplugged", () => {
   beforeAll(startAndCut);
 
   it("grants a pin only on its owner's side", async () => {
@@ -48,7 +48,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
     contested = here.body as GpioView;
   });
 
-  it("makes the silent holder's pin safe and grants it again, but not before the lease ends", async () => {
+  it("puts a cut-off holder's pin in its safe state and regrants it only after the lease expires", async () => {
     successor = await granted(near, "GPIO22");
     expect(performance.now() - heaterRequestedMs).toBeGreaterThan(LEASE_MS);
     expect(successor.observed.value?.level).toBe("low");
@@ -82,13 +82,13 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
     expect((await label(near, ids.owner, "many")).status).toBe(200);
   });
 
-  it("revokes a node on one side, unknown to the other", async () => {
+  it("revokes a node on one side without the other side knowing", async () => {
     await revoke(near, ids.spare);
     for (const peer of [near, owner]) await expect.poll(() => listsSpare(peer)).toBe(false);
     expect(await listsSpare(far)).toBe(true);
   });
 
-  describe("once the cable is back", () => {
+  describe("once the cable is plugged in again", () => {
     beforeAll(async () => {
       farHost.plug();
       await allSee([near, owner, far], [near.name, owner.name, far.name], "alive");
@@ -107,12 +107,12 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
       await expect.poll(async () => (await far.mesh()).partition).toBeNull();
     });
 
-    it("brings the revocation and the new mesh secret to the node that was cut off", async () => {
+    it("delivers the revocation and the new mesh secret to the node that was cut off", async () => {
       expect(await listsSpare(far)).toBe(false);
       for (const peer of [near, owner, far]) await hasSecretAlone(cleanup, peer, 2);
     });
 
-    it("refuses a write by the pin's former holder", async () => {
+    it("rejects a write by the pin's former holder", async () => {
       // A node that is known to be alive may still be out of reach.
       const answered = async () => {
         const { status } = await switchHeaterOn();
@@ -123,7 +123,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
       expect(observed).toMatchObject({ status: "current", value: { level: "low" } });
     });
 
-    it("does not grant a request that failed during the cut", async () => {
+    it("does not grant a request that failed during the partition", async () => {
       const holders = async () => {
         const { items } = (await far.request(`/api/v1/gpio?node=${ids.owner}`)).body as { items: GpioView[] };
         const found = items.filter(({ resource }) => resource === "GPIO17").map(({ id }) => id);

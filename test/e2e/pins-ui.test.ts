@@ -82,7 +82,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     return dialog;
   };
 
-  it("reserves a pin of another node, drives it, and shows the wired input change with the kernel's stamp", async () => {
+  it("drives a pin of another node, and shows the wired input's change with its kernel timestamp", async () => {
     simulate(second, ["wire GPIO17 GPIO27"]);
     const page = await visit(first, headerOf(await idOf(second)));
     await page.getByText("live", { exact: true }).waitFor();
@@ -155,7 +155,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await client.gpio.release(wired.id, { token: tokenOf(wired) });
   });
 
-  it("renews the lease of a program when it is told to, and says when that was lost", async () => {
+  it("renews a program's lease on request, and reports when it is lost", async () => {
     const client = clientOf(second);
     const node = await idOf(second);
     // The page is of the same user; it could as well have been loaded anew.
@@ -171,7 +171,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await expectAccessible(page, "a lease that was lost");
   });
 
-  it("stops all outputs on every page, says who and why, and lets them be driven again once it is cleared", async () => {
+  it("shows an emergency stop on every page, and allows driving outputs once it is cleared", async () => {
     const client = clientOf(first);
     const node = await idOf(second);
     const pump = await reserveOutput(client, node, "GPIO24", { onExpire: "low", ttlMs: null });
@@ -203,7 +203,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await page.getByText("Not reserved.").waitFor();
   });
 
-  it("limits what a namespace may hold, shows what of it is used, and says so where a pin is refused", async () => {
+  it("sets a namespace's quota, shows its usage, and explains a rejected reservation", async () => {
     const page = await visit(first, "/pins/limits");
     await page.getByRole("button", { name: "New quota" }).click();
     const dialog = page.getByRole("dialog");
@@ -229,7 +229,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await page.getByText("No quotas yet").waitFor();
   });
 
-  it("moves a servo at a pin without hardware PWM, from terms that the pin can keep", async () => {
+  it("drives a servo on a pin without hardware PWM", async () => {
     const page = await visit(first, headerOf(await idOf(first)));
     const dialog = await reserve(page, "GPIO22", { choices: { "Use as": "pwm" } });
     await dialog.waitFor({ state: "detached" });
@@ -269,7 +269,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await expectAccessible(page, "a bus");
   });
 
-  it("walks over the header with the arrow keys, and shows what a pin can", async () => {
+  it("navigates the header with the arrow keys, and shows each pin's capabilities", async () => {
     const page = await visit(first, headerOf(await idOf(first)));
     await pin(page, "GPIO4").focus();
     await page.keyboard.press("ArrowDown");
@@ -284,7 +284,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     expect(new URL(page.url()).searchParams.get("resource")).toBe("GPIO18");
   });
 
-  it("fits a phone and can be read by everybody, in light and dark", async () => {
+  it("fits a phone and is accessible in the light and dark themes", async () => {
     const node = await idOf(first);
     const page = await visit(first, "/pins", onPhone);
     for (const colorScheme of ["light", "dark"] as const) {
@@ -341,7 +341,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await page.getByRole("heading", { name: "Mesh, seen from Garage Pi" }).waitFor();
   });
 
-  it("shows a monitor everything and offers nothing that would be refused", async () => {
+  it("shows a monitor everything, but offers no actions that would be denied", async () => {
     const ann = { userName: "ann", password: "ann waters seven violet ferns" };
     const { password } = first.access;
     await clientOf(first).users.create(
@@ -376,7 +376,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await client.gpio.release(pump.id, { token: tokenOf(pump) });
   });
 
-  it("says why a board has no GPIO, and what would change that", async () => {
+  it("explains why a board has no GPIO, and how to enable it", async () => {
     const flags = ["--board", "auto", "--gpio-driver", "gpiod", "--gpio-chip", "no-such-chip"];
     const [peer] = await enrolMesh(cleanup, 1, { meshName: "pins-without", flags });
     const visited = await openLoggedIn(cleanup, browser, `${peer.url}/pins`, peer.access);
@@ -386,7 +386,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await expectAccessible(visited.page, "a board without GPIO");
   });
 
-  it("shows what is at the pins of a node that does not answer as unknown, and keeps what is set for it", async () => {
+  it("shows the pins of a node that is down as unknown, and applies a write when it returns", async () => {
     const client = clientOf(first);
     const node = await idOf(second);
     const lamp = await reserveOutput(client, node, "GPIO25", { ttlMs: null, name: "lamp" });

@@ -47,7 +47,7 @@ describe.skipIf(skipWithout(capabilities.machines))("two nodes with systemd and 
     await reach("pi-a on, pi-b on");
   });
 
-  it("shut down, and do not repeat that when they are plugged in again", async () => {
+  it("shut down, and do not repeat the shutdown at the next boot", async () => {
     const shutdown = await start("shutdown");
     await waitFor("both are off", () => mesh.machines.every(({ isOn }) => !isOn));
     await mesh.machine("pi-a").powerOn();

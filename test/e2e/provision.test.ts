@@ -64,7 +64,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     await succeeds(command, operation, CHANGED_WITHIN_MS);
   }
 
-  it("is found on the network, and once, though a DHCP server knows it at an earlier address", async () => {
+  it("is found once on the network, despite a stale DHCP lease", async () => {
     const lease = `0 ${MAC_ADDRESS} 10.99.0.77 raspberrypi *\n`;
     writeFileSync(one.path("/var/lib/misc/dnsmasq.leases"), lease);
     const found = { macAddress: MAC_ADDRESS, name: "raspberrypi" };
@@ -75,7 +75,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     expect(ranges).toEqual(["10.99.0.0/24"]);
   });
 
-  it("gets the peer from another node, and joins its mesh as what it was registered as", async () => {
+  it("is provisioned from another node, and joins the mesh as the registered node", async () => {
     const { id } = await command<NodeView>("POST", "nodes", {
       address: two.host.address,
       macAddress: MAC_ADDRESS,
@@ -98,7 +98,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     await waitFor("it is found no more", isKnown, { everyMs: 500 });
   });
 
-  it("loses it the same way, with all that it has brought", async () => {
+  it("is deprovisioned over SSH, leaving no files behind", async () => {
     const id = (await nodes()).find(({ name }) => name === "shed")?.id;
     await bySsh(`nodes/${id}/deprovision`, { remove: "peer" });
     expect((await nodes()).map(({ name }) => name)).toEqual(["pi-a"]);
@@ -106,7 +106,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
     expect(left.filter((path) => existsSync(two.path(path)))).toEqual([]);
   });
 
-  it("has no passwords in logs, nor has the node that was asked", async () => {
+  it("has no passwords in its logs or in those of the provisioning node", async () => {
     for (const machine of [one, two]) {
       const log = await machine.run(["journalctl", "--output=cat"]);
       for (const secret of [PASSWORD, access.password]) expect(log).not.toContain(secret);

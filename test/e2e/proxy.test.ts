@@ -51,7 +51,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
     });
     afterAll(() => cleanup.run());
 
-    it.each(["/", "/pi/"])("is whole at %s: logins, links, reloads and streams", async (path) => {
+    it.each(["/", "/pi/"])("works at %s, including logins, links, reloads and streams", async (path) => {
       const { page, complaints } = await openLoggedIn(cleanup, browser, proxy + path, peer.access);
       await expectInstallable(page, proxy + path);
       await goToPage(page, "Nodes");
@@ -67,7 +67,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
       expect(complaints).toEqual([]);
     });
 
-    it("lets people log in through an OpenID provider at / and /pi/, and leads them back to their page", async () => {
+    it("logs in through an OpenID provider at / and /pi/, and returns to the original page", async () => {
       const ada = await addUser(peer, "ada", ["operator"]);
       const link = { oidcSubject: "ada", password: peer.access.password };
       expect(await peer.send("PUT", `/api/v1/users/${ada.id}`, link)).toMatchObject({ status: 200 });
@@ -96,7 +96,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
       }
     });
 
-    it("shows every page in a browser of 2021", async () => {
+    it("shows every page in a browser from 2021", async () => {
       const { page, complaints } = await openPage(cleanup, browser, "about:blank");
       await page.addInitScript(WITHOUT_NEWER_FUNCTIONS);
       await page.goto(`${proxy}/pi/`);
@@ -110,7 +110,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
       expect(complaints).toEqual([]);
     });
 
-    it("tells a browser that does not understand its script", async () => {
+    it("shows a notice in an unsupported browser", async () => {
       const { page } = await openPage(cleanup, browser, "about:blank");
       await page.route("**/assets/*.js", (route) =>
         route.fulfill({ contentType: "text/javascript", body: "let x = ;" }),
@@ -119,7 +119,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
       await page.getByText("your browser is too old").waitFor();
     });
 
-    it("has the browser's address in the audit log, not the proxy's", async () => {
+    it("records the browser's address in the audit log, not the proxy's", async () => {
       const ask = { headers: { ...bearer(peer.access), "x-forwarded-for": "192.0.2.7" }, method: "DELETE" };
       await peer.request("/api/v1/nodes/nobody", ask);
       const { body } = await peer.request("/api/v1/audit?limit=5", { headers: bearer(peer.access) });

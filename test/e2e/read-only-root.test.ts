@@ -37,7 +37,7 @@ describe.skipIf(
     skipWithout(capabilities.images) ||
     skipWithout(capabilities.partitions) ||
     skipWithout(capabilities.loopDisks),
-)("a card whose system partition is only read", () => {
+)("a card with a read-only system partition", () => {
   let directory: string;
   let fresh: string;
   let card: ProtectedCard;
@@ -74,7 +74,7 @@ describe.skipIf(
     execFileSync("cp", ["--sparse=always", fresh, image]);
     return new ProtectedCard(image);
   };
-  it("gets a data partition at its first start, and keeps what has to last there", () => {
+  it("gets a data partition for persistent data at first boot", () => {
     const first = card.start(`${SHOW_MOUNTS}
         cat /etc/fstab
         touch /etc/kept /var/lib/kept /home/kept /forgotten
@@ -99,7 +99,7 @@ describe.skipIf(
     expect(output).toBe("MODULES=most\nFSTYPE=ext4\n");
   });
 
-  it("has packages installed on the system partition", () => {
+  it("installs packages on the system partition", () => {
     const { output } = card.start("dpkg --install /run/trial.deb && touch /usr/changed", {
       "trial.deb": makeTrialPackage(directory).package,
     });
@@ -110,7 +110,7 @@ describe.skipIf(
     );
   });
 
-  it("can be written again, with the same data", () => {
+  it("can be made writable again without losing data", () => {
     card.start("touch /.pi-controller/data/writable");
     const { output } = card.start(
       `${SHOW_MOUNTS} ls /etc/kept; touch /usr/changed; rm /.pi-controller/data/writable`,
@@ -125,7 +125,7 @@ describe.skipIf(
     expect(again.output).toMatch(/^0x83$/m);
   });
 
-  it("starts without protection when its data partition is damaged, and says so", () => {
+  it("boots without protection and warns when its data partition is damaged", () => {
     execFileSync("sfdisk", ["--quiet", "--part-type", card.image, "3", "83"]);
     const start = Number(
       execFileSync("sfdisk", ["--dump", card.image], { encoding: "utf8" }).match(/3 : start= *(\d+)/)?.[1],
@@ -156,11 +156,11 @@ describe.skipIf(
     return made;
   };
 
-  it("goes on making the data partition after a power cut", () => {
+  it("resumes creating the data partition after a power cut", () => {
     expect(withPartition("da").start(SHOW_MOUNTS).output).toContain("/etc 3[/etc] ext4 rw\n");
   });
 
-  it("stays as it is when there is no room for its data, or somebody else's partition", () => {
+  it("is left unchanged if there is no room for the data partition, or a foreign one exists", () => {
     const full = another("full");
     full.start(
       "mount -o remount,rw /.pi-controller/system; fallocate --length 1000M /.pi-controller/system/ballast",
@@ -209,7 +209,7 @@ describe.skipIf(
       pi = new TwoSystems(another("two"));
     });
 
-    it("is back in the one before when the peer of the new one does not work", () => {
+    it("rolls back to the previous system when the peer fails on the new one", () => {
       pi.start("dpkg --install /run/trial.deb; echo old > /etc/mine", {
         "trial.deb": makeTrialPackage(directory).package,
       });
@@ -231,7 +231,7 @@ describe.skipIf(
       );
     });
 
-    it("stays in the new one when its peer works, and is back in it when the next one does not start", () => {
+    it("keeps a new system whose peer works, and falls back to it when the next one does not boot", () => {
       const meanwhile = "echo newer > /etc/mine; echo own > /etc/trial.conf";
       // As packages with kernels do it.
       const kernel = "echo root=/dev/wrong > /boot/firmware/cmdline.txt";
@@ -253,7 +253,7 @@ describe.skipIf(
       expect(back.output).toMatch(/^own\nnewer\nreturned\ntrial\t3\nThe new system did not start/);
     });
 
-    it("says why it cannot be upgraded, and leaves nothing of the attempt", () => {
+    it("explains why it cannot be upgraded, and cleans up after the attempt", () => {
       const attempt = (release: string) =>
         `echo installing > state; echo ${release} > release; sh ./upgrade.sh > /run/log 2>&1; cat state; paste -s -d ' ' reason; ls /.pi-controller/data/next`;
       const { output } = pi.start(`

@@ -25,7 +25,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.repositories))(
-  "a repository of packages, on an ordinary web server",
+  "the package repository on an ordinary web server",
   () => {
     const { version } = repositoryManifest();
     const directory = cleanup.temporaryDirectory();
@@ -69,7 +69,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
         ...args,
       ]);
 
-    it("lets apt install the peer, and restart it with its settings in an upgrade", async () => {
+    it("lets apt install and upgrade the peer, keeping its settings", async () => {
       await pi.copy(join(directory, "pi-controller.sources"), SOURCES);
       await pi.run(["apt-get", "update"]);
       await pi.run(["apt-get", "install", "--yes", "pi-controller"]);
@@ -89,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       expect(await shownCode(pi)).toMatch(/^[0-9A-Z-]{23}$/);
     });
 
-    it("is refused when another key has signed it", async () => {
+    it("is rejected if it is signed with another key", async () => {
       await publish("another");
       const { code, stderr } = await pi.attempt(["apt-get", "update", "--error-on=any"]);
       expect(code).not.toBe(0);
@@ -97,7 +97,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       await publish();
     });
 
-    it("has a script that sets up the first node, and changes nothing when it is run again", async () => {
+    it("has an idempotent install script that sets up the first node", async () => {
       const wanted = ["--cluster-init", "--web-ui-port=8081", "--node-role", "server"];
       const dry = await script(other, ...wanted, "--dry-run");
       expect(dry.stdout + dry.stderr).toContain("Would run: apt-get");
@@ -113,7 +113,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       expect(await mainPid(other)).toBe(before);
     });
 
-    it("has a script that joins a mesh by token, from a folder as well", async () => {
+    it("has an install script that joins a mesh with a join token, also from a folder", async () => {
       await pi.run(["apt-get", "purge", "--yes", "pi-controller"]);
       const ask = askOver(pi, other, 8081);
       access = await claimMesh(ask, { code: await shownCode(other), meshName: "garden" });
@@ -129,7 +129,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       expect(stdout + stderr).not.toContain(token);
     });
 
-    it("installs from a node of the mesh, with a join token and the line that its page shows", async () => {
+    it("installs from a node of the mesh with the one-line command that its page shows", async () => {
       const fresh = await lan.boot("pi-c");
       const ask = askOver(pi, other, 8081);
       const command = commandOver(ask, access);
@@ -160,10 +160,10 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
 
     it.each([
       ["a 32-bit system", "dpkg", "echo armhf", [], "64-bit Raspberry Pi OS"],
-      ["somebody who is not root", "id", "echo 1000", [], "sudo"],
+      ["a user who is not root", "id", "echo 1000", [], "sudo"],
       ["a clock that was never set", "date", "echo 0", [], "clock is wrong"],
       ["a full disk", "df", "printf 'a\\nb 1 1 2048 1\\n'", [], "only 2 MB free"],
-      ["a token that is none", "true", "", ["--token=secret"], "starts with picjoin_"],
+      ["a malformed token", "true", "", ["--token=secret"], "starts with picjoin_"],
       ["a new mesh with a token", "true", "", ["--cluster-init", "--token=picjoin_a"], "choose"],
       ["a server without a token", "true", "", ["--server=https://pi-a:8080"], "needs --token"],
       ["an unknown option", "true", "", ["--rolle=server"], "--rolle is unknown"],

@@ -51,7 +51,7 @@ async function approve(page: Page, peer: PeerProcess, password: string, step: st
 describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.namespaces))(
   "three Raspberry Pis with empty cards and a laptop",
   () => {
-    it("become one mesh through the browser alone, over HTTPS, and the login works on each", async () => {
+    it("form a mesh using only a browser over HTTPS, and accept the same login", async () => {
       const lan = new Ethernet();
       cleanup.add(() => lan.remove());
       const [hostA, hostB, hostC, laptop] = ["pi-a", "pi-b", "pi-c", "laptop"].map((name) =>
@@ -137,7 +137,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
 describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.namespaces))(
   "a Raspberry Pi that does not announce itself",
   () => {
-    it("is found by a search of its network, which offers to install on it", async () => {
+    it("is found by a network scan, which offers to install Pi-Controller on it", async () => {
       const lan = new Ethernet();
       cleanup.add(() => lan.remove());
       const [desk, silent] = [lan.addHost("desk"), lan.addHost("silent")];
@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       expect(await network.inputValue()).toBe("10.99.0.0/24");
       await network.fill("192.168.1.0/24");
       await dialog.getByRole("button", { name: "Search" }).click();
-      await dialog.getByText("must be within a private network that this node is in").first().waitFor();
+      await dialog.getByText("must be within one of this node's private networks").first().waitFor();
       await network.fill("10.99.0.0/24");
       await dialog.getByRole("button", { name: "Search" }).click();
       await dialog.getByRole("row", { name: `${silent.address} dc:a6:32:01:02:03` }).waitFor();

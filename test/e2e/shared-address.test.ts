@@ -42,7 +42,7 @@ function addresses(host: Host, filter: string): readonly string[] {
 }
 
 describe.skipIf(skipWithout(capabilities.namespaces))("the virtual address", () => {
-  it("is deprecated on the node that has it, so that flannel skips it, and is never added by that", async () => {
+  it("is marked deprecated so that flannel skips it, but only on a node that already has it", async () => {
     const lan = new Ethernet();
     cleanup.add(() => lan.remove());
     const pi = lan.addHost("pi");

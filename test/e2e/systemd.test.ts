@@ -19,7 +19,7 @@ while True:
 `;
 
 describe.skipIf(skipWithout(capabilities.systemd))("a peer under systemd", () => {
-  it("says when it is ready, that it is alive, and that it stops", async () => {
+  it("notifies systemd of readiness, liveness and shutdown", async () => {
     const directory = cleanup.temporaryDirectory();
     const socket = join(directory, "notify");
     const listener = spawn("python3", ["-c", LISTENER, socket], { stdio: ["ignore", "pipe", "inherit"] });

@@ -18,7 +18,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of three nodes", 
     peers = await startMesh(cleanup, 3);
   });
 
-  it("offers another node while its own peer is gone, and recovers when that is back", async () => {
+  it("offers another node while its own peer is down, and recovers when it returns", async () => {
     const [first, second] = peers;
     const port = new URL(second.url).port;
     const { page, complaints } = await openAsAdmin(cleanup, browser, second, { path: "/nodes" });
@@ -36,14 +36,14 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of three nodes", 
     expect(complaints).toEqual([]);
   });
 
-  it("shows all nodes as they come, fail and return, and lets one be renamed", async () => {
+  it("shows nodes as they join, fail and return, and renames one", async () => {
     const [first, , victim] = peers;
     const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/nodes" });
     for (const { name } of peers) await row(page, name).getByText("alive").waitFor();
     await row(page, "pi-b").getByText(/\d °C/).waitFor();
 
     await victim.kill("SIGKILL");
-    await row(page, "pi-c").getByText("dead").waitFor();
+    await row(page, "pi-c").getByText("down", { exact: true }).waitFor();
     await exploreTopology(page);
     await row(page, "pi-c").getByText("unknown").first().waitFor();
     cleanup.peer(await victim.again());
@@ -87,12 +87,12 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of three nodes", 
   });
 });
 
-/** Uses the graph of a mesh in which pi-a and pi-b are alive and pi-c is dead, and returns to the list of nodes. */
+/** Uses the graph of a mesh in which pi-a and pi-b are alive and pi-c is down, and returns to the list of nodes. */
 async function exploreTopology(page: Page): Promise<void> {
   await goToPage(page, "Mesh");
   const topology = page.getByRole("region", { name: "Topology" });
   const graph = topology.getByRole("listbox");
-  await graph.getByRole("option", { name: "pi-c is not responding" }).waitFor();
+  await graph.getByRole("option", { name: "pi-c is down" }).waitFor();
   await graph.getByRole("option", { name: "pi-b: 1 link up" }).waitFor();
   await graph.press("ArrowRight");
   await topology.getByRole("list", { name: "Links of pi-a" }).getByText(/\d ms/).waitFor();

@@ -29,7 +29,7 @@ async function dialAsStranger(from: Host, address: string): Promise<unknown> {
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets of a peer on a LAN", () => {
+describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN", () => {
   let hosts: ReadonlyMap<string, Host>;
   let laptop: Host;
   let first: PeerProcess;
@@ -53,7 +53,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets
   const secure = (peer: PeerProcess, path: string) =>
     askFrom(laptop, `https://${addressOf(peer)}:${apiPortOf(peer)}${path}`);
 
-  it("is sent from plain HTTP to HTTPS, whatever it asks for and says", async () => {
+  it("is always redirected from HTTP to HTTPS", async () => {
     const origin = `${addressOf(first)}:${apiPortOf(first)}`;
     for (const path of ["/", "/api/v1/nodes?limit=1", "/healthz"]) {
       const answer = await askFrom(laptop, `http://${origin}${path}`);
@@ -65,7 +65,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets
     expect(withToken.text).toBe("");
   });
 
-  it("is refused TLS 1.2", async () => {
+  it("cannot connect with TLS 1.2", async () => {
     const refused = { ...at(first), minVersion: "TLSv1.2", maxVersion: "TLSv1.2" } as const;
     const outcome = await connectTls(laptop, refused);
     expect(outcome.protocol).toBeNull();
@@ -94,7 +94,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets
     expect(asFirst.problem).toBe("ERR_TLS_CERT_ALTNAME_INVALID");
   });
 
-  it("is told nothing without credentials but what is public", async () => {
+  it("gets only public information without credentials", async () => {
     for (const path of ["/api/v1/nodes", "/api/v1/mesh", "/api/v1/events", "/api/v1/audit", "/metrics"]) {
       const { status, text } = await secure(first, path);
       expect(status, path).toBe(401);
@@ -105,7 +105,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets
     expect((await askFrom(laptop, url, { headers: { authorization } })).status).toBe(200);
   });
 
-  it("hears nothing on the mesh port, whatever it says there", async () => {
+  it("gets no response on the mesh port, whatever it sends", async () => {
     const target = { host: addressOf(first), port: meshPortOf(first) };
     const libp2pGreeting = Buffer.from("\x13/multistream/1.0.0\n\x07/noise\n");
     for (const bytes of [libp2pGreeting, Buffer.from("GET / HTTP/1.1\r\n\r\n"), Buffer.alloc(65_536, 7)]) {
@@ -116,7 +116,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets
     expect(await dialAsStranger(laptop, address)).toEqual({ connected: false, spoken: [] });
   });
 
-  it("can speak with a peer that belongs to no mesh of its enrolment alone", async () => {
+  it("can use only the enrolment protocol with an unclaimed peer", async () => {
     const address = `/ip4/${laptop.address}/tcp/${meshPortOf(unclaimed)}/p2p/${await nodeOf(unclaimed)}`;
     const from = hosts.get("pi-a") ?? laptop;
     expect(await dialAsStranger(from, address)).toEqual({ connected: true, spoken: [ENROLMENT] });
@@ -144,7 +144,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("what another machine gets
     }
   });
 
-  it("finds a node by every name that the network gives its machine, without a warning, also when it is renamed", async () => {
+  it("reaches a node by each of its host names without a warning, even after a rename", async () => {
     const machine = hostname().toLowerCase().replace(/\..*/, "");
     const ca = (await secure(first, "/root.pem")).text;
     const certified = ["pi-a.local", `${machine}.local`, `${machine}.fritz.box`];

@@ -89,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     return { userName, password };
   };
 
-  it("takes the right password alone, and makes who guesses wait", async () => {
+  it("accepts only the correct password, and locks out repeated guesses", async () => {
     const page = await visit(first, "/events");
     const guess = async (password: string) => {
       await page.getByLabel("User name", { exact: true }).fill("mallory");
@@ -141,7 +141,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     expect(await here.getByText("current").isVisible()).toBe(true);
   });
 
-  it("makes users: a monitor sees all and changes nothing, and is out at once when disabled", async () => {
+  it("creates a monitor user, who is read-only and is logged out as soon as they are disabled", async () => {
     const admin = await visitAsAdmin(first);
     const ann = await makeUser(admin, "ann", "monitor");
     await expectFits(admin, "users");
@@ -185,7 +185,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByText(/wrong/i).first().waitFor();
   });
 
-  it("makes a role that allows one thing, and shows its user that alone", async () => {
+  it("creates a role with one right, and shows its user nothing else", async () => {
     const admin = await visitAsAdmin(first, "/security/roles");
     await admin.getByRole("button", { name: "New role" }).click();
     const dialog = admin.getByRole("dialog");
@@ -211,7 +211,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "gardener-node");
   });
 
-  it("shows a join token this one time", async () => {
+  it("shows a join token only once", async () => {
     const page = await visitAsAdmin(first, "/security/join-tokens");
     // These nodes can be reached from their own machine alone, so that they have no line for another one.
     const installation = { url: "https://192.168.1.20:8080", publicKey: `sha256//${"A".repeat(43)}=` };
@@ -239,7 +239,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "join-tokens");
   });
 
-  it("shows an API token this one time, which opens every node until it is revoked", async () => {
+  it("shows an API token only once, and accepts it on every node until it is revoked", async () => {
     const page = await visitAsAdmin(first, "/security/api-tokens");
     await page.getByRole("button", { name: "New API token" }).click();
     const dialog = page.getByRole("dialog");
@@ -266,7 +266,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     }
   });
 
-  it("shows the certificates, renews one, and hands out the root", async () => {
+  it("lists the certificates, renews one, and downloads the root certificate", async () => {
     const page = await visitAsAdmin(first, "/security/certificates");
     const leaf = rowWith(page, "Server certificate of pi-a");
     const before = await leaf.innerText();
@@ -281,7 +281,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "certificates");
   });
 
-  it("shows who did what, on this node and on another one", async () => {
+  it("shows the audit log of this node and of another one", async () => {
     const page = await visitAsAdmin(first, "/security/audit");
     const records = page.getByRole("table", { name: "Audit records, newest first" });
     await records.getByText("gardener").first().waitFor();
@@ -300,7 +300,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "audit-of-another");
   });
 
-  it("revokes a node, and then the one that the page comes from", async () => {
+  it("revokes another node, and then the node that serves the page", async () => {
     const page = await visitAsAdmin(second, "/nodes");
     await page.getByRole("link", { name: "pi-c", exact: true }).click();
     await page.getByRole("button", { name: "Revoke" }).click();
@@ -332,7 +332,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByRole("link", { name: "pi-b", exact: true }).waitFor({ state: "detached" });
   });
 
-  it("lets the last node leave after a warning, which then waits to be set up again", async () => {
+  it("lets the last node leave after a warning, and returns it to the setup page", async () => {
     const page = await visitAsAdmin(first, "/mesh");
     await page.getByRole("button", { name: "Leave mesh" }).click();
     const dialog = page.getByRole("dialog");
@@ -343,7 +343,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByRole("heading", { name: "pi-a has left the mesh" }).waitFor();
     await expectFits(page, "left");
     await waitFor("pi-a waits to be set up", async () => (await first.session()).state === "unclaimed");
-    await page.getByRole("button", { name: "Open this node’s set-up page" }).click();
+    await page.getByRole("button", { name: "Open this node’s setup page" }).click();
     await page.getByRole("heading", { name: "Set up pi-a" }).waitFor();
     // What opened the old mesh opens nothing here.
     const headers = { authorization: `Bearer ${first.access.apiToken}` };

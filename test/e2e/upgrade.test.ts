@@ -120,13 +120,13 @@ describe.skipIf(skipWithout(capabilities.machines))(
       await haveVersion(`${FIRST}+3`);
     });
 
-    it("always leaves a node that answers", async () => {
+    it("keeps at least one node responding throughout", async () => {
       await watch.end();
       expect(watch.rounds).toBeGreaterThan(10);
       expect(watch.silentRounds).toBe(0);
     });
 
-    it("leaves every pin with its holder and its level", async () => {
+    it("preserves every pin's holder and level", async () => {
       expect([...watch.levels]).toEqual(["high"]);
       for (const { id, token } of held) {
         const observed = await command<GpioView>("GET", `gpio/${id}`);

@@ -91,7 +91,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
     senders = scene.peers;
   });
 
-  it("tells the real cause when a test fails", async () => {
+  it("reports the underlying cause when a test fails", async () => {
     const { channels, emailAt, plainMail, tlsMail, untrustedMail } = scene;
     const problemOf = async (channel: Omit<ChannelCreation, "name">) => {
       const view = await at(0).call(createChannel, { name: "trial", ...channel });
@@ -104,13 +104,13 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
       return problem;
     };
     expect(await problemOf({ ...channels.hook, signingSecret: "not-the-signing-secret" })).toMatch(
-      /answered (403|500)/,
+      /returned (403|500)/,
     );
     expect(await problemOf({ ...channels.phone, accessToken: `tk_${"a".repeat(29)}` })).toMatch(
       /401.*unauthorized/,
     );
     expect(await problemOf({ ...channels.mail, smtpPassword: "wrong" })).toMatch(
-      /refused the user name or password.*535/,
+      /rejected the user name or password.*535/,
     );
     expect(await problemOf({ ...channels.mail, security: "tls" })).toMatch(/does not use TLS/);
     expect(await problemOf(emailAt(plainMail))).toMatch(/could not be encrypted/);
@@ -140,7 +140,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
     expect(await titles()).toEqual([[TEST_TITLE], [TEST_TITLE], [TEST_TITLE]]);
   });
 
-  it("sends each receiver exactly one message when the node that set them up and sends is killed", async () => {
+  it("sends each receiver exactly one message when the sending node is killed", async () => {
     const knowsAllSenders = async (rank: number) =>
       (await at(rank).call(listChannels, {})).items.every((channel) => channel.senders.length === 3);
     for (const rank of [1, 2]) await waitFor("the senders know each other", () => knowsAllSenders(rank));
@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
     expect(await titles()).toEqual([expected, expected, expected]);
   });
 
-  it("reports an emergency stop once, keeps names as text, and repeats nothing", async () => {
+  it("reports an emergency stop exactly once, and treats names as plain text", async () => {
     const title = "Küche <b>\r\nBcc: eve@example.org =?UTF-8?Q?x?=";
     await at(2).call(sendAlert, { title, text: "$(reboot)\n.\nQUIT", severity: "critical" });
     await allHave(/^Küche/);

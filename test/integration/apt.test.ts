@@ -39,29 +39,29 @@ describe.skipIf(isSkipped)("a failure of apt-get update", () => {
   it.each([
     ["http://packages.invalid/debian", /cannot be resolved.*resolv.* 'packages.invalid'/],
     ["http://192.0.2.1/debian", /has no route.*Network is unreachable/],
-  ])("names the cause when %s is out of reach", async (source, expected) => {
+  ])("reports the cause when %s is unreachable", async (source, expected) => {
     root.useSource(source);
     await expect(apt("update")).rejects.toThrow(expected);
   });
 
-  it("names a source that is down, without its password", async () => {
+  it("reports an unreachable source without its password", async () => {
     root.useSource("http://ada:hunter2@127.0.0.1/debian");
     const run: RootAccess["run"] = (program, args) =>
       root.run("sh", ["-c", 'ip link set lo up && exec "$@"', "sh", program, ...args]);
     const failure = runApt({ run }, "apt-get", ["update"]);
-    await expect(failure).rejects.toThrow(/does not answer.*Connection refused/);
+    await expect(failure).rejects.toThrow(/is not responding.*Connection refused/);
     await expect(failure).rejects.not.toThrow("hunter2");
   });
 
   it.each([
     ["has expired", `Date: ${inDays(-9)}\nValid-Until: ${inDays(-2)}`, /out of date.*is expired/],
     ["is from the future", `Date: ${inDays(9)}`, /clock is behind.*not valid yet/],
-  ])("names a Release file that %s", async (_, dates, expected) => {
+  ])("reports a Release file that %s", async (_, dates, expected) => {
     root.publish(dates);
     await expect(apt("update")).rejects.toThrow(expected);
   });
 
-  it("names a release that the source does not have", async () => {
+  it("reports a release that the source does not have", async () => {
     root.useSource(`copy:${root.path("elsewhere")}`);
     await expect(apt("update")).rejects.toThrow("does not have this release");
   });
@@ -72,7 +72,7 @@ describe.skipIf(isSkipped)("a failure of apt-get update", () => {
     await expect(apt("update")).rejects.toThrow("may require a login");
   });
 
-  it("names a missing signing key", async () => {
+  it("reports a missing signing key", async () => {
     root.publish();
     const env = { ...root.environment, GNUPGHOME: cleanup.temporaryDirectory("gpg-") };
     const gpg = (...args: string[]) =>
@@ -88,14 +88,14 @@ describe.skipIf(isSkipped)("a failure of apt-get update", () => {
 });
 
 describe.skipIf(isSkipped)("a failed installation", () => {
-  it("names another program that holds the lock", async () => {
+  it("reports that another program holds the lock", async () => {
     const file = root.build("lamp", "1");
     await holdLock();
     await expect(apt("install", file)).rejects.toThrow(/another program is using.*held by process \d+/);
     await expect(dpkg("--install", file)).rejects.toThrow(/another program is using.*locked by/);
   });
 
-  it("names an interrupted dpkg", async () => {
+  it("reports an interrupted dpkg", async () => {
     root.write("var/lib/dpkg/updates/0000", "");
     await expect(apt("install", root.build("lamp", "1"))).rejects.toThrow(
       "was interrupted. Run: sudo dpkg --configure -a",
@@ -105,7 +105,7 @@ describe.skipIf(isSkipped)("a failed installation", () => {
   it.each([
     ["size=64k", /disk is full.*No space left on device/],
     ["ro", /is read-only.*Read-only file system/],
-  ])("names a file system that is mounted with %s", async (options, expected) => {
+  ])("reports a file system that is mounted with %s", async (options, expected) => {
     const file = root.build("lamp", "1", { files: { "sources/large": "x".repeat(200_000) } });
     const mount = `mount -t tmpfs -o ${options} small ${root.path("sources")} && exec "$@"`;
     const run: RootAccess["run"] = (program, args) =>
@@ -113,19 +113,19 @@ describe.skipIf(isSkipped)("a failed installation", () => {
     await expect(runApt({ run }, "apt-get", ["install", "--yes", file])).rejects.toThrow(expected);
   });
 
-  it("names a missing dependency, and does not blame a hold", async () => {
+  it("reports a missing dependency, and does not blame a held package", async () => {
     const file = root.build("lamp", "1", { fields: "Depends: bulb\n" });
     await expect(apt("install", file)).rejects.toThrow(/dependencies cannot be met.*lamp : Depends: bulb/);
     await expect(dpkg("--install", file)).rejects.toThrow(/dependencies cannot be met.*lamp depends on bulb/);
   });
 
-  it("names a hold", async () => {
+  it("reports a held package", async () => {
     await dpkg("--install", root.build("lamp", "1"));
     await root.run("apt-mark", ["hold", "lamp"]);
     await expect(apt("install", root.build("lamp", "2"))).rejects.toThrow("is on hold");
   });
 
-  it("names a download that differs from the list", async () => {
+  it("reports a download that does not match the package list", async () => {
     const file = root.build("lamp", "1");
     root.publish();
     await apt("update");
@@ -133,7 +133,7 @@ describe.skipIf(isSkipped)("a failed installation", () => {
     await expect(apt("install", "lamp")).rejects.toThrow("does not match the package list");
   });
 
-  it("quotes the error, with the script's last words, when the cause is unknown", async () => {
+  it("quotes the error and the script's last output when the cause is unknown", async () => {
     const files = { "DEBIAN/postinst": "#!/bin/sh\necho 'No bulb found' >&2\nexit 7\n" };
     await expect(apt("install", root.build("lamp", "1", { files }))).rejects.toThrow(
       /^apt-get install failed on this machine\. The package manager said: No bulb found dpkg: error processing package lamp.*exit status 7/,
@@ -175,7 +175,7 @@ describe.skipIf(isSkipped)("an upgrade of Pi-Controller", () => {
     expect((await host().installedSystem()).heldPackages).toEqual(["kernel"]);
   });
 
-  it("goes back, and says why dpkg failed", async () => {
+  it("rolls back, and reports why dpkg failed", async () => {
     root.build("pi-controller", "2", { fields: "Depends: bulb\n" });
     for (const version of ["1", "2"]) {
       cpSync(

@@ -183,8 +183,8 @@ beforeAll(async () => {
 });
 afterAll(() => cleanup.run());
 
-describe("a mesh of which a backup and the kit are left", () => {
-  it("is there again on new machines, with users, quotas, pins and clusters", async () => {
+describe("a lost mesh with only a backup and the emergency kit left", () => {
+  it("is restored on new machines with its users, quotas, pins and clusters", async () => {
     const fresh = await startUnclaimed("new-a", mirror.flags);
     const code = await setupCodeIn(fresh.dataDirectory);
     const request = { code, backup: copy, key: kit, userName: "admin", replaces: "pi-a" };
@@ -247,7 +247,7 @@ describe("a mesh of which a backup and the kit are left", () => {
     expect((await next.request("/api/v1/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
   });
 
-  it("can be had by an admin who has forgotten their password, beside the one that was restored before", async () => {
+  it("can be restored again, with a new password for an admin who forgot theirs", async () => {
     const fresh = await startUnclaimed("pi-a");
     const code = await setupCodeIn(fresh.dataDirectory);
     const password = "a-password-that-is-new";

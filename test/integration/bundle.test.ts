@@ -23,7 +23,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 describe("the bundle", () => {
-  it("runs from any folder, with its UI, a configuration file and nothing of the repository", async () => {
+  it("runs from any folder with its UI and a configuration file, without the repository", async () => {
     const directory = cleanup.temporaryDirectory();
     const copy = join(directory, "pi-controller");
     // Other test files create and rename mesh templates there.

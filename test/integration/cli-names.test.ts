@@ -83,7 +83,7 @@ beforeAll(async () => {
 });
 
 describe("every command", () => {
-  it("takes a name wherever it takes an id", () => {
+  it("accepts a name wherever it accepts an id", () => {
     const plain = commands.flatMap((command) =>
       allFields(command)
         .filter(({ flag }) => /^(id|nodes?|fingerprint|backup)$|-(id|node)$/.test(flag))
@@ -121,7 +121,7 @@ describe("every command", () => {
     );
   });
 
-  it("exists if it is completed", async () => {
+  it("exists if shell completion offers it", async () => {
     for (const first of await completions("")) {
       const seconds = builtIn(first) === undefined ? await completions(first, "") : [""];
       for (const second of seconds) await succeed(`${first} ${second} --help`.replace("  ", " "));
@@ -147,7 +147,7 @@ describe("every command", () => {
 });
 
 describe("pictl", () => {
-  it("names the node of an event", async () => {
+  it("shows the node's name in an event", async () => {
     expect(await succeed("get events")).toMatch(/^TIME +EVENT +NODE +WHAT\n\S+ +\S+ +pi-a /);
   });
 
@@ -164,11 +164,11 @@ describe("pictl", () => {
     expect(await succeed("pins list")).not.toContain("high");
   });
 
-  it("reserves a pin without hardware PWM at the frequency that is written", async () => {
+  it("reserves a pin without hardware PWM at the requested frequency", async () => {
     expect(await succeed("pins write pi-a GPIO27 50%,1Hz")).toContain("50%,1Hz");
   });
 
-  it("reads and toggles pins, and leaves a pin that it only read free", async () => {
+  it("reads and toggles pins, and does not keep a pin reserved after a read", async () => {
     expect(await succeed("pins toggle pi-a GPIO24")).toBe("high\n");
     expect(await succeed("pins read pi-a GPIO24")).toBe("high\n");
     expect(await succeed("pins toggle pi-a/GPIO24")).toBe("low\n");
@@ -176,7 +176,7 @@ describe("pictl", () => {
     expect(await succeed("pins list")).not.toContain("GPIO25");
   });
 
-  it("keeps the file's other fields of a mode, and shows when a lease ends", async () => {
+  it("merges a mode argument with the file's mode fields, and shows when a lease ends", async () => {
     const file = "mode:\n  kind: output\n  active-low: yes\nttl: 1h\n";
     expect(await pictl("pins reserve pi-a GPIO5 input -f -", file)).toMatchObject({ code: 2 });
     const { stdout } = await pictl("pins reserve pi-a GPIO5 output -f - -o json", file);
@@ -184,14 +184,14 @@ describe("pictl", () => {
     expect(await succeed("pins set pi-a GPIO5 low")).toMatch(/ \d+s$/m);
   });
 
-  it("gives an overview", async () => {
+  it("prints an overview", async () => {
     expect(await succeed("status")).toMatch(/^Nodes: +1 of 1 alive \(1 simulated\)$/m);
     expect(await succeed("whoami")).toBe("admin\n");
     expect(await succeed("version")).toMatch(/^pictl .+\nPi-Controller .+ on pi-a\n$/);
     expect(await succeed("top")).toMatch(/^pi-a +alive \(simulated\)/m);
   });
 
-  it("selects nodes by label, and never takes no match for all nodes", async () => {
+  it("selects nodes by label, and never treats an empty match as all nodes", async () => {
     await succeed("nodes update pi-a -l room=garden");
     expect(await succeed("nodes ls -l room=garden -o name")).toBe("pi-a\n");
     expect(await pictl("firewall try -l room=cellar")).toMatchObject({

@@ -63,7 +63,7 @@ beforeAll(async () => {
 });
 
 describe("pictl", () => {
-  it("installs into an empty folder without the internet, and runs on the Node that is there", () => {
+  it("installs offline into an empty folder, and runs on the installed Node.js", () => {
     const [source, folder] = [dirname(program), cleanup.temporaryDirectory()];
     const npm = (cwd: string, ...args: readonly string[]) =>
       execFileSync("npm", [...args, "--offline", "--no-audit", "--no-fund"], { cwd, encoding: "utf8" });
@@ -76,7 +76,7 @@ describe("pictl", () => {
     expect(installed("contexts")).toBe("NAME  USER  UNTIL  ADDRESS\n");
   });
 
-  it("trusts a mesh only by the fingerprint of its root, and keeps the login for its user alone", async () => {
+  it("trusts a mesh only by its root fingerprint, and keeps the login private to its user", async () => {
     const url = first().url.replace("http:", "https:");
     const login = (fingerprint: string) =>
       pictl("login", url, "--user", "admin", "--fingerprint", fingerprint);
@@ -86,7 +86,7 @@ describe("pictl", () => {
     });
     expect(await login("00:11")).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("another fingerprint"),
+      stderr: expect.stringContaining("a different fingerprint"),
     });
     const root = new X509Certificate(await (await fetch(`${first().url}/root.pem`)).text());
     // pi-b joined by token, and no admin has logged in since.
@@ -108,7 +108,7 @@ describe("pictl", () => {
     expect(readFileSync(env["PICTL_CONFIG"] ?? "", "utf8")).not.toContain(env["PICTL_PASSWORD"]);
   });
 
-  it("logs in without a password when somebody approves its code on the page", async () => {
+  it("logs in without a password when its code is approved in the web UI", async () => {
     const file = join(cleanup.temporaryDirectory(), "config.json");
     const url = first().url;
     const waiting = spawn(program, ["login", url, "--browser", "--days", "1"], {
@@ -132,7 +132,7 @@ describe("pictl", () => {
     );
   });
 
-  it("shows, changes and drives what the mesh has, by the names that people use", async () => {
+  it("lists, changes and drives resources by name", async () => {
     expect((await pictl("get", "nodes", "-o", "name")).stdout).toBe("pi-a\npi-b\n");
     expect((await pictl("nodes", "update", "pi-b", "--name", "kitchen", "-o", "name")).stdout).toBe(
       "kitchen\n",
@@ -173,7 +173,7 @@ describe("pictl", () => {
     expect((await pictl("pins", "release", "kitchen", "GPIO22")).code).toBe(0);
   });
 
-  it("knows users by their names", async () => {
+  it("refers to users by name", async () => {
     expect(await pictl("users", "get", "admin", "-o", "name")).toMatchObject({ code: 0, stdout: "admin\n" });
     expect(await pictl("users", "get", "nobody")).toMatchObject({
       code: 5,
@@ -181,7 +181,7 @@ describe("pictl", () => {
     });
   });
 
-  it("needs no login on a Pi for members of its Unix group, and there alone", async () => {
+  it("needs no login for members of its Unix group, but only on the Pi itself", async () => {
     const login = { PICTL_CONFIG: "/nowhere", PICTL_SOCKET: join(socketDirectory, "pictl.sock") };
     const asMember = (...args: readonly string[]) => pictlWith(login, ...args);
     const { username } = userInfo();
@@ -219,7 +219,7 @@ describe("pictl", () => {
     expect(items).toContainEqual(expect.objectContaining({ actor: `unix:${username}`, via: "unix-group" }));
   });
 
-  it("asks before it destroys, and says what was wrong", async () => {
+  it("asks before destructive actions, and explains errors", async () => {
     await pictl("nodes", "register", "127.1.0.9", "--name", "printer");
     expect(await pictl("nodes", "remove", "printer")).toMatchObject({
       code: 2,
@@ -248,7 +248,7 @@ describe("pictl", () => {
     });
   });
 
-  it("downloads a file as it was uploaded", async () => {
+  it("downloads an uploaded file unchanged", async () => {
     const file = join(cleanup.temporaryDirectory(), "lab.age");
     const header = "age-encryption.org/v1\n-> X25519 nobody\nnothing\n--- nothing\n";
     const content = Buffer.concat([Buffer.from(header), randomBytes(5_000_000)]);
@@ -280,7 +280,7 @@ describe("pictl", () => {
     expect(watching.exitCode).toBe(130);
   });
 
-  it("shows and follows the logs of all nodes, for admins alone, without set-up codes", async () => {
+  it("shows and follows the logs of all nodes, for admins only and without set-up codes", async () => {
     const { code, stdout } = await pictl("logs", "--search", "serving");
     expect(code).toBe(0);
     const serving = [...stdout.matchAll(/ (\S+) {2}INFO {3}peer {2}Serving http/g)].map(([, name]) => name);
@@ -312,7 +312,7 @@ describe("pictl", () => {
     await waitFor("it goes on after a restart", () => shown.includes("Serving http"));
   });
 
-  it("has a command for each operation of the API that is not of browsers alone", async () => {
+  it("has a command for every API operation that is not browser-only", async () => {
     const { body } = await first().request("/api/v1/openapi.json");
     const { paths } = body as { readonly paths: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
     const offered = Object.entries(paths).flatMap(([path, methods]) =>
@@ -356,7 +356,7 @@ describe("pictl", () => {
     ]);
   });
 
-  it("goes on with another node when the one that it logged in to is gone", async () => {
+  it("fails over to another node when the one that it logged in to is down", async () => {
     await first().kill("SIGKILL");
     const { code, stdout } = await pictl("get", "nodes", "-o", "name");
     expect({ code, stdout }).toEqual({ code: 0, stdout: "kitchen\npi-a\n" });

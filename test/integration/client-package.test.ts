@@ -18,7 +18,7 @@ const USERS_NODE = process.env["npm_node_execpath"] ?? process.execPath;
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-describe("the client, in a program that has nothing of this repository", () => {
+describe("the client package, used outside this repository", () => {
   let program: string;
   beforeAll(async () => {
     program = cleanup.temporaryDirectory();
@@ -31,7 +31,7 @@ describe("the client, in a program that has nothing of this repository", () => {
     writeFileSync(join(program, "package.json"), '{ "type": "module" }');
   });
 
-  it("has types, for the method of every procedure too", () => {
+  it("has types, including for every procedure's method", () => {
     const methods = Object.entries(meshMethods(createClient({ baseUrl: "http://127.0.0.1:1" }))).flatMap(
       ([noun, verbs]) => Object.keys(verbs).map((verb) => `mesh.${noun}.${verb}`),
     );
@@ -68,7 +68,7 @@ console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((m
     );
   });
 
-  it("drives a mesh, and tells its errors", async () => {
+  it("controls a mesh, and reports its errors", async () => {
     const [peer] = await startMesh(cleanup, 1);
     writeFileSync(
       join(program, "drive.js"),

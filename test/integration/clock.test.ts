@@ -26,7 +26,7 @@ async function expectBehindAndOpen(peer: PeerProcess): Promise<void> {
 }
 
 describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years behind", () => {
-  it("starts as a member, says so, and lets in those who may come in", async () => {
+  it("starts as a member, reports the clock error, and still accepts valid logins", async () => {
     const [first, second] = await startMesh(cleanup, 2);
     await second.kill("SIGTERM");
     const { dataDirectory, name } = second;
@@ -40,7 +40,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years
     expect((await first.session()).clock).toBeNull();
   });
 
-  it("can be set up: what is made then is still good when the clock is right", async () => {
+  it("can be set up, and its credentials stay valid once the clock is corrected", async () => {
     const dataDirectory = cleanup.temporaryDirectory();
     const options = { name: "pi-a", dataDirectory, flags: ["--no-mdns"] };
     const behind = cleanup.peer(await PeerProcess.start({ ...options, env: YEARS_BEHIND }));
@@ -68,8 +68,8 @@ async function certificatesBegin(peer: PeerProcess): Promise<number> {
   return Math.max(...items.map(({ notBefore }) => Date.parse(notBefore)));
 }
 
-describe.skipIf(skipWithout(capabilities.fakeTime))("clocks that differ", () => {
-  it("one that is years ahead for a while, with an admin's login there, stays that node's matter", async () => {
+describe.skipIf(skipWithout(capabilities.fakeTime))("clock skew", () => {
+  it("an admin's login on a node that is briefly years ahead does not affect the mesh", async () => {
     const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"));
     const peers = await startMesh(cleanup, 2, { env: [{}, clock.env] });
     const [right, wrong] = peers;
@@ -93,7 +93,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("clocks that differ", () => 
     }
   });
 
-  it("one that is seven minutes behind keeps nobody from driving pins there and from there", async () => {
+  it("a node that is seven minutes behind can drive remote pins and serve its own", async () => {
     const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"), -7 * 60);
     const env = [{}, clock.env];
     const peers = await enrolMesh(cleanup, 2, { meshName: "clock-minutes", env });

@@ -143,7 +143,7 @@ describe("a cluster of three peer processes", () => {
     expect(begun.length).toBeGreaterThanOrEqual(operation.steps.length);
   });
 
-  it("hands out a kubeconfig, and leaves no trace of its secrets in any peer", async () => {
+  it("provides a kubeconfig, and leaves no trace of its secrets in any peer", async () => {
     const { access, url } = peers[2];
     const kubeconfig = await fetch(`${url}/api/v1/clusters/home/kubeconfig`, { headers: bearer(access) });
     expect(await kubeconfig.text()).toMatch(/server: https:\/\/127\.[\d.]+:6443/);

@@ -26,7 +26,7 @@ const DAY_MS = 24 * 3_600_000;
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-describe("a node that was removed while offline", () => {
+describe("a node that was removed while it was down", () => {
   it("disables K3s when it is back, keeps its data, and can be added again", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
     await createHome(mesh, { servers: ["pi-a"], agents: ["pi-b"] });
@@ -81,7 +81,7 @@ describe("a server that is being removed", () => {
 });
 
 describe("a server whose certificates expire in a month", () => {
-  it("restarts K3s in its turn, which renews them", async () => {
+  it("restarts K3s when its turn comes, which renews them", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {} } });
     const server = mesh.machine("pi-a");
     server.setVariables({ CATTLE_NEW_SIGNED_CERT_EXPIRATION_DAYS: "30" });
@@ -104,7 +104,7 @@ describe("a server whose certificates expire in a month", () => {
 });
 
 describe("the health of a cluster", () => {
-  it("shows a program on an ingress port, and another feature's problem, until they are gone", async () => {
+  it("reports an ingress port conflict and another feature's problem until they are resolved", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {} } });
     await createHome(mesh, { servers: ["pi-a"] });
     const server = mesh.machine("pi-a");
@@ -135,7 +135,7 @@ describe("a server that does not start with the next minor version", () => {
     server.setVariables({ K3S_STAND_IN_BROKEN: to });
     mesh.operations.onStep = (id) => mesh.clock.hurry(id === "upgrade.pi-a" ? 10 : 1);
     await expect(upgrade()).rejects.toMatchObject({
-      message: expect.stringContaining(`This server keeps ${to}`),
+      message: expect.stringContaining(`This server stays on ${to}`),
       advice: expect.stringMatching(/the snapshot before-v1-37-2-k3s1-\d+ on pi-a/),
     });
     expect((await server.host.k3s()).version).toBe(to);

@@ -39,7 +39,7 @@ async function leftOn(mesh: PlayedMesh, name: string): Promise<string[]> {
 }
 
 describe("a cluster of nodes", () => {
-  it("is made, answers, grows, shrinks, and leaves the machines as they were", async () => {
+  it("can be created, grown, shrunk and deleted, leaving the machines unchanged", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {}, "pi-c": {} } });
     await create(mesh, "pi-a", "pi-b");
     expect(await mesh.call(getCluster, { id: "home" })).toMatchObject({
@@ -68,7 +68,7 @@ describe("a cluster of nodes", () => {
     for (const name of ["pi-a", "pi-c"]) expect(await leftOn(mesh, name)).toEqual([]);
   });
 
-  it("is upgraded, and goes on where each step was interrupted", async () => {
+  it("is created and upgraded even if its steps are interrupted", async () => {
     const versions = ["v1.36.4+k3s1", "v1.37.2+k3s1"];
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} }, versions });
     // Gives the preparation a reboot, before which it can be interrupted.
@@ -86,7 +86,7 @@ describe("a cluster of nodes", () => {
   });
 });
 
-it("a creation that is called off leaves the machines as they were, and the next one goes on", async () => {
+it("leaves the machines unchanged when its creation is cancelled, and can be created afterwards", async () => {
   const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
   for (const step of ["start.pi-a", "join.pi-b"]) {
     mesh.operations.onReport = (id, message) => {
@@ -115,7 +115,7 @@ describe("volumes", () => {
   const nodesWithFile = (mesh: PlayedMesh) =>
     ["pi-a", "pi-b"].filter((name) => existsSync(fileOn(mesh, name)));
 
-  it("survive a restore, also one that is undone", async () => {
+  it("survive a restore, even one that is rolled back", async () => {
     const mesh = await clusterWithVolumes();
     await mesh.backups.save(mesh.machine("pi-a"));
     const restore = () =>
@@ -137,7 +137,7 @@ describe("volumes", () => {
     expect(nodesWithFile(mesh)).toEqual(["pi-a", "pi-b"]);
   });
 
-  it("are listed by a removal, and deleted only on request", async () => {
+  it("are listed when a node is removed, and deleted only on request", async () => {
     const mesh = await clusterWithVolumes();
     const { node } = mesh.machine("pi-b");
     const removal = await mesh.call(removeClusterNode, { id: "home", node });
@@ -174,7 +174,7 @@ it("a plan reports a web server on a new node, unless the cluster has no Traefik
 });
 
 describe("the name of a cluster", () => {
-  it("is taken as soon as somebody has asked for it, and stays that of the first", async () => {
+  it("is reserved as soon as its creation is requested", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
     const ask = (name: string, description: string) =>
       mesh.call(createCluster, { id: "home", description, nodes: idsOf(mesh, name) });
@@ -200,7 +200,7 @@ describe("the name of a cluster", () => {
     });
   });
 
-  it("goes to one of two creations, and the other one neither changes nor deletes its record", async () => {
+  it("goes to one of two concurrent creations, and the loser leaves the record alone", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {} } });
     const list = async () => (await mesh.call(listClusters, {})).items.map(({ description }) => description);
     const enter = mesh.machine("pi-a").clusters.actions.find(({ name }) => name === "clusters.enter");
@@ -234,14 +234,14 @@ describe("the name of a cluster", () => {
 });
 
 describe("a step that fails", () => {
-  it("says why and what to do, leaves nothing, and the next try works", async () => {
+  it("reports the cause and the fix, cleans up, and succeeds on retry", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
     const faults = [
       ["disk full", "prepare.pi-b", "its disk is free"],
       ["port 10250 taken", "prepare.pi-b", "10250"],
       ["no default route", "prepare.pi-b", "default route"],
       ["memory cgroup missing", "prepare.pi-b", "memory cgroup"],
-      ["disk full", "fetch.pi-b", "disk of this machine is full"],
+      ["disk full", "fetch.pi-b", "This machine's disk is full"],
       ["files damaged", "fetch.pi-b", "wrong SHA-256"],
     ] as const;
     for (const [fault, step, message] of faults) {
@@ -262,7 +262,7 @@ describe("a step that fails", () => {
     expect(await mesh.call(getCluster, { id: "home" })).toMatchObject({ state: "ready" });
   });
 
-  it("because another server is not well changes nothing, and the next try works", async () => {
+  it("because another server is unhealthy changes nothing, and succeeds on retry", async () => {
     const versions = ["v1.37.1+k3s1", "v1.37.2+k3s1"] as const;
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} }, versions });
     const nodes = idsOf(mesh, "pi-a", "pi-b").map((it) => ({ ...it, role: "server" as const }));
@@ -276,7 +276,7 @@ describe("a step that fails", () => {
       mesh.clock.hurry(100);
     };
     await expect(upgrade()).rejects.toMatchObject({
-      message: expect.stringMatching(/^The server pi-a has a problem: .*, after 5 minutes$/),
+      message: expect.stringMatching(/^The server pi-a has a problem: .* \(timed out after 5 minutes\)$/),
       advice: expect.stringContaining("Nothing was changed on this node"),
     });
     expect((await mesh.machine("pi-b").host.k3s()).version).toBe(versions[0]);
@@ -290,7 +290,7 @@ describe("a step that fails", () => {
     });
   });
 
-  it("is spared where the node can be mended: clock, memory cgroup, two of one name", async () => {
+  it("is avoided by fixing a wrong clock, a missing memory cgroup or a duplicate host name", async () => {
     const twin = { hostname: "raspberrypi" };
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": twin, "pi-b": twin, "pi-c": {} } });
     mesh.machine("pi-a").fault("clock 1970\nmemory cgroup off");

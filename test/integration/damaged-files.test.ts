@@ -156,7 +156,7 @@ describe("a peer whose files are damaged", () => {
       .filter((file) => !file.startsWith("simulated-machine"))
       .sort();
 
-  it("starts, or says what is wrong and starts with --recover; and has again what others have", async () => {
+  it("starts, with --recover if it asks for that, and gets the shared state back", async () => {
     const problems: string[] = [];
     // For people who look into one file: a regular expression.
     const only = process.env.DAMAGE;
@@ -175,7 +175,7 @@ describe("a peer whose files are damaged", () => {
     expect(problems).toEqual([]);
   }, 600_000);
 
-  it("that belongs to no mesh yet starts too, at least with --recover", async () => {
+  it("also starts if it is unclaimed, with --recover if necessary", async () => {
     const unclaimed = await start(join(sound, "..", "unclaimed"));
     await unclaimed.peer.stop();
     const files = filesOf(unclaimed.directory);
@@ -208,7 +208,7 @@ describe("a peer whose files are damaged", () => {
   });
 
   it.skipIf(!hasSoftwareTpm())(
-    "starts with the TPM that has sealed its keys, and as a new node alone without",
+    "starts with the TPM that sealed its keys, and only as a new node without it",
     async () => {
       const directory = join(sound, "..", "in-tpm");
       cpSync(sound, directory, { recursive: true });
@@ -228,7 +228,7 @@ describe("a peer whose files are damaged", () => {
           await running.peer.stop();
         }
       }
-      await expect(start(directory, ...flags)).rejects.toThrow(/its own machine.*--recover/);
+      await expect(start(directory, ...flags)).rejects.toThrow(/its original machine.*--recover/);
       const anew = await start(directory, ...flags, "--recover");
       const { state } = (await anew.ask("/api/v1/session")).body as SessionStatus;
       await anew.peer.stop();

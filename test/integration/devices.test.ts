@@ -75,7 +75,7 @@ it("lets a family member see and operate only their device, through another node
   expect(await codeOf(client.call(deleteDevice, { name: "pump" }))).toBe("PERMISSION_DENIED");
 });
 
-it("shows a reading in /metrics, and tells the mesh when the sensor fails", async () => {
+it("shows a reading in /metrics, and notifies the mesh when the sensor fails", async () => {
   const metrics = async () => (await fetch(`${b.url}/metrics`, { headers: bearer(b.access) })).text();
   setSensors(b, "bme280 temperature=30");
   await expect.poll(metrics).toMatch(/^picontroller_device_value\{device="air".*"temperature".*\} 30$/m);
@@ -89,7 +89,7 @@ it("restores an output after a kill, and drops a device that was deleted meanwhi
   await admin.call(setDevice, { name: "pump", value: "on" });
   await b.kill("SIGKILL");
   await allSee([a], ["pi-b"], "dead");
-  expect(await stateOf("pump")).toMatchObject({ status: "unknown", problem: "pi-b is unreachable" });
+  expect(await stateOf("pump")).toMatchObject({ status: "unknown", problem: "pi-b is not responding" });
   await admin.call(deleteDevice, { name: "air", force: true });
 
   b = cleanup.peer(await b.again(["--join", a.meshAddress]));

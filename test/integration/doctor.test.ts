@@ -73,7 +73,7 @@ describe("the doctor", () => {
     expect(items.map(({ resource }) => resource)).toEqual(["GPIO25"]);
   });
 
-  it("goes through the peer that runs on this machine, and so leaves a reserved pin alone", async () => {
+  it("uses the local peer, and so leaves a reserved pin alone", async () => {
     await reserveOutput(clientOf(near), await nodeOf(near), "GPIO24", { ttlMs: null });
     const flags = ["--board", "simulated-pi-4", "--port", new URL(near.url).port, "--jumper", "23,24"];
     const result = await doctor(...flags);
@@ -85,7 +85,7 @@ describe("the doctor", () => {
     expect(result.stdout).not.toContain("waitMs");
   });
 
-  it("tests the pins by itself where no peer runs", async () => {
+  it("tests the pins directly if no peer is running", async () => {
     const directory = cleanup.temporaryDirectory();
     writeFileSync(join(directory, "simulated-pins"), `${WIRE}\n`);
     const flags = ["--board", "simulated-pi-4", "--port", "0", "--data-dir", directory];

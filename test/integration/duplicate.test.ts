@@ -35,7 +35,7 @@ async function keep(asked: PeerProcess, node: string, kept: PeerProcess): Promis
 }
 
 describe("two machines with one identity", () => {
-  it("are found out by the others, drive nothing, and are told apart by one decision", async () => {
+  it("are detected, and drive no pins until an admin chooses one", async () => {
     const [first, second, original] = await startMesh(cleanup, 3);
     const node = await nodeOf(original);
     const pump = await reserveOutput(clientOf(first), node, "GPIO17", { ttlMs: null });
@@ -58,7 +58,7 @@ describe("two machines with one identity", () => {
       expect(await codeOf(reserveOutput(clientOf(peer), node, "GPIO22"))).toBe("FAILED_PRECONDITION");
       expect(await codeOf(clientOf(peer).gpio.stop(node, "test"))).toBe("FAILED_PRECONDITION");
     }
-    for (const peer of [original, copy]) expect(peer.log).toContain("Another machine runs with the identity");
+    for (const peer of [original, copy]) expect(peer.log).toContain("Another machine has the identity");
 
     await keep(second, node, original);
     await waitFor("the copy is to be set up anew", async () => (await copy.session()).state === "unclaimed");
@@ -72,7 +72,7 @@ describe("two machines with one identity", () => {
     }
   });
 
-  it("meet on their own network where no other node sees them, and hear of the decision from each other", async () => {
+  it("detect each other without a third node, and share the admin's decision", async () => {
     const original = cleanup.peer(
       await PeerProcess.start({ name: "pi-a", dataDirectory: join(cleanup.temporaryDirectory(), "pi-a") }),
     );

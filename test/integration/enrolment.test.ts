@@ -80,8 +80,8 @@ function setUpFrom(
   });
 }
 
-describe("a peer that belongs to no mesh", () => {
-  it("locks out an address that tries wrong codes, with the right one too, and says for how long", async () => {
+describe("an unclaimed peer", () => {
+  it("locks out an address after wrong set-up codes, even for the right code, and says how long", async () => {
     for (let count = 0; count < 5; count++) {
       expect(await setUpFrom(ELSEWHERE, WRONG_CODE)).toMatchObject({ status: 400 });
     }
@@ -94,7 +94,7 @@ describe("a peer that belongs to no mesh", () => {
     expect((await unclaimed.session()).state).toBe("unclaimed");
   });
 
-  it("answers nothing but its set-up: no route of a member, no WebSocket", async () => {
+  it("serves only its setup routes, and no member routes or WebSockets", async () => {
     const { items } = (await founder.request("/api/v1/inventory")).body as Inventory;
     const routes = items.filter(({ protocol }) => protocol === "rest").map(({ name }) => name);
     expect(routes.length).toBeGreaterThan(40);
@@ -117,7 +117,7 @@ describe("a peer that belongs to no mesh", () => {
     expect(status).toBe(403);
   });
 
-  it("speaks no protocol of a mesh, and of requests those of enrolment alone", async () => {
+  it("supports no mesh protocols, and accepts only enrolment requests", async () => {
     const { protocols } = await startStranger(cleanup);
     const bare = await startBareNode(cleanup);
     const requests = "/pi-controller/pending/request/1";
@@ -146,7 +146,7 @@ describe("a peer that belongs to no mesh", () => {
     await expect(ask("enrolment.hello")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   });
 
-  it("is admitted by a member that did not found the mesh, and is given its code", async () => {
+  it("is admitted with its set-up code by a member that did not found the mesh", async () => {
     const pending = unclaimed;
     const wrong = await approve(second, pending, { code: WRONG_CODE });
     expect(wrong).toMatchObject({ status: 400, body: { code: "INVALID_ARGUMENT" } });
@@ -165,7 +165,7 @@ describe("a peer that belongs to no mesh", () => {
     expect((await pending.request("/api/v1/nodes", { headers: { authorization } })).status).toBe(200);
   });
 
-  it("founds no second mesh in one, nor joins another, once it is a member", async () => {
+  it("cannot found or join another mesh once it is a member", async () => {
     const request = {
       code: WRONG_CODE,
       meshName: "other",
@@ -190,7 +190,7 @@ describe("a peer that belongs to no mesh", () => {
 });
 
 describe("an approval", () => {
-  it("ends with exactly one membership, whenever the node is killed in it", async () => {
+  it("results in exactly one membership, no matter when the node is killed", async () => {
     const seed = randomBytes(4).readUInt32LE();
     const random = seededRandom(seed);
     const before = await memberCount();
@@ -235,7 +235,7 @@ describe("an approval", () => {
 });
 
 describe("a join token", () => {
-  it("admits as many nodes as it has uses, without a click, and no more", async () => {
+  it("admits nodes automatically, up to its number of uses", async () => {
     const { id, token } = await makeJoinToken(founder, { uses: 1 });
     const before = await memberCount();
     const [first, next] = await Promise.all([startWithToken("pi-t", token), startWithToken("pi-v", token)]);
@@ -252,7 +252,7 @@ describe("a join token", () => {
     );
   });
 
-  it("admits nobody once it was revoked", async () => {
+  it("admits no nodes after it is revoked", async () => {
     const { id, token } = await makeJoinToken(founder, { uses: 5 });
     const { password } = founder.access;
     const revoked = await founder.send("POST", `/api/v1/join-tokens/${id}/revoke`, { password });
@@ -271,8 +271,8 @@ describe("a join token", () => {
   }
 });
 
-describe("a knock", () => {
-  it("lets a node with a join token join by itself where multicast does not reach", async () => {
+describe("a direct join request", () => {
+  it("lets a node with a join token join without multicast", async () => {
     const { token } = await makeJoinToken(founder);
     // The member's API port on another address of this machine, as on two Pis that are set up alike.
     const { hostname, port } = new URL(founder.url);
@@ -290,7 +290,7 @@ describe("a knock", () => {
     await allSee([founder, node], ["pi-a", "pi-n"], "alive");
   });
 
-  it("is refused if no token of the mesh has signed it", async () => {
+  it("is rejected unless it is signed with one of the mesh's join tokens", async () => {
     const { id } = await makeJoinToken(founder);
     const knock = {
       node: "12D3KooWE7XUorSRHsrBFijDfBCnEY5zYijaFnauygbSGqJjCd7K",

@@ -41,7 +41,7 @@ const findAside = (dataDirectory: string) =>
     /damaged[^/]*$/.test(path),
   );
 
-describe("a peer that cannot start says why, and ends", () => {
+describe("a peer exits with an explanation", () => {
   it("when another peer runs on its data directory", async () => {
     const [first] = await startMesh(cleanup, 1);
     const second = await failsToStart(first.dataDirectory);
@@ -78,7 +78,7 @@ describe("a peer that cannot start says why, and ends", () => {
     expect(await failsToStart(directory)).toEqual({ code: 1, log: expect.stringContaining(path) });
   });
 
-  it("when its database is damaged, until --recover moves it aside and the state comes from others", async () => {
+  it("when its database is damaged, until --recover moves it aside and syncs from other peers", async () => {
     const [keeper, victim] = await startMesh(cleanup, 2);
     await keeper.send("POST", "/api/v1/nodes", { address: "127.1.0.7", name: "printer" });
     await waitFor("the victim has it", async () => (await victim.stateOf("printer")) !== undefined);

@@ -71,7 +71,7 @@ it("streams flags and topology to watchers on another peer", async () => {
   }
 });
 
-it("leaves out of the snapshot what a token may not list", async () => {
+it("omits from the snapshot what a token may not list", async () => {
   const { client } = await tokenWith([{ verbs: ["get", "list"], resources: ["topology", "nodes"] }]);
   const snapshot = await client.call(getTopology, {});
   expect(snapshot).toMatchObject({ nodes: [{ name: "pi-a" }, { name: "pi-b" }], locks: null, flags: null });

@@ -52,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.usbFileSystems)).each([
     expect(readdirSync(join(drive, "Pis", "Bücher + 100%"))).toEqual([]);
   });
 
-  it("names the mount option if only its owner may write", () => {
+  it("suggests the mount option if only its owner may write", () => {
     expect(test(`${plugIn("umask=022")}/backups`)).toContain("with the option uid=");
   });
 
@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.usbFileSystems)).each([
     expect(test(`${plugIn("umask=000,ro")}/backups`)).toContain("is mounted read-only");
   });
 
-  it("is reported as full, and is left as it was", () => {
+  it("is reported as full, and is left unchanged", () => {
     const drive = plugIn("umask=000");
     writeFileSync(join(drive, "film"), Buffer.alloc(19 * 1024 ** 2, 1));
     expect(test(drive)).toContain("is full");
@@ -69,7 +69,7 @@ describe.skipIf(skipWithout(capabilities.usbFileSystems)).each([
 });
 
 describe.skipIf(skipWithout(capabilities.mounts))("a drive that is not mounted", () => {
-  it.each(["/mnt", "/media"])("is noticed below %s, even if its folder exists", (directory) => {
+  it.each(["/mnt", "/media"])("is detected below %s, even if its folder exists", (directory) => {
     // As in the service's sandbox, the directory is a mount point, but no drive.
     const sandbox = `mount --bind -o ro / ${directory}`;
     const folder = `${directory}/usr`;
@@ -77,14 +77,14 @@ describe.skipIf(skipWithout(capabilities.mounts))("a drive that is not mounted",
     expect(testAfter(`${sandbox}; mount -t tmpfs stick ${folder}`, folder)).toBe("passed");
   });
 
-  it("is noticed anywhere if it is in /etc/fstab", () => {
+  it("is detected anywhere if it is in /etc/fstab", () => {
     const drive = cleanup.temporaryDirectory();
     writeFileSync(join(drive, "fstab"), `LABEL=STICK ${drive} exfat nofail 0 0\n`);
     const script = `mount -t overlay -o lowerdir=${drive}:/etc etc /etc`;
     expect(testAfter(script, `${drive}/backups`)).toContain(`nothing is mounted at ${drive}`);
   });
 
-  it("is noticed inside another drive, if the node knows it from another target", async () => {
+  it("is detected inside another drive, if the node knows it from another target", async () => {
     const outer = cleanup.temporaryDirectory();
     run("mount", "-t", "tmpfs", "stick", outer);
     const drive = join(outer, "usb");
@@ -94,7 +94,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a drive that is not mounted",
     );
   });
 
-  it("is noticed between two files, and nothing is written in its place", async () => {
+  it("is detected between two files, and nothing is written to the mount point", async () => {
     const place = cleanup.temporaryDirectory();
     run("mount", "-t", "tmpfs", "stick", place);
     const target = await openTarget({ kind: "folder", place }).finally(() => run("umount", place));

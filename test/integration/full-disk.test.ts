@@ -19,7 +19,7 @@ async function startMember(dataDirectory: string): Promise<PeerProcess> {
 }
 
 describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
-  it("refuses writes with a clear error, serves reads, and recovers", async () => {
+  it("rejects writes with a clear error, serves reads, and recovers", async () => {
     const disk = mountSmallDisk(24);
     cleanup.add(() => disk.remove());
     const directory = join(disk.path, "data");
@@ -64,7 +64,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
     );
   });
 
-  it("or a read-only one keeps no peer from starting: it looks after its pins, says what is wrong, and goes on by itself", async () => {
+  it("or a read-only one lets the peer start, keep its pins, report the problem and recover", async () => {
     const disk = mountSmallDisk(32);
     cleanup.add(() => disk.remove());
     const directory = join(disk.path, "data");

@@ -11,8 +11,8 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-describe("a supply that is too weak", () => {
-  it("stops outputs until it is good again, also when the board was down meanwhile", async () => {
+describe("an under-voltage", () => {
+  it("stops outputs until it ends, even across a reboot", async () => {
     const [peer] = await startMesh(cleanup, 1);
     const owner = await nodeOf(peer);
     const client = clientOf(peer);
@@ -44,7 +44,7 @@ describe("a supply that is too weak", () => {
     expect((await after.gpio.stops()).nodes.flatMap(({ stops }) => stops)).toEqual([]);
   });
 
-  it("stops outputs before any is driven when it became too weak while the peer was off", async () => {
+  it("that began while the peer was off stops outputs before any is driven", async () => {
     const [peer] = await startMesh(cleanup, 1);
     const client = clientOf(peer);
     await client.gpio.setPolicy({

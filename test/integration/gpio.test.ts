@@ -132,7 +132,7 @@ describe("a pin of another node", () => {
     );
   });
 
-  it("goes to its safe state when the holder is silent, whose later write is refused", async () => {
+  it("goes to its safe state when its lease expires, and rejects the holder's later write", async () => {
     const [first, second] = peers;
     const owner = await nodeOf(second);
     const [near, far] = [clientOf(second), clientOf(first)];
@@ -160,8 +160,8 @@ describe("a pin of another node", () => {
   });
 });
 
-describe("a user who is disabled", () => {
-  it("drives nothing any more, through no peer and by no credential; what they held can be taken", async () => {
+describe("a disabled user", () => {
+  it("cannot drive pins through any peer or credential, and their pins can be taken over", async () => {
     const [first, second, third] = peers;
     const owner = await nodeOf(second);
     const olga = await addUser(first, "olga", ["operator"]);
@@ -209,7 +209,7 @@ describe("a user who is disabled", () => {
 });
 
 describe("an owner that is killed", () => {
-  it("restores what stands with its token, and ends what was over meanwhile in its safe state", async () => {
+  it("restores valid reservations with their tokens, and puts expired ones in their safe state", async () => {
     const [, peer] = peers;
     const owner = await nodeOf(peer);
     const before = clientOf(peer);
@@ -243,7 +243,7 @@ describe("an owner that is killed", () => {
 });
 
 describe("an emergency stop", () => {
-  it("of the mesh makes all outputs safe, also of a node that was away, and latches until it is cleared", async () => {
+  it("of the mesh makes all outputs safe until it is cleared, even on a node that was down", async () => {
     const [first, second, third] = peers;
     const client = clientOf(first);
     const [nodeB, nodeC] = [await nodeOf(second), await nodeOf(third)];
@@ -283,8 +283,8 @@ describe("an emergency stop", () => {
   });
 });
 
-describe("what is wanted of a pin whose owner is away", () => {
-  it("is applied when it returns in time, if the lease still stands", async () => {
+describe("a write to a pin whose owner is down", () => {
+  it("is applied if the owner returns in time and the lease is still valid", async () => {
     const [first, second] = peers;
     const client = clientOf(first);
     const owner = await nodeOf(second);
@@ -309,7 +309,7 @@ describe("what is wanted of a pin whose owner is away", () => {
 });
 
 describe("tenants", () => {
-  it("are kept apart, each within its quota", async () => {
+  it("are isolated, each within its quota", async () => {
     const [first, second] = peers;
     const client = clientOf(first);
     const owner = await nodeOf(second);
@@ -350,7 +350,7 @@ describe("tenants", () => {
 
 // Last, because it leaves no mesh behind.
 describe("a node that starts with outputs to restore", () => {
-  it("asks the mesh for a stop first, and restores them if nobody answers", async () => {
+  it("checks the mesh for an emergency stop first, and restores them if no peer responds", async () => {
     const [first, second, third] = peers;
     const motor = await reserveOutput(clientOf(first), await nodeOf(second), "GPIO17", {
       ttlMs: null,

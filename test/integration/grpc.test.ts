@@ -211,7 +211,7 @@ describe.skipIf(skipWithout(capabilities.grpcClients))("gRPC", () => {
     expect([...called].sort()).toEqual((await listMethods(target("token"))).toSorted());
   });
 
-  it("takes either login from either client, and shows strangers nothing", async () => {
+  it("accepts both logins from both clients, and shows unauthenticated callers nothing", async () => {
     for (const client of [grpcurlClient(target("certificate")), pythonClient(cleanup, target("token"))]) {
       const answers = await client("pi_controller.v1.NodeAgent/HealthCheck", { node: other.name });
       expect(answers).toMatchObject([{ node: otherId, checks: expect.any(Array) }]);

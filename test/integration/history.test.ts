@@ -81,12 +81,12 @@ beforeAll(async () => {
   await allConnected([a, b]);
 });
 
-it("keeps what a switch did across a restart", async () => {
+it("keeps a switch's history across a restart", async () => {
   const { channels } = await clientOf(a).call(getDeviceHistory, { name: "pump", range: "hour" });
   expect(channels).toMatchObject([{ name: "on", type: "binary", max: expect.arrayContaining([1]) }]);
 });
 
-it("records readings and metrics as they come", async () => {
+it("records readings and metrics as they arrive", async () => {
   const humidity = async () =>
     measured(await clientOf(a).call(getDeviceHistory, { name: "greenhouse", range: "hour" }), "humidity");
   await expect.poll(humidity).not.toEqual([]);
@@ -96,7 +96,7 @@ it("records readings and metrics as they come", async () => {
     .not.toEqual([]);
 });
 
-it("answers for a year from another node, and exports it", async () => {
+it("returns and exports a year of history through another node", async () => {
   const days = valuesOf(
     await clientOf(a).call(getDeviceHistory, { name: "greenhouse", ...PAST }),
     "temperature",
@@ -108,7 +108,7 @@ it("answers for a year from another node, and exports it", async () => {
   expect(lines[1]).toContain(`${PAST.since.replace(".000", "")},"greenhouse",26,30,36`);
 });
 
-it("shows a token that is limited to one device no other history", async () => {
+it("shows a token that is limited to one device only that device's history", async () => {
   const request = {
     name: "family",
     expiresInDays: 1,
@@ -131,7 +131,7 @@ it("shows a token that is limited to one device no other history", async () => {
 });
 
 describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
-  it("charts a year of a device and a node, and keeps a deleted device's history until it is deleted too", async () => {
+  it("charts a year of history, and keeps a deleted device's history until that is deleted", async () => {
     const browser = await launchBrowser(cleanup);
     const { page, complaints } = await openAsAdmin(cleanup, browser, a, {
       path: "/devices/greenhouse",
@@ -172,7 +172,7 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
   });
 });
 
-it("brings daily values back from a backup, into this mesh and into a restored one", async () => {
+it("restores daily values from a backup, into this mesh and into a restored one", async () => {
   const { password } = a.access;
   const query = { name: "greenhouse", ...PAST };
   const before = valuesOf(await clientOf(a).call(getDeviceHistory, query), "temperature");

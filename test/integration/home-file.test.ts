@@ -51,7 +51,7 @@ beforeAll(async () => {
   await succeed(`login ${entry.url.replace("http:", "https:")} --user admin --fingerprint ${fingerprint256}`);
 });
 
-it("changes nothing if a node finds fault with the last item of a file", async () => {
+it("changes nothing if a node rejects the last item of a file", async () => {
   const { code, stderr } = await pictl("apply -f -", HOME.replace("0 7 * * *", "0 25 * * *"), {
     PICTL_SECRET_API_KEY: SECRET,
   });
@@ -60,7 +60,7 @@ it("changes nothing if a node finds fault with the last item of a file", async (
   expect(await succeed("export")).toBe("devices: []\nrules: []\njobs: []\n");
 });
 
-it("applies a file, after which neither it nor an export changes anything", async () => {
+it("applies a file, after which applying it or an export again changes nothing", async () => {
   await succeed("apply -f -", `\uFEFF${HOME.replaceAll("\n", "\r\n")}`, { PICTL_SECRET_API_KEY: SECRET });
   const exported = await succeed("export");
   expect(exported).toMatch(/name: heater\n {4}node: pi-b\n.*name: frost-guard.*secrets: \[API_KEY\]/s);
@@ -79,7 +79,7 @@ it("scans another node, and reads the sensor until it is unplugged", async () =>
   setSensors(owner, "bme280 unplugged");
   await expect
     .poll(state, SLOWLY)
-    .toMatchObject({ status: "failed", problem: expect.stringContaining("does not answer") });
+    .toMatchObject({ status: "failed", problem: expect.stringContaining("is not responding") });
 });
 
 it("updates items, and prunes only after a confirmation", async () => {
@@ -92,7 +92,7 @@ it("updates items, and prunes only after a confirmation", async () => {
   await expect.poll(() => succeed("export"), SLOWLY).toBe(empty);
 });
 
-it("says that a command waits for a dead time, which outputs a cleared stop frees, and which rules an edit suspends", async () => {
+it("reports dead-time waits, outputs freed by clearing a stop, and rules suspended by an edit", async () => {
   setSensors(owner, "bme280 temperature=12");
   await succeed("devices create air pi-b sensor --chip bme280 --interval 1s");
   await succeed("devices create heater pi-b switch --gpio 17");
@@ -110,7 +110,7 @@ it("says that a command waits for a dead time, which outputs a cleared stop free
   await succeed("pins stop pi-b");
   expect(await pictl("pins clear-stop pi-b")).toMatchObject({
     code: 0,
-    stderr: expect.stringContaining("will go on again:\n  heater on pi-b: thermostat frost wants it on\n"),
+    stderr: expect.stringContaining("will turn on again:\n  heater on pi-b: thermostat frost wants it on\n"),
   });
 
   const { stderr } = await pictl("devices update air --calibration temperature=32,scale=1.8,unit=°F");

@@ -43,8 +43,8 @@ function note(tally: Tally, what: string, answer: ApiAnswer | undefined): void {
   if (answer !== undefined && answer.status < 400) tally.admitted.push(`${what} ${answer.status}`);
 }
 
-describe("while strangers try to get in over three connections", () => {
-  it("a member serves its users, nobody is admitted, and memory stays flat", async () => {
+describe("under attack from three unauthenticated connections", () => {
+  it("a member keeps serving its users, admits no one, and its memory stays flat", async () => {
     const [member] = await startMesh(cleanup, 1, { env: SMALL_HEAP });
     const options = { name: "pi-p", dataDirectory: cleanup.temporaryDirectory(), flags: ["--no-mdns"] };
     const pending = cleanup.peer(await PeerProcess.start({ ...options, env: SMALL_HEAP }));

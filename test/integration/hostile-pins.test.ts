@@ -84,7 +84,7 @@ function call(evidence: string, operation: string, given: object): Promise<unkno
 }
 
 describe("a hostile owner", () => {
-  it("gets a proof of who asks that is good for its own pins alone", async () => {
+  it("cannot use a requester's evidence for anything but its own pins", async () => {
     heard.length = 0;
     expect(await codeOf(reserveOutput(clientOf(first), rogueNode, "GPIO18"))).toBe("UNAVAILABLE");
     const evidence = heard.find(({ operation }) => operation === "reserve")?.evidence ?? "";
@@ -100,7 +100,7 @@ describe("a hostile owner", () => {
     expect(await codeOf(audit)).toBe("UNAUTHENTICATED");
   });
 
-  it("is ignored when it answers with another node's pin, too much, or nonsense", async () => {
+  it("is ignored if its response is about another node's pin, too large or malformed", async () => {
     const client = clientOf(first);
     const pump = await reserveOutput(client, secondNode, "GPIO22", { ttlMs: null });
     const { node: _, nodeName: __, gpio, position, remainingMs, observed, pending: ___, ...record } = pump;
@@ -123,8 +123,8 @@ describe("a hostile owner", () => {
   });
 });
 
-describe("a hostile member that asks", () => {
-  it("is refused whatever it makes up, keeps no other one from being served, and fills no memory", async () => {
+describe("a hostile requester", () => {
+  it("cannot forge requests, starve other requesters or exhaust memory", async () => {
     const client = clientOf(second);
     const pump = await reserveOutput(client, secondNode, "GPIO23", { ttlMs: null });
     const { network } = rogue.stranger;
@@ -175,7 +175,7 @@ describe("a hostile member that asks", () => {
   });
 });
 
-describe("a node that is told that it lost something of its own document", () => {
+describe("a node that is sent a forged newer copy of its own document", () => {
   let victim: PeerProcess;
   let victimNode: NodeId;
 

@@ -104,7 +104,7 @@ function handshake(path: string, headers: Readonly<Record<string, string>>): Pro
 }
 
 describe("the REST routes of a member", () => {
-  it("are on the short list of public ones, or refuse strangers", async () => {
+  it("reject unauthenticated requests unless they are listed as public", async () => {
     const routes = names("rest");
     expect(routes.length).toBeGreaterThan(40);
     const open: string[] = [];
@@ -121,7 +121,7 @@ describe("the REST routes of a member", () => {
     expect(listed.map(({ name }) => name).sort()).toEqual(PUBLIC);
   });
 
-  it("refuse users without a role, but for what is their own", async () => {
+  it("reject users without a role, except for their own resources", async () => {
     const allowed: string[] = [];
     for (const route of names("rest").filter((name) => !PUBLIC.includes(name) && !OWN.includes(name))) {
       const status = await statusOf(route, { cookie });
@@ -137,7 +137,7 @@ describe("the REST routes of a member", () => {
     expect(own.map(({ name }) => name).sort()).toEqual(OWN);
   });
 
-  it("are all there are: what is not in the inventory is not found, or the UI's", async () => {
+  it("are all in the inventory: any other path is not found or belongs to the UI", async () => {
     for (const path of [
       "/api/v1/",
       "/api/v1/setup",
@@ -155,7 +155,7 @@ describe("the REST routes of a member", () => {
 });
 
 describe("the WebSockets of a member", () => {
-  it("refuse strangers, and users without a role", async () => {
+  it("reject unauthenticated clients and users without a role", async () => {
     const sockets = names("websocket");
     expect(sockets.toSorted()).toEqual([
       "/api/v1/device-changes",
@@ -215,7 +215,7 @@ describe("the peer protocols of a member", () => {
   }
   let told = 0;
 
-  it("answer members alone: not who has no key of the network, nor who has it and is no member", async () => {
+  it("respond only to members, not to outsiders with or without the network key", async () => {
     const methods = names("request");
     expect(methods.length).toBeGreaterThan(3);
     const { meshSecret, privateKey, trust } = card;
@@ -232,7 +232,7 @@ describe("the peer protocols of a member", () => {
     expect(reached).toMatchObject({ "gpio.call": "INVALID_ARGUMENT", "gpio.changes": "INVALID_ARGUMENT" });
   });
 
-  it("gossip with members alone", async () => {
+  it("gossip only with members", async () => {
     const { meshSecret, privateKey, trust } = card;
     expect(names("gossip").length).toBeGreaterThan(2);
     const introduction = trustIntroduction({ trust });
@@ -242,7 +242,7 @@ describe("the peer protocols of a member", () => {
     await waitFor("nobody is connected", async () => (await member.mesh()).connections.length === 0);
   });
 
-  it("are requests, gossip and what gossip needs, and nothing else of libp2p's", async () => {
+  it("are limited to requests, gossip and identify", async () => {
     const { protocols } = await startStranger(cleanup);
     const kinds = new Set(
       protocols.map((protocol) => protocol.replace(/\/\d+(\.\d+)*$/, "").replace("/pi-controller/mesh", "")),

@@ -162,7 +162,7 @@ describe("pictl run", () => {
     expect(await ended).toMatchObject({ code: 7, stdout: expect.stringMatching(/^pi-. \| bye$/m) });
   });
 
-  it("says why a job fits nowhere, and cancels it at Ctrl-C", async () => {
+  it("explains why a job fits no node, and cancels it on Ctrl-C", async () => {
     const { child, ended, prints } = start("run --memory 900G", "true");
     await eventually("run --memory 900G --dry-run", "true").toMatchObject({
       code: 1,
@@ -174,7 +174,7 @@ describe("pictl run", () => {
     expect(await ended).toMatchObject({ code: 130 });
   });
 
-  it("names the flag that a command line lacks", async () => {
+  it("reports a missing flag", async () => {
     const [piped, unmatched] = await Promise.all([
       pictl("run pi-a", "df | tail"),
       pictl("run -l room=cellar", "true"),
@@ -199,14 +199,14 @@ describe("pictl run", () => {
   });
 
   // Last, because the mesh loses pi-c.
-  it("says that a node has died during its run, and does not take Ctrl-C for a cancellation then", async () => {
+  it("reports a node that went down during its run, and does not treat Ctrl-C as a cancellation", async () => {
     const { child, ended, output, prints } = start("run pi-c --shell", PRINT_PID_AND_SLEEP);
     await prints("stdout", /^pi-c \| \d+\n$/);
     await peers[2].kill("SIGKILL");
     process.kill(pidIn(output.stdout), "SIGKILL");
-    await prints("stderr", /^pi-c: no answer .* counts as lost after 60 s$/m);
+    await prints("stderr", /^pi-c: unavailable .* will be marked as lost after 60 s$/m);
     child.kill("SIGINT");
-    await prints("stderr", /pi-c did not answer|reached no run/);
+    await prints("stderr", /pi-c did not respond|No run received the signal/);
     child.kill("SIGHUP");
     expect(await ended).toMatchObject({ code: 129, stderr: expect.not.stringContaining("Cancelling") });
   });

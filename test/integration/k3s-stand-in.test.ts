@@ -30,7 +30,7 @@ describe("a machine that K3s refuses", () => {
       "no default routes found",
     ],
     [
-      "has a flag that was retired",
+      "has a flag that K3s has removed",
       "/etc/rancher/k3s/config.yaml",
       "no-deploy: traefik\n",
       "use --disable instead",
@@ -43,7 +43,7 @@ describe("a machine that K3s refuses", () => {
     expect(machine.log).toContain(complaint);
   });
 
-  it("has something else on port 6443", async () => {
+  it("has another program on port 6443", async () => {
     const machine = newMachine();
     await machine.startServer("--disable-agent");
     await expect(machine.run("server")).rejects.toThrow("6443: bind: address already in use");
@@ -57,21 +57,21 @@ describe("an agent", () => {
     await server.startServer();
   });
 
-  it("refuses a server whose CA does not match its token", async () => {
+  it("rejects a server whose CA does not match its token", async () => {
     const agent = newMachine();
     const token = (await server.createToken()).replace(/^K10.{8}/, "K1000000000");
     agent.start("agent", "--server", server.url, "--token", token);
     await agent.says("token CA hash does not match the Cluster CA certificate hash");
   });
 
-  it("is refused with an expired token", async () => {
+  it("is rejected if its token has expired", async () => {
     const agent = newMachine();
     const token = await server.run("token", "create", "--ttl", "1ms");
     agent.start("agent", "--server", server.url, "--token", token);
     await agent.says("401 Unauthorized");
   });
 
-  it("is refused with the name of another machine", async () => {
+  it("is rejected if another machine has its name", async () => {
     const agent = newMachine();
     agent.start(
       "agent",
@@ -86,7 +86,7 @@ describe("an agent", () => {
   });
 });
 
-it("skips a misspelt key of the configuration with a warning, as K3s does", async () => {
+it("skips a misspelt configuration key with a warning, as K3s does", async () => {
   const machine = newMachine();
   machine.write("/etc/rancher/k3s/config.yaml", "tls-sans: [pi.example.org]\nnode-label: [disk=ssd]\n");
   await machine.startServer();
@@ -96,7 +96,7 @@ it("skips a misspelt key of the configuration with a warning, as K3s does", asyn
   expect(metadata.labels).toMatchObject({ disk: "ssd" });
 });
 
-it("says that its control plane is simulated when asked for more than it has", async () => {
+it("reports that its control plane is simulated when asked for an unsupported feature", async () => {
   const machine = newMachine();
   await machine.startServer("--disable-agent");
   await expect(machine.cluster.client.get("/apis/apps/v1/deployments")).rejects.toThrow(
@@ -122,7 +122,7 @@ describe("a second server", () => {
     expect(second.log).toContain("/v1-k3s/server-bootstrap: 400 Bad Request");
   });
 
-  it("cannot join with other critical settings", async () => {
+  it("cannot join with different critical settings", async () => {
     await first.stop();
     await first.startServer("--cluster-init");
     second.start("server", ...joining(), "--disable", "traefik");

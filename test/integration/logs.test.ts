@@ -52,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
     };
   });
 
-  it("says so where there is no journal", async () => {
+  it("reports when there is no journal", async () => {
     const units = journalctl(cleanup.temporaryDirectory()).units(new AbortController().signal);
     await expect(units).rejects.toThrow("This node has no systemd journal");
   });
@@ -80,7 +80,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
       return forwarder;
     }
 
-    it("forwards journald's lines by TCP and TLS, and loses none while the server restarts", async () => {
+    it("forwards journald's lines over TCP and TLS, and loses none while the server restarts", async () => {
       const forwarders = [
         await forward({ transport: "tcp" }),
         await forward({ transport: "tls", ca: rsyslog.ca }),
@@ -117,7 +117,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
       }
     });
 
-    it("refuses a server whose certificate it cannot verify", async () => {
+    it("rejects a server whose certificate it cannot verify", async () => {
       const forwarder = await forward({ transport: "tls" });
       cleanup.add(() => forwarder.stop());
       await expect.poll(() => forwarder.status.problem).toMatch(/self-signed certificate/);

@@ -22,7 +22,7 @@ const tried = Map.groupBy(
   ({ file }) => file,
 );
 
-describe("the examples of the manual", () => {
+describe("the manual", () => {
   let mesh: TriedMesh;
   beforeAll(async () => {
     // Readers have the internet.
@@ -39,11 +39,11 @@ describe("the examples of the manual", () => {
     };
   });
 
-  it.each([...tried])("work: %s", async (_file, ofPage) => {
+  it.each([...tried])("has working examples: %s", async (_file, ofPage) => {
     expect(await runExamples(ofPage, mesh, cleanup.temporaryDirectory())).toBeUndefined();
   });
 
-  it("that cannot be run here are commands that there are", () => {
+  it("uses only valid commands in the examples that cannot be run here", () => {
     const others = examples.filter(({ skipped }) => skipped !== undefined);
     for (const { file, line, skipped } of others) console.log(`only parsed, ${skipped}: ${file}:${line}`);
     const wrong = others.flatMap((example) =>
@@ -54,7 +54,7 @@ describe("the examples of the manual", () => {
   });
 });
 
-it("commands of pictl that are named in the text are there", () => {
+it("mentions only pictl commands that exist", () => {
   const named = pagesOfManual().flatMap((file) => {
     const text = readFileSync(join(repositoryRoot, file), "utf8");
     return [...text.matchAll(/`pictl ([a-z][a-z-]+) ([a-z][a-z-]+)[^`]*`/g)].map(([, ...words]) => words);

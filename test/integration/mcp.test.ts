@@ -242,7 +242,7 @@ describe("an agent", () => {
     { revision: "2026-07-28", transport: "pictl", canAsk: true },
     { revision: "2025-11-25", transport: "pictl", canAsk: true },
   ])(
-    "finds the hot node, sees why, and switches its fan: $revision over $transport, asking: $canAsk",
+    "diagnoses a hot node and switches its fan: $revision over $transport, asking: $canAsk",
     async ({ canAsk, revision, transport }) => {
       const way = transport === "HTTP" ? { token: peer.access.apiToken } : { pictl: ["--allow-changes"] };
       const name = `${transport}-${String(canAsk)}`;

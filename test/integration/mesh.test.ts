@@ -85,7 +85,7 @@ it("shows every node with its board and current metrics on every peer", async ()
 });
 
 describe("random bytes on every listener", () => {
-  it("do not end a peer, nor keep it from its users and its mesh", async () => {
+  it("do not crash a peer or cut it off from its users and its mesh", async () => {
     const [target] = peers;
     const meshPort = Number(/\/tcp\/(\d+)/.exec((await target.mesh()).addresses[0] ?? "")?.[1]);
     const apiPort = Number(new URL(target.url).port);
@@ -107,7 +107,7 @@ describe("random bytes on every listener", () => {
 });
 
 describe("a simulated board", () => {
-  it("browns out when a file tells it to, which all peers hear, and recovers with the file gone", async () => {
+  it("reports a simulated under-voltage to all peers, and recovers when it ends", async () => {
     const [first, second] = peers;
     const faults = join(first.dataDirectory, "board-faults");
     const stream = openStream(second, "?type=hardware.*");
@@ -124,7 +124,7 @@ describe("a simulated board", () => {
 });
 
 describe("the event stream", () => {
-  it("tells on one peer what was done on another, filtered, and resumes without a gap", async () => {
+  it("delivers another peer's events, filtered, and resumes without a gap", async () => {
     const [first, second] = peers;
     const stream = openStream(second, "?type=cluster.node.added");
     await waitFor("hello", () => stream.messages.some(({ kind }) => kind === "hello"));
@@ -206,8 +206,8 @@ describe("shared state", () => {
   });
 });
 
-describe("a peer that goes away", () => {
-  it("is declared dead while it does not answer, and alive when it goes on", () =>
+describe("a peer that stops responding", () => {
+  it("is declared dead while it is paused, and alive when it resumes", () =>
     withCleanup(async (own) => {
       const pair = await startMesh(own, 2, { env: DEFAULT_DETECTOR });
       const [observer, victim] = pair;
@@ -218,7 +218,7 @@ describe("a peer that goes away", () => {
       await allConnected(pair);
     }));
 
-  it("is shown as left, and never suspected, when it stops in good order", async () => {
+  it("is shown as left, and never suspected, when it shuts down gracefully", async () => {
     const [observer, other, leaver] = peers;
     const id = await nodeOf(leaver);
     const eventCount = async (type: string): Promise<number> => {
@@ -236,7 +236,7 @@ describe("a peer that goes away", () => {
     await allAreBack();
   });
 
-  it("cannot be removed without being revoked, and is the same node when it is back after a kill", async () => {
+  it("cannot be removed without being revoked, and keeps its identity after a kill", async () => {
     const [observer, other, victim] = peers;
     const view = async () => (await observer.nodes()).find((node) => node.name === victim.name);
     const before = await view();

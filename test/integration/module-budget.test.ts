@@ -73,7 +73,7 @@ function describeGrowth(recorded: Counts, loaded: Counts): string {
   ].join("\n");
 }
 
-it("a member loads no more modules at its start than its budget allows", async () => {
+it("a member loads no more modules at startup than its budget allows", async () => {
   const loaded = countModules(await filesLoadedAtStart());
   expect(Object.keys(loaded)).toEqual(expect.arrayContaining(["libp2p", "packages/features/pins"]));
   if (process.env.UPDATE_BUDGET === "1") writeFileSync(RECORD, `${JSON.stringify(loaded, undefined, 2)}\n`);

@@ -151,13 +151,13 @@ describeStore("a single Valkey", () => {
     });
   });
 
-  it("refuses a wrong password", async () => {
+  it("rejects a wrong password", async () => {
     const stranger = new ValkeyStore({ clock }, { ...valkey.location, password: "guess" });
     await expect(stranger.get({ partition: 0, id: "shared" })).rejects.toThrow("WRONGPASS");
     stranger.close();
   });
 
-  it("refuses writes when it is full, keeps what they would replace, and still deletes", async () => {
+  it("rejects writes when it is full, but keeps the old values and still deletes", async () => {
     const { cli, processes, store } = valkey;
     const address = { partition: 0, id: "kept" };
     await store.put(address, entriesOf({ a: "1" }));
@@ -187,7 +187,7 @@ describe.skipIf(isSkipped).concurrent("three Valkeys", () => {
     return { ...valkey, redundancy, first, others: hosts.filter((host) => host !== first) };
   }
 
-  it("lose no write when the primary is killed, and take it back as a replica", async (context) => {
+  it("lose no write when the primary is killed and rejoins as a replica", async (context) => {
     const { first, primary, processes, redundancy, store } = await startRedundant(context);
     await expectNoLoss(store, async () => {
       await processes.kill(first);
@@ -274,7 +274,7 @@ describeStore("three etcds", () => {
 
   describeObjectStoreContract(() => retrying(store));
 
-  it("refuse the certificate of another store", async () => {
+  it("reject the certificate of another store", async () => {
     const other = createEtcdCredentials();
     const tls = { ...location.tls, cert: other["client.crt"], key: other["client.key"] };
     const stranger = new EtcdStore({ ...location, tls });
@@ -284,7 +284,7 @@ describeStore("three etcds", () => {
     stranger.close();
   });
 
-  it("lose no write when one is killed, and replace it as the manual says", async () => {
+  it("lose no write when one is killed and replaced as the manual describes", async () => {
     const [lost = "", second = ""] = processes.hosts;
     await expectNoLoss(store, () => processes.kill(lost));
 

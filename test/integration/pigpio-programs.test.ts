@@ -143,7 +143,7 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     await allReleased();
   }, 600_000);
 
-  it("keeps a program going while the owner and then the asked node restart, but never undoes a stop", async () => {
+  it("keeps a program running while both nodes restart in turn, but never undoes a stop", async () => {
     const { child, evaluate } = startProgram();
     await evaluate("(led := LED(22, initial_value=True), button := Button(5), sense := InputDevice(27))");
 
@@ -170,7 +170,7 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     await allReleased();
   });
 
-  it("answers pigs as pigpiod does, and keeps what pigs has set until the bridge is killed", async () => {
+  it("responds to pigs as pigpiod does, and keeps its settings until the bridge is killed", async () => {
     const daemon = await startPigpiod();
     onTestFinished(() => daemon.stop());
     const commands = [

@@ -61,7 +61,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
     return { ask, reports };
   }
 
-  it("reads what an output drives, and what a wire brings to an input", async () => {
+  it("reads back an output's level, and the level of an input wired to it", async () => {
     const { ask } = await openConnection();
     expect(await ask(COMMANDS.setMode, 17, OUTPUT)).toBe(0);
     expect(await ask(COMMANDS.write, 17, 1)).toBe(0);
@@ -73,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
     expect(await ask(COMMANDS.read, 4)).toBe(0);
   });
 
-  it("notifies of an edge that a wire brings", async () => {
+  it("reports an edge on a wired input", async () => {
     const { ask } = await openConnection();
     const notified = await openConnection();
     const handle = await notified.ask(COMMANDS.openNotifications, 0);
@@ -84,7 +84,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("a pigpiod without hardware",
     await waitFor("the edge back", () => notified.reports(4).at(-1)?.level === 0);
   });
 
-  it("makes servo pulses as long as they should be", async () => {
+  it("generates servo pulses of the correct width", async () => {
     const { ask } = await openConnection();
     const notified = await openConnection();
     const handle = await notified.ask(COMMANDS.openNotifications, 0);

@@ -28,7 +28,7 @@ async function startPower(peer: PeerProcess, action: "restart" | "shutdown"): Pr
   return started.body as OperationView;
 }
 
-it("restarts a cluster node by node, shuts all nodes down, and leaves them on when they are plugged in again", async () => {
+it("restarts a cluster node by node, and shuts all nodes down only once", async () => {
   const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
   cleanup.add(() => mirror.stop());
   const [a, b] = await startMesh(cleanup, 2, { flags: mirror.flags });

@@ -19,7 +19,7 @@ async function upload(peer: PeerProcess, content: Buffer): Promise<{ status: num
   return { status: answer.status, body: await answer.json() };
 }
 
-it("stores an uploaded K3s program, and refuses a web page in its place", async () => {
+it("stores an uploaded K3s binary, and rejects a web page in its place", async () => {
   const [peer] = await startMesh(cleanup, 1);
   const content = k3sProgram();
   const sha256 = createHash("sha256").update(content).digest("hex");

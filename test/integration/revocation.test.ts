@@ -27,7 +27,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 describe("a revoked peer", () => {
-  it("is cut off everywhere with its sessions and tokens, while the others change their secret and stay together", async () => {
+  it("loses its connections, sessions and tokens, while the others rotate the mesh secret", async () => {
     const [first, second, victim] = await startMesh(cleanup, 3);
     const peers = [first, second];
     const node = await nodeOf(victim);
@@ -93,7 +93,7 @@ describe("a revoked peer", () => {
     );
   });
 
-  it("may be the one that the admin is logged in through: the admin is answered, and then it is gone", async () => {
+  it("still responds to the admin who revokes it through its own API", async () => {
     const [first, second, third] = await startMesh(cleanup, 3);
     const node = await nodeOf(first);
     // The token of all other requests was made on it, and goes with it.
@@ -110,7 +110,7 @@ describe("a revoked peer", () => {
     expect(await logIn(third, first.access)).toMatchObject({ cookie: expect.stringContaining("session-") });
   });
 
-  it("is refused by a member that was away, which learns of it before anything else when it is back", async () => {
+  it("is rejected by a member that was down, which learns of the revocation first on its return", async () => {
     const [first, away, victim] = await startMesh(cleanup, 3);
     const node = await nodeOf(away);
     await Promise.all([away.kill("SIGKILL"), victim.kill("SIGKILL")]);
@@ -139,7 +139,7 @@ describe("a revoked peer", () => {
     await allSee([first, back], ["pi-a", "pi-b"], "alive");
   });
 
-  it("hears of it also when it was not there at the moment when it was cut", async () => {
+  it("learns of its revocation even if it was paused at the time", async () => {
     const [first, victim] = await startMesh(cleanup, 2);
     const node = await nodeOf(victim);
     victim.signal("SIGSTOP");
@@ -150,7 +150,7 @@ describe("a revoked peer", () => {
     expectWiped(victim.dataDirectory, node);
   });
 
-  it("that was off, and comes back after a month with its old documents, gets nothing, tells nobody, and forgets its keys when it hears of it", async () => {
+  it("that returns after a month cannot sync, and erases its keys once it learns of the revocation", async () => {
     const [first, victim] = await startMesh(cleanup, 2);
     const node = await nodeOf(victim);
     await victim.kill("SIGTERM");
@@ -199,7 +199,7 @@ describe("a revoked peer", () => {
 });
 
 describe("a peer that leaves", () => {
-  it("tells the others, keeps no key, and can be enrolled anew", async () => {
+  it("notifies the others, erases its keys, and can be enrolled again", async () => {
     const [first, second, leaver] = await startMesh(cleanup, 3);
     const node = await nodeOf(leaver);
     const wrong = await leaver.send("POST", "/api/v1/mesh/leave", { password: "not-the-password" });
@@ -226,7 +226,7 @@ describe("a peer that leaves", () => {
     await allSee([first, second], ["born-again"], "alive");
   });
 
-  it("may be told so by anyone with access to the machine, with --leave, and ends then", async () => {
+  it("can be told to with --leave on its machine, and then exits", async () => {
     const [first, leaver] = await startMesh(cleanup, 2);
     const node = await nodeOf(leaver);
     expect(await leaver.kill("SIGTERM")).toBe(0);
@@ -256,7 +256,7 @@ describe("a peer that leaves", () => {
 });
 
 describe("a peer that was admitted by a revoked one", () => {
-  it("finds out from another member that the mesh does not know it", async () => {
+  it("learns from another member that the mesh does not accept it", async () => {
     const [first, sponsor] = await enrolMesh(cleanup, 2, { meshName: "orphan" });
     const joinToken = await createJoinToken((path, init) => first.request(path, init), first.access);
     const node = await nodeOf(sponsor);
@@ -286,7 +286,7 @@ describe("a peer that was admitted by a revoked one", () => {
   });
 });
 
-it("removes an admin only while more than half of the nodes answer", async () => {
+it("removes an admin only while more than half of the nodes respond", async () => {
   const [first, second] = await startMesh(cleanup, 2);
   const [bob, eve] = [await addUser(first, "bob", ["admin"]), await addUser(first, "eve", ["admin"])];
   const remove = ({ id }: typeof bob) =>

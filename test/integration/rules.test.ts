@@ -67,7 +67,7 @@ it("follows a device of another node, and runs a job there without its user", as
   await expect(client.call(createRule, back)).rejects.toThrow("back → water → back");
 });
 
-it("keeps the temperature while cut off, also after a crash, and switches the heater off when its sensor fails", async () => {
+it("holds the temperature while cut off and after a crash, and stops heating if the sensor fails", async () => {
   const thermostat = { sensor: "air", output: "heater", target: 18, minOnSeconds: 0, minOffSeconds: 0 };
   await clientOf(house).call(createRule, { name: "frost", thermostat });
 
@@ -107,7 +107,9 @@ it("obeys the emergency stop, and switches the heater off when the thermostat is
   setSensors(greenhouse, "bme280 temperature=10");
   await expect.poll(() => stateOf("heater")).toMatchObject(switched(1, "frost"));
   await client.call(stopAllPins, {});
-  await expect.poll(() => ruleOf("frost")).toMatchObject({ problem: "An emergency stop holds heater" });
+  await expect
+    .poll(() => ruleOf("frost"))
+    .toMatchObject({ problem: "heater is blocked by an emergency stop" });
   expect(await stateOf("heater")).toMatchObject({ status: "stopped", values: { on: 0 } });
   await client.call(clearStopOfAll, {});
   await expect.poll(() => stateOf("heater")).toMatchObject(switched(1, "frost"));

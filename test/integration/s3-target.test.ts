@@ -47,7 +47,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     [servers.rclone, servers.MinIO] = await Promise.all([startRclone(cleanup), startMinio(cleanup)]);
   });
 
-  it("is added only once, but takes new login settings", async () => {
+  it("is added only once, but accepts new credentials", async () => {
     const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
     const place = bucketAt(servers.rclone.host);
     const add = async (changes: Partial<TargetSettings>) => {
@@ -77,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
       await expect(target.hashOf("test", 1)).rejects.toMatchObject({ code: "NOT_FOUND" });
     });
 
-    it("tells the size of a file, even of an empty one", async () => {
+    it("reports the size of a file, even an empty one", async () => {
       const target = await open(bucket());
       for (const bytes of [70_000, 1, 0]) {
         await target.write("sized", new Uint8Array(bytes));
@@ -93,31 +93,31 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
       expect(existsSync(join(servers[name].bucketDirectory, folder, "copy"))).toBe(true);
     });
 
-    it("tells a wrong secret from a wrong access key id, and repeats no secret", async () => {
+    it("distinguishes a wrong secret from a wrong access key id, without revealing the secret", async () => {
       await expect(test(bucket(), { targetPassword: "guess" })).rejects.toThrow(
         /^(?!.*guess).*the secret access key is wrong/,
       );
       await expect(test(bucket(), { userName: "nobody" })).rejects.toThrow(
-        "does not know this access key id",
+        "does not recognize this access key id",
       );
     });
 
-    it("names a missing bucket", async () => {
-      await expect(test(`${bucket()}-typo`)).rejects.toThrow(`has no bucket ${S3_BUCKET}-typo`);
+    it("reports a missing bucket", async () => {
+      await expect(test(`${bucket()}-typo`)).rejects.toThrow(`Bucket ${S3_BUCKET}-typo not found`);
     });
 
-    it("names a wrong clock, and does not mistake it for a lost copy", async () => {
+    it("reports a wrong clock, and does not mistake it for a lost copy", async () => {
       vi.useFakeTimers({ toFake: ["Date"], now: Date.now() - 3_600_000 });
       await expect(test(bucket())).rejects.toThrow(/clock is 6\d minutes behind/);
       await expect((await open(bucket())).sizeOf("copy")).rejects.toThrow("clock");
     });
 
-    it("names a port without TLS", async () => {
+    it("reports a port without TLS", async () => {
       await expect(test(bucket().replace("http:", "https:"))).rejects.toThrow("does not use TLS");
     });
   });
 
-  it("names the right region when it is given a wrong one", async () => {
+  it("suggests the right region when it is given a wrong one", async () => {
     await expect(test(bucketAt(servers.MinIO.host), { region: "us-west-2" })).rejects.toMatchObject({
       details: { fields: [{ field: "region", message: expect.stringContaining(MINIO_REGION) }] },
     });
@@ -133,7 +133,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     await expect(test(bucketAt(host))).rejects.toThrow("HTTP request to an HTTPS server");
   });
 
-  it("names a closed port", async () => {
+  it("reports a closed port", async () => {
     await expect(test(bucketAt(`127.0.0.1:${await freePort()}`))).rejects.toThrow(
       "the connection was refused",
     );
@@ -175,20 +175,20 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
       expect(await answer.json()).toMatchObject({ target: { place, problem: null } });
     });
 
-    it("repeats a request after a passing failure", async () => {
+    it("retries a request after a transient failure", async () => {
       const place = await proxied("if ($connection_requests = 2) { return 503; } client_max_body_size 0;");
       await expect(test(place, { region: MINIO_REGION })).resolves.toBeUndefined();
     });
 
     it.each([
-      ["return 502;", "web page instead of S3 (HTTP 502, 502 Bad Gateway)"],
+      ["return 502;", "web page instead of an S3 response (HTTP 502, 502 Bad Gateway)"],
       [
         'return 200 "<html><title>Guest Wi-Fi</title></html>";',
-        "web page instead of S3 (HTTP 200, Guest Wi-Fi)",
+        "web page instead of an S3 response (HTTP 200, Guest Wi-Fi)",
       ],
       ["return 302 https://login.example/start?token=1;", /redirects to https:\/\/login.example\/start$/],
       ["if ($request_method = DELETE) { return 403; } client_max_body_size 0;", "HTTP 403, 403 Forbidden"],
-    ])("shows what the proxy says with %s", async (directives, message) => {
+    ])("shows the proxy's response for %s", async (directives, message) => {
       await expect(test(`${await proxied(directives)}/proxied`)).rejects.toThrow(message);
     });
   });

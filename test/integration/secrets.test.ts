@@ -148,7 +148,7 @@ function beginningOf(type: string): string {
   return header.slice(0, -2);
 }
 
-it("no secret of a whole run is in any log, event, document, file, metric or answer", async () => {
+it("no secret appears in any log, event, document, file, metric or response", async () => {
   const first = await start("pi-a");
   const firstCode = await setupCodeIn(first.dataDirectory);
   const access = await first.claim("secrets");
@@ -264,7 +264,7 @@ it("no secret of a whole run is in any log, event, document, file, metric or ans
   expect(leaks).toEqual([]);
 });
 
-it("a set-up code is in the log of its own node alone, while that belongs to nobody", async () => {
+it("a set-up code appears only in its own node's log, and only while that is unclaimed", async () => {
   const node = await start("pi-d");
   const code = await setupCodeIn(node.dataDirectory);
   expect(node.log).toContain(code);

@@ -115,7 +115,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("commands over SSH", () => 
     await expect(asRoot(userName, passwords[password])).rejects.toThrow(cause);
   });
 
-  it("put files in their place whole, or not at all", async () => {
+  it("write files atomically", async () => {
     const access = await asRoot("dash");
     const folder = join(server.home("dash"), "new folder");
     const target = join(folder, "it's a file");
@@ -132,19 +132,19 @@ describe.skipIf(skipWithout(capabilities.sshServer))("commands over SSH", () => 
     expect(await access.exists(target)).toBe(false);
   });
 
-  it("report a program that is missing, too slow, or writes without end", async () => {
+  it("report a program that is missing, too slow, or produces endless output", async () => {
     const access = await asRoot("pi");
     expect((await access.run("no-such-program", [])).exitCode).toBe(127);
     await expect(access.run("sleep", ["10"], { timeoutMs: 50 })).rejects.toMatchObject({
       code: "DEADLINE_EXCEEDED",
     });
     await expect(access.run("cat", ["/dev/zero"])).rejects.toThrow(
-      "cat writes more than expected on the machine",
+      "cat produced too much output on the machine",
     );
     expect((await access.run("echo", ["still there"])).stdout).toBe("still there\n");
   });
 
-  it("keep the results of quick programs apart", async () => {
+  it("do not mix up the results of fast programs", async () => {
     const connection = await server.logIn("dash");
     const numbers = ["0", "1", "2", "3", "4", "5", "6", "7"];
     const results = await Promise.all(
@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("commands over SSH", () => 
     expect(results).toEqual(numbers.map((n) => ({ exitCode: Number(n), stdout: n, stderr: "" })));
   });
 
-  it("end a program that nobody waits for any more", async () => {
+  it("kill a program whose caller has stopped waiting", async () => {
     const connection = await server.logIn("dash");
     const exists = (name: string) =>
       waitFor(`${name} exists`, () => existsSync(join(server.home("dash"), name)));
@@ -169,7 +169,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("commands over SSH", () => 
     await exists("ended");
   });
 
-  it("send large input in many pieces without collecting listeners", async () => {
+  it("send large input in many chunks without leaking listeners", async () => {
     const connection = await server.logIn("dash");
     const warnings: Error[] = [];
     const onWarning = (warning: Error) => warnings.push(warning);

@@ -119,7 +119,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("logging in to OpenSSH", ()
     expect(await whoIs("pkcs8", { privateKey: encrypted, passphrase: PASSPHRASE })).toBe("pkcs8");
   });
 
-  it("says when the text is a public key, a key of another kind, or no key", async () => {
+  it("reports text that is a public key, an unsupported key, or not a key", async () => {
     await expect(decodePrivateKey(read("ed25519.pub"))).rejects.toThrow("this is a public key");
     for (const format of ["RFC4716", "PKCS8", "PEM"]) {
       const text = run("ssh-keygen", "-e", "-m", format, "-f", "rsa-2048");
@@ -172,7 +172,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("logging in to OpenSSH", ()
     await expect(twice.logIn("mona")).rejects.toThrow(/asks for more than a password.*Guest login ok/);
   });
 
-  it("sends no password to a machine with another host key", async () => {
+  it("sends no password to a machine with a different host key", async () => {
     const target = { address: "127.0.0.1", port: server.port, userName: "mona" };
     await expect(SshConnection.open(target, { password }, "SHA256:other")).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
@@ -191,18 +191,18 @@ describe.skipIf(skipWithout(capabilities.sshServer))("logging in to OpenSSH", ()
     expect((await (await limited.logIn("mona")).run(["true"])).exitCode).toBe(0);
   });
 
-  it("says when there is no algorithm in common", async () => {
+  it("reports when there is no algorithm in common", async () => {
     const sshd = ["KexAlgorithms diffie-hellman-group1-sha1"];
     await expect(startSshServer(cleanup, { accounts: {}, sshd })).rejects.toThrow("no matching key exchange");
   });
 
-  it("connects over IPv6 where loopback has it", async () => {
+  it("connects over IPv6 if loopback supports it", async () => {
     const address = networkInterfaces()["lo"]?.findLast(({ internal }) => internal)?.address ?? "127.0.0.1";
     const other = await startSshServer(cleanup, { accounts: { mona: {} }, address });
     expect((await (await other.logIn("mona")).run(["true"])).exitCode).toBe(0);
   });
 
-  it("says what is at a port instead of an SSH server", async () => {
+  it("reports what is listening on a port instead of an SSH server", async () => {
     let answer: string | undefined;
     const other = createServer((socket) => {
       socket.resume().on("error", () => undefined);

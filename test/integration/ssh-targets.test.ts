@@ -77,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("a backup target on an SSH 
   );
 
   it.each(["shell", "sftp"])(
-    "names a full disk and a forbidden folder for the account %s",
+    "reports a full disk and a forbidden folder for the account %s",
     async (userName) => {
       const disk = join(server.home(userName), "disk");
       mkdirSync(disk);
@@ -109,7 +109,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("a backup target on an SSH 
     await expect(open("expired", "/a")).rejects.toThrow("SFTP account may have expired");
   });
 
-  it("takes a key with a passphrase, and stores it without", async () => {
+  it("accepts a key with a passphrase, and stores it without the passphrase", async () => {
     const file = join(server.home("sftp"), ".ssh/key");
     mkdirSync(join(file, ".."));
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-a", "2", "-N", "open sesame", "-f", file]);

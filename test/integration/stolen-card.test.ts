@@ -433,7 +433,7 @@ describe("a thief with the card of a node cannot", () => {
 });
 
 describe("docs/cards.md", () => {
-  it("has each claim of what cannot be done shown here, once", () => {
+  it("lists exactly the claims that these tests prove", () => {
     const claims = claimsOfSecurity();
     expect(claims.length).toBeGreaterThanOrEqual(8);
     expect([...named].sort()).toEqual([...claims].sort());

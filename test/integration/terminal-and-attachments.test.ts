@@ -109,7 +109,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", () 
     await expect(clientOf(a).call(openTerminal, request)).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
   });
 
-  it("pictl shell passes on the size, Ctrl-C and the exit code, and records only that it was opened", async () => {
+  it("pictl shell forwards the size, Ctrl-C and the exit code, and audits only the opening", async () => {
     const typed = `typed-${randomBytes(8).toString("hex")}`;
     const { exited, shows, type } = await startShell();
     await shows(/[$#] $/);
@@ -152,7 +152,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", () 
     expect(await placesWith(secret)).toEqual([]);
   });
 
-  it("a job that runs anywhere gets its secret from the keepers", async () => {
+  it("a job that can run anywhere gets its secret from the nodes that hold it", async () => {
     const secret = randomBytes(12).toString("hex");
     const script = `printf %s "$TOKEN" | sha256sum | grep -q ${hash("sha256", secret)}`;
     await succeeds(await clientOf(a).call(submitJob, { script, secrets: { TOKEN: secret } }));

@@ -53,7 +53,7 @@ describe("the kernel's GPIO", () => {
   }
   const soon = <T>(look: () => T) => expect.poll(look, { interval: 5 });
 
-  it("is found by the name of a chip too, and not when there is none of that name", async () => {
+  it("finds a chip by name, and fails if there is no such chip", async () => {
     const name = SimulatedChip.withLabel(HEADER_LABELS.pi4).path.replace("/dev/", "");
     const { driver } = await started(name);
     await driver.configure(new Map([[5, output]]));
@@ -63,7 +63,7 @@ describe("the kernel's GPIO", () => {
     });
   });
 
-  it("stamps edges with the time of the monotonic clock at which they happened", async () => {
+  it("timestamps edges with the monotonic clock", async () => {
     const chip = SimulatedChip.withLabel(HEADER_LABELS.pi4);
     chip.setPull(5, "pull-down");
     const { driver, edges } = await started();
@@ -79,7 +79,7 @@ describe("the kernel's GPIO", () => {
     expect(edges[0]?.timestampNs).toBeLessThan(after);
   });
 
-  it("counts the edges that nobody could fetch in time, and loses no others", async () => {
+  it("counts the edges that were not read in time, and loses no others", async () => {
     const chip = SimulatedChip.withLabel(HEADER_LABELS.pi4);
     for (const line of [5, 17]) chip.setPull(line, "pull-down");
     const { driver, edges } = await started();
@@ -95,7 +95,7 @@ describe("the kernel's GPIO", () => {
     expect(of(17)).toMatchObject([{ level: "high", lostBefore: 0 }]);
   });
 
-  it("leaves other lines of one call as they are while one is set up anew or released", async () => {
+  it("leaves the other lines of a request unchanged when one is reconfigured or released", async () => {
     const { driver } = await started();
     const chip = SimulatedChip.withLabel(HEADER_LABELS.pi4);
     const high = { ...output, level: "high" } as const;
@@ -108,7 +108,7 @@ describe("the kernel's GPIO", () => {
     expect(await driver.read([5, 17])).toEqual(["low", "low"]);
   });
 
-  it("gives lines back to others when they are released", async () => {
+  it("frees released lines for other programs", async () => {
     const [{ driver }, { driver: other }] = [await started(), await started()];
     await driver.configure(new Map([[5, output]]));
     await driver.release(5, "input");
@@ -119,7 +119,7 @@ describe("the kernel's GPIO", () => {
     });
   });
 
-  it("goes on from one process to the next, if somebody keeps its lines meanwhile", async () => {
+  it("keeps its levels across processes if its descriptors are kept in a store", async () => {
     const duplicate = loadLibc().libc.func("int dup(int descriptor)") as (descriptor: number) => number;
     const kept: { readonly name: string; readonly descriptor: number }[] = [];
     const store: DescriptorStore = {
@@ -154,7 +154,7 @@ describe("the kernel's GPIO", () => {
     await driver.configure(new Map([5, 27].map((line) => [line, high])));
   });
 
-  it("is what a board gets that has the chip of a Pi's header and no pigpiod", async () => {
+  it("is chosen for a board that has a Pi's header chip and no pigpiod", async () => {
     const components = { clock: systemClock(), random: systemRandom(), logger: silentLogger };
     const board = await linuxMachine(components).detect();
     const options = { chip: "", pigpiodAddress: "127.0.0.1:1", simulationFile: "" };
@@ -170,7 +170,7 @@ describe("the kernel's GPIO", () => {
     }
   });
 
-  it("fails when the chip is unplugged, and uses no processor time waiting for it", async () => {
+  it("fails when the chip is unplugged, and does not busy-wait for it", async () => {
     const label = "unplugged";
     const chip = SimulatedChip.create({ name: label, label, lines: 4, lineNames: [] });
     const { driver, edges } = await started(label);

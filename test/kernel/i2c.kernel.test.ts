@@ -15,14 +15,14 @@ describeI2cDriverContract("I2C through the kernel, on a bus of SMBus", async () 
   rawTransfers: false,
 }));
 
-describe("I2C through the kernel, on a bus of plain transfers", () => {
+describe("I2C through the kernel, on a bus with plain transfers", () => {
   const driver = linuxI2c({ buses: [STUB_BUS, PLAIN_BUS] });
 
-  it("finds the one device", async () => {
+  it("finds the only device", async () => {
     expect(await driver.scan(PLAIN_BUS)).toEqual([MEMORY]);
   });
 
-  it("sends and receives bytes as they are, and registers as SMBus has them", async () => {
+  it("reads and writes raw bytes and SMBus registers", async () => {
     const results = await driver.transact(PLAIN_BUS, MEMORY, [
       { op: "write", bytes: [0x10, 0xca, 0xfe] },
       { op: "write", bytes: [0x10] },
@@ -34,7 +34,7 @@ describe("I2C through the kernel, on a bus of plain transfers", () => {
     expect(results).toEqual([null, null, [0xca, 0xfe], [0xfe], null, [1, 2, 3]]);
   });
 
-  it("takes and gives 4096 bytes at once", async () => {
+  it("writes and reads 4096 bytes at once", async () => {
     const bytes = Array.from({ length: 4_096 }, (_, index) => index & 0xff);
     const [, read] = await driver.transact(PLAIN_BUS, MEMORY, [
       { op: "write", bytes },
@@ -43,7 +43,7 @@ describe("I2C through the kernel, on a bus of plain transfers", () => {
     expect(read).toHaveLength(4_096);
   });
 
-  it("says at which operation nobody answers", async () => {
+  it("reports which operation got no response", async () => {
     await expect(driver.transact(PLAIN_BUS, 0x23, [{ op: "read", length: 1 }])).rejects.toMatchObject({
       code: "UNAVAILABLE",
       message: "No answer from 0x23 on I2C bus 1 at operation 1",
@@ -51,7 +51,7 @@ describe("I2C through the kernel, on a bus of plain transfers", () => {
     await driver.stop();
   });
 
-  it("says how to turn on a bus that the board should have and the kernel does not show", async () => {
+  it("explains how to enable a bus that the board has but the kernel does not expose", async () => {
     await expect(linuxI2c({ buses: [7] }).scan(7)).rejects.toMatchObject({
       code: "NOT_FOUND",
       message: expect.stringContaining("dtparam=i2c_arm=on"),

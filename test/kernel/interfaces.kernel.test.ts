@@ -5,7 +5,7 @@ import { MOCK_PWM_DEVICE, readPwmChannel } from "./support/mock-pwm.ts";
 import { HEADER_LABELS, SimulatedChip } from "./support/simulated-chip.ts";
 
 describe("the guest", () => {
-  it("shows on an input's line what pulls its wire", () => {
+  it("reads an input's level from its simulated pull", () => {
     const chip = SimulatedChip.withLabel(HEADER_LABELS.pi4);
     chip.setPull(4, "pull-up");
     expect(chip.readValue(4)).toBe(1);
@@ -13,7 +13,7 @@ describe("the guest", () => {
     expect(chip.readValue(4)).toBe(0);
   });
 
-  it("has more GPIO chips when a test makes them, until it takes them away", () => {
+  it("lets a test add and remove GPIO chips", () => {
     const chip = SimulatedChip.create({ name: "second", label: HEADER_LABELS.pi5, lines: 54, lineNames: [] });
     expect(existsSync(chip.path)).toBe(true);
     expect(SimulatedChip.withLabel(HEADER_LABELS.pi5).path).toBe(chip.path);
@@ -22,7 +22,7 @@ describe("the guest", () => {
     expect(() => SimulatedChip.withLabel(HEADER_LABELS.pi5)).toThrow("pinctrl-rp1");
   });
 
-  it("remembers what a PWM channel was told, and not what the kernel refused", () => {
+  it("records a PWM channel's settings, except those that the kernel rejected", () => {
     const chip = `${MOCK_PWM_DEVICE}/pwm/pwmchip0`;
     writeFileSync(`${chip}/export`, "1");
     try {
@@ -44,7 +44,7 @@ describe("the guest", () => {
     expect(() => readPwmChannel(2)).toThrow("no PWM channel 2");
   });
 
-  it("has a network of its own, which is its loopback", async () => {
+  it("has its own loopback-only network", async () => {
     const server = createServer((socket) => socket.end("hello"));
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const address = server.address();
@@ -59,7 +59,7 @@ describe("the guest", () => {
     ).toEqual(["lo:"]);
   });
 
-  it("cannot change the machine's files", () => {
+  it("cannot change the host's files", () => {
     expect(() => writeFileSync(new URL("written", import.meta.url), "")).toThrow("EROFS");
   });
 });

@@ -35,7 +35,7 @@ describe("PWM through the kernel's sysfs", () => {
   afterEach(() => driver.stop());
   const start = () => driver.start(new AbortController().signal);
 
-  it("finds the chip of the header by its place on the bus", async () => {
+  it("finds the header's chip by its bus address", async () => {
     await start();
     expect(driver.outputs().map(({ line, channel }) => `${line} ${channel}`)).toEqual([
       "12 pwm0",
@@ -45,7 +45,7 @@ describe("PWM through the kernel's sysfs", () => {
     ]);
   });
 
-  it("gives nanoseconds as they are: a servo's 1.5 ms of 20 ms", async () => {
+  it("sets a servo's 1.5 ms pulse and 20 ms period exactly", async () => {
     await start();
     expect(await driver.set(18, "hardware", setting)).toEqual(setting);
     expect(readPwmChannel(0)).toMatchObject({ periodNs: 20_000_000, dutyCycleNs: 1_500_000, enabled: true });
@@ -59,7 +59,7 @@ describe("PWM through the kernel's sysfs", () => {
     expect(readPwmChannel(0)).toMatchObject({ dutyCycleNs: 2_000_000, timesTold: before + 1 });
   });
 
-  it("gives the channel back to the kernel at the end, with the pin off", async () => {
+  it("releases the channel when it ends, with the pin off", async () => {
     await start();
     await driver.set(18, "hardware", setting);
     expect(existsSync(`${chip}/pwm0`)).toBe(true);
@@ -68,7 +68,7 @@ describe("PWM through the kernel's sysfs", () => {
     expect(readPwmChannel(0)).toMatchObject({ dutyCycleNs: 0, enabled: false });
   });
 
-  it("uses a channel again and again, lease after lease, whose pin the machine gave to it once", async () => {
+  it("reuses a fixed-function channel for one lease after another", async () => {
     await start();
     expect(driver.outputs().every(({ fixedFunction }) => fixedFunction)).toBe(true);
     for (let lease = 0; lease < 3; lease++) {
@@ -80,7 +80,7 @@ describe("PWM through the kernel's sysfs", () => {
     }
   });
 
-  it("leaves a pin high when it lets go of it, also after its end, and can end that later", async () => {
+  it("can leave a pin high after it stops, and turn it off later", async () => {
     await start();
     await driver.set(18, "hardware", { ...setting, dutyCycle: 1 });
     await driver.end(18, "as-is");
@@ -92,7 +92,7 @@ describe("PWM through the kernel's sysfs", () => {
     expect(readPwmChannel(0)).toMatchObject({ dutyCycleNs: 0, enabled: false });
   });
 
-  it("takes over what a process that was killed left", async () => {
+  it("takes over a channel that a killed process left behind", async () => {
     writeFileSync(`${chip}/export`, "0");
     writeFileSync(`${chip}/pwm0/period`, "1000");
     writeFileSync(`${chip}/pwm0/duty_cycle`, "1000");

@@ -133,19 +133,20 @@ describe("I2C chips", () => {
     await expect((await open({ chip: "bme280", bus }))()).rejects.toThrow("that it really is this chip");
   });
 
-  it("sets a chip up again after it has lost power", async () => {
+  it("reinitializes a chip after it has lost power", async () => {
     plugI2c(0x40, "words", { 4: bigEndian(3_000 << 3) });
     const read = await open({ chip: "ina219", bus });
     await read();
     const calibration = wordRegister(0x40, 5);
     plugI2c(0x40, "absent");
-    for (let failures = 0; failures < 2; failures++) await expect(read()).rejects.toThrow("does not answer");
+    for (let failures = 0; failures < 2; failures++)
+      await expect(read()).rejects.toThrow("is not responding");
     plugI2c(0x40, "words", { 4: bigEndian(3_000 << 3) });
     await read();
     expect([calibration, wordRegister(0x40, 5)]).toEqual([4_096, 4_096]);
   });
 
-  it("leaves no device behind for a missing chip, and does not ask root again at every read", async () => {
+  it("leaves no device behind for a missing chip, and does not call the root helper on every read", async () => {
     plugI2c(0x76, "absent");
     const bindI2cSensor = vi.fn(realRoot.bindI2cSensor);
     const stoppedClock = { ...hurriedClock, monotonic: () => 0 };
@@ -153,12 +154,12 @@ describe("I2C chips", () => {
       { chip: "bme280", bus },
       createSensors({ ...realRoot, bindI2cSensor }, stoppedClock),
     );
-    for (let reads = 0; reads < 5; reads++) await expect(read()).rejects.toThrow("does not answer");
+    for (let reads = 0; reads < 5; reads++) await expect(read()).rejects.toThrow("is not responding");
     expect(bindI2cSensor).toHaveBeenCalledOnce();
     expect(existsSync(`${BUS_DIRECTORY}/${bus}-0076`)).toBe(false);
   });
 
-  it("leaves an address alone that belongs to another driver, and names a bus that is off", async () => {
+  it("leaves another driver's address alone, and reports a disabled bus", async () => {
     writeFileSync(`${BUS_DIRECTORY}/new_device`, "lm75 0x49");
     onTestFinished(() => writeFileSync(`${BUS_DIRECTORY}/delete_device`, "0x49"));
     await expect((await open({ chip: "ads1115", bus, address: 0x49 }))()).rejects.toThrow("0x49 for lm75");
@@ -188,7 +189,7 @@ describe("a DS18B20", () => {
     await expect(read()).rejects.toThrow("GPIO22, which is reserved");
   });
 
-  it("is told apart from five more on its wire, and no I2C sensor waits for them", async () => {
+  it("is distinguished from five others on its wire, without delaying I2C sensors", async () => {
     const sensors = createSensors();
     for (const number of THERMOMETERS) setScratchpad(number, scratchpad(number));
     plugI2c(0x23, "plain", { 0: bigEndian(600) });
@@ -213,14 +214,14 @@ describe("a DHT22", () => {
   it("fails when it is unplugged or sends a bad checksum, and is read once it works", async () => {
     const read = await open(source);
     setDht22(undefined);
-    await expect(read()).rejects.toThrow("does not answer");
+    await expect(read()).rejects.toThrow("is not responding");
     setDht22(answer.with(4, 0x74));
     await expect(read()).rejects.toMatchObject({ code: "UNAVAILABLE" });
     setDht22(answer);
     await expect.poll(read).toEqual({ temperature: -10.1, humidity: 65.2 });
   });
 
-  it("names the line for config.txt if its overlay cannot be loaded", async () => {
+  it("suggests the line for config.txt if its overlay cannot be loaded", async () => {
     await expect((await open({ ...source, gpio: 5 }))()).rejects.toThrow('"dtoverlay=dht11,gpiopin=5"');
   });
 });
@@ -231,7 +232,7 @@ it("reads an MCP3008 against its reference voltage", async () => {
   expect(Object.values(await read())).toEqual([0, 0.25, 0.5, 0.75, 1, 1.25, 1.5, 1.75]);
 });
 
-it("reads attributes that need no root, as the packaged peer has none", async () => {
+it("reads only attributes that need no root, because the packaged peer is unprivileged", async () => {
   plugI2c(0x40, "words");
   plugI2c(0x48, "words");
   for (const chip of ["ina219", "ads1115"]) await (await open({ chip, bus }))();

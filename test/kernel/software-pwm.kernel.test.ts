@@ -77,7 +77,7 @@ describe("software PWM through the kernel's GPIO", () => {
   });
   const set = (setting: PwmSetting, line = 17) => subject.pwm.set(line, "software", setting);
 
-  it("goes on in time while the event loop stands still", async () => {
+  it("keeps its timing while the event loop is blocked", async () => {
     await set({ ...servo, dutyCycle: 0.25 });
     const { share, pulses, elapsedMs } = observe(17, 1_000);
     expect(pulses).toBeGreaterThan(40);
@@ -86,7 +86,7 @@ describe("software PWM through the kernel's GPIO", () => {
     expect(share).toBeLessThan(0.35);
   });
 
-  it("leaves the line off at its end", async () => {
+  it("leaves the line off when it ends", async () => {
     await set({ ...servo, dutyCycle: 0.9, inverted: true });
     await set(servo, 27);
     await subject.pwm.end(17);
@@ -97,7 +97,7 @@ describe("software PWM through the kernel's GPIO", () => {
     expect(observe(27, 50)).toMatchObject({ share: 0, pulses: 0 });
   });
 
-  it("is not disturbed when lines that were taken together with it are set up anew", async () => {
+  it("is not disturbed when other lines of the same request are reconfigured", async () => {
     const output = { direction: "output", activeLow: false, drive: "push-pull", level: "low" } as const;
     const both = new Map(LINES.map((line) => [line, output]));
     await subject.gpio.configure(both);

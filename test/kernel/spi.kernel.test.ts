@@ -11,14 +11,14 @@ describeSpiDriverContract("SPI through the kernel", async () => ({
 }));
 
 describe("SPI through the kernel", () => {
-  it("says how to turn on a device that the board should have and the kernel does not show", async () => {
+  it("explains how to enable a device that the board has but the kernel does not expose", async () => {
     await expect(make().transact("5.0", settings, [[1]])).rejects.toMatchObject({
       code: "NOT_FOUND",
       message: expect.stringContaining("dtparam=spi=on"),
     });
   });
 
-  it("says what limits a transaction that is too long for the kernel, and goes on after it", async () => {
+  it("reports the limit when a transaction is too long for the kernel, and keeps working", async () => {
     const driver = make();
     const half = Array.from({ length: 4_096 }, () => 1);
     await expect(driver.transact("0.1", settings, [half, half])).rejects.toMatchObject({

@@ -78,11 +78,11 @@ describe.skipIf(skip)("apps on two clusters", () => {
     ]);
   });
 
-  it("answer calls", async () => {
+  it("respond to calls", async () => {
     expect(await guide.follow("Call it")).toMatch(/^Hello from hello-web-/);
   });
 
-  it("keep objects", async () => {
+  it("store objects", async () => {
     expect(await guide.follow("Store an object")).toContain("count=2\nitem=tea");
   });
 
@@ -125,7 +125,7 @@ describe.skipIf(skip)("apps on two clusters", () => {
     expect(await clusters.pictl("objects", "get", "hello", "order-8", "item")).toBe("coffee");
   });
 
-  it("are updated, and put back by undo", async () => {
+  it("are updated, and rolled back by undo", async () => {
     expect(await guide.follow("Update and undo")).toContain("Good morning from hello-web-");
     expect(await guide.follow("Call it")).toMatch(/^Hello from/);
   });

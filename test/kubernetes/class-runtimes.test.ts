@@ -156,7 +156,7 @@ describe.skipIf(isSkipped)("the operator on a real control plane", () => {
     await restartLeader();
   });
 
-  it("refuses a spec that makes no sense", async () => {
+  it("rejects an invalid spec", async () => {
     await expect(put("bad", webSpec({ replicas: { min: 3, max: 2 } }))).rejects.toThrow(
       "min must not exceed max",
     );
@@ -196,7 +196,7 @@ describe.skipIf(isSkipped)("the operator on a real control plane", () => {
       .toContain(".spec.replicas (kubectl)");
   });
 
-  it("reports a field that another manager applies, until that lets go", async () => {
+  it("reports a field conflict until the other manager releases the field", async () => {
     await put("shared", webSpec());
     await expectChild("deployment", "shared");
     const applyAsGitOps = (fields: object) =>
@@ -230,7 +230,7 @@ describe.skipIf(isSkipped)("the operator on a real control plane", () => {
     await expectChild("service", "fight", rival);
   });
 
-  it("leaves a stranger's object of the same name alone", async () => {
+  it("leaves a foreign object of the same name alone", async () => {
     const metadata = { name: objectName("taken", "web") };
     const theirs = await kube.create<LiveChild>(COLLECTIONS.service, {
       metadata,
@@ -245,7 +245,7 @@ describe.skipIf(isSkipped)("the operator on a real control plane", () => {
     expect(await child("service", "taken")).toEqual(theirs);
   });
 
-  it("is applying while an earlier child is still being deleted", async () => {
+  it("stays in Applying while an earlier child is still being deleted", async () => {
     await put("slow", webSpec());
     await expectChild("service", "slow");
     await kube.merge(childPath("service", "slow"), { metadata: { finalizers: ["example.com/hold"] } });
@@ -334,7 +334,7 @@ describe.skipIf(isSkipped)("the operator on a real control plane", () => {
     await expect.poll(() => child("hpa", "busy"), POLL).toBeUndefined();
   });
 
-  it("comes to the same result when it is killed at any request, or when two lead", async () => {
+  it("converges when it is killed at any request, or when there are two leaders", async () => {
     const specOf = (revision: number) =>
       webSpec(
         { image: `hello:${revision}.0`, replicas: { min: revision === 1 ? 2 : 1, max: 2 } },

@@ -88,7 +88,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
 
       it("has its objects and credentials on one server", () => expectRestoreTo(FRESH.sqliteToOne, "sqlite"));
 
-      it("has them on two servers, also when the move to etcd is interrupted", async () => {
+      it("has its objects and credentials on two servers, even if the move to etcd is interrupted", async () => {
         mesh.operations.onReport = (id, message) => {
           if (!message.includes("copies its data to etcd")) return;
           mesh.operations.onReport = undefined;
@@ -104,7 +104,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
 
       it("has its objects and credentials on one server", () => expectRestoreTo(FRESH.etcdToOne, "etcd"));
 
-      it("has them on two servers", () => expectRestoreTo(FRESH.etcdToTwo, "etcd"));
+      it("has its objects and credentials on two servers", () => expectRestoreTo(FRESH.etcdToTwo, "etcd"));
     });
   },
 );

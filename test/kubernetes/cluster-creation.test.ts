@@ -116,7 +116,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("two fresh machine
       .toMatchObject({ state: "ready", summary: "All 2 nodes are ready" });
   });
 
-  it("are ready for kubectl on the laptop, by each name and address", async () => {
+  it("are reachable with kubectl from the laptop, by every name and address", async () => {
     for (const via of ["pi-a.local", "pi-b", one.host.address, undefined]) {
       const url = `https://pi-b.local:${PORT}/api/v1/clusters/home/kubeconfig`;
       const text = await curl(via === undefined ? url : `${url}?via=${via}`);
@@ -132,7 +132,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("two fresh machine
     }
   });
 
-  it("lose a node, and get it back, from that node's own page", async () => {
+  it("remove a node from the cluster and add it again, from that node's own page", async () => {
     const { nodes } = await ask<ClusterView>(one, "GET", "clusters/home");
     const agent = nodes.find(({ role }) => role === "agent")?.node;
     for (const [act, body] of [
@@ -148,7 +148,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("two fresh machine
       .toMatchObject({ summary: "All 2 nodes are ready" });
   });
 
-  it("are as they were once the cluster is deleted", async () => {
+  it("return to their original state once the cluster is deleted", async () => {
     await done(two, await ask<ClusterChange>(two, "DELETE", "clusters/home"));
     await expect.poll(() => ask(one, "GET", "clusters"), GOSSIP).toEqual({ items: [] });
     expect(await filesOf(pis)).toEqual(filesBefore);

@@ -121,7 +121,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
       await cluster.pictl("clusters", "delete", "home", "--yes");
     });
 
-    it("has given the pin back", async () => {
+    it("has released the pin", async () => {
       await expect.poll(reservedPins, { interval: 250 }).toEqual([]);
     });
 

@@ -60,21 +60,21 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     mesh.operations.onReport = (id, message) => {
       if (id !== "upgrade.pi-b") return;
       // Only the wait for the broken version is cut short. A busy machine needs the other deadlines in full.
-      if (message.startsWith(`Restarting K3s as ${NEW}`)) mesh.clock.hurry(10);
-      if (message.startsWith("Going back")) mesh.clock.hurry(1);
+      if (message.startsWith(`Restarting K3s with ${NEW}`)) mesh.clock.hurry(10);
+      if (message.startsWith("Rolling back")) mesh.clock.hurry(1);
     };
     await expect(upgrade()).rejects.toThrow(
-      /does not start: .*is broken.* This node runs v1\.37\.1\+k3s1 again/s,
+      /failed to start: .*is broken.* This node was rolled back to v1\.37\.1\+k3s1/s,
     );
     await expect.poll(versions).toEqual([`pi-a ready ${NEW}`, `pi-b ready ${OLD}`, `pi-c ready ${OLD}`]);
     expect(await writer.lost()).toEqual([]);
     expect(writer.mostServersDown).toBe(1);
   });
 
-  it("finishes that upgrade at the second attempt, whose step clears the server's drift", async () => {
+  it("finishes that upgrade on the second attempt, which clears the server's drift", async () => {
     const { holdTimers, node, own, setVariables } = mesh.machine("pi-b");
     const health = own.collection(kubeHealthCollection);
-    const drift = ["K3s does not start: is broken"];
+    const drift = ["K3s failed to start: is broken"];
     setVariables({});
     mesh.operations.onReport = undefined;
     // Without its timers the peer checks nothing by itself, so only the step can clear the drift.
@@ -93,7 +93,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     expect(writer.mostServersDown).toBe(1);
   });
 
-  it("sends a server away that was removed while offline and joins again at boot", async () => {
+  it("evicts a server that was removed while it was down and rejoins at boot", async () => {
     const { clusters, host } = mesh.machine("pi-c");
     const kubeNode = async () =>
       (await withKube(mesh.machine("pi-a").host, listKubeNodes)).find((it) => it.metadata.name === "pi-c");

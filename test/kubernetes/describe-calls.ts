@@ -68,13 +68,13 @@ export function describeCalls(clusters: () => TwoClusters): void {
       }
     });
 
-    it("go from a pod to a service in another cluster, if its may_call allows that", async () => {
+    it("reach a service in another cluster from a pod, if its may_call allows that", async () => {
       await callFromPod("/api/class/callee/0/invokes/echo", /^200 from a pod$/);
       await callFromPod("/api/class/hello/0/invokes/web", /^403 .*may not call hello/);
       await callFromPod("/api/v1/deployments", /^401 /);
     });
 
-    it("find nothing once the deployments are deleted", async () => {
+    it("fail once the deployments are deleted", async () => {
       const { access, command, machine } = clusters();
       for (const name of ["caller", "callee"]) await command("DELETE", `deployments/${name}`);
       const request = { method: "POST", headers: bearer(access) };

@@ -24,7 +24,7 @@ function fromAnotherCluster(token: string): string {
 
 /** A node has its cluster review the tokens that it is shown. @param machine has the objects of `crds/` */
 export function describeClusterEvidence(machine: () => K3sMachine): void {
-  describe("the evidence of a cluster", () => {
+  describe("a cluster's evidence", () => {
     let server: K3sMachine;
     let evidence: ClusterEvidence;
     let cluster: { readonly id: string; readonly uid: string } | undefined;
@@ -53,7 +53,7 @@ export function describeClusterEvidence(machine: () => K3sMachine): void {
 
     const outcome = async (text: string) => codeOf(Promise.resolve(evidence.verify(`kubernetes ${text}`)));
 
-    it("is its controller's token for this node, whose review is cached", async () => {
+    it("accepts its controller's token for this node, and caches the review", async () => {
       cluster = { id: "home", uid: "1" };
       const text = `kubernetes ${await token()}`;
       reviews = 0;
@@ -73,11 +73,11 @@ export function describeClusterEvidence(machine: () => K3sMachine): void {
         { verb: "create", resource: "gpio-stops" },
         { verb: "list", resource: "nodes" },
       ] as const) {
-        expect(requester?.refusal(access)).toContain("nothing else");
+        expect(requester?.refusal(access)).toContain("may only reserve and use pins in namespaces");
       }
     });
 
-    it("is not a token of another node, account or cluster", async () => {
+    it("rejects a token of another node, account or cluster", async () => {
       cluster = { id: "home", uid: "1" };
       expect(evidence.verify(await token())).toBeUndefined();
       expect(await outcome(await token("pi-controller:12D3KooWOther"))).toBe("UNAUTHENTICATED");

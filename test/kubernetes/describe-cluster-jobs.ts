@@ -76,7 +76,7 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
       await expect.poll(auditedOnServer, POLL).toContainEqual(expect.objectContaining(record));
     });
 
-    it("are refused, and leave nothing behind, if Kubernetes cannot run them", async () => {
+    it("are rejected, and leave nothing behind, if Kubernetes cannot run them", async () => {
       await expect(jobs().submit({ ...inCluster, asRoot: true })).rejects.toThrow("asRoot: is not supported");
       const lastOfMonth = {
         ...inCluster,

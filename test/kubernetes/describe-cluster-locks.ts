@@ -60,7 +60,7 @@ export function describeClusterLocks(mesh: () => KubeMesh): void {
       expect(await codeOf(viaAgent.acquire({ ...lock, cluster: "unknown" }))).toBe("NOT_FOUND");
     });
 
-    it("go to one of several servers that ask at once, and again to a request that is repeated", async () => {
+    it("are granted to only one of several concurrent servers, and again if it retries", async () => {
       const ids = ["a", "b", "c", "d"];
       const grants = await Promise.all(ids.map((id) => server().store.acquire(request("race", id))));
       const [winner, ...others] = grants.filter((grant) => grant !== undefined);
@@ -89,7 +89,7 @@ export function describeClusterLocks(mesh: () => KubeMesh): void {
       expect(await first.store.get("expiry")).toMatchObject({ holder: "b" });
     });
 
-    it("are not brought back by a renewal that arrives after the release", async () => {
+    it("are not revived by a renewal that arrives after the release", async () => {
       const { store } = server();
       await store.acquire(request("late", "a"));
       const delayed = server({

@@ -42,7 +42,7 @@ export function describeKubernetes(name: string, kubeconfig: () => string): void
       kube?.close();
     });
 
-    it("says which nodes it has, and that they are ready", async () => {
+    it("lists its nodes as ready", async () => {
       const nodes = await waitFor(
         "all nodes are ready",
         async () => {
@@ -54,7 +54,7 @@ export function describeKubernetes(name: string, kubeconfig: () => string): void
       for (const { status } of nodes) expect(status?.nodeInfo?.kubeletVersion).toMatch(/^v1\./);
     });
 
-    it("takes fields out that a change sets to null", async () => {
+    it("removes fields that a merge patch sets to null", async () => {
       const path = `${inside}/configmaps`;
       const metadata = { name: "notes", annotations: { kept: "1", gone: "1" } };
       await kube.create(path, { apiVersion: "v1", kind: "ConfigMap", metadata });
@@ -63,7 +63,7 @@ export function describeKubernetes(name: string, kubeconfig: () => string): void
       expect(left.annotations).toEqual({ kept: "1" });
     });
 
-    it("tells of every change of a list", async () => {
+    it("reports every change to a watched list", async () => {
       const path = `${inside}/configmaps`;
       const seen: string[] = [];
       const follow = async () => {
@@ -95,7 +95,7 @@ export function describeKubernetes(name: string, kubeconfig: () => string): void
       }
     });
 
-    it("refuses to replace what somebody has changed meanwhile", async () => {
+    it("refuses to replace an object that has changed in the meantime", async () => {
       const path = `${inside}/configmaps`;
       const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "shared" } };
       const first = await kube.create<object>(path, object);
@@ -106,7 +106,7 @@ export function describeKubernetes(name: string, kubeconfig: () => string): void
       expect(await kube.get(`${path}/shared`)).toMatchObject({ data: { by: "one", applied: "yes" } });
     });
 
-    it("moves a pod only when its budget allows that", async () => {
+    it("evicts a pod only when its disruption budget allows it", async () => {
       await kube.create(`/apis/apps/v1/namespaces/${namespace}/deployments`, {
         apiVersion: "apps/v1",
         kind: "Deployment",

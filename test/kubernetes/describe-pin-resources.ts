@@ -41,8 +41,8 @@ const bad: readonly (readonly [kind: string, spec: object, reason: string])[] = 
   ["GPIOPin", { pin: 17, mod: "output" }, 'unknown field "spec.mod"'],
   ["PWMController", { pin: 18, dutyCycle: 101 }, "should be less than or equal to 100"],
   ["PWMController", { pin: 18, frequency: 0 }, "should be greater than or equal to 1"],
-  ["I2CDevice", { address: "72" }, "must be an address of 7 bits such as 0x48"],
-  ["I2CDevice", { address: "0x80" }, "must be an address of 7 bits such as 0x48"],
+  ["I2CDevice", { address: "72" }, "must be a 7-bit address such as 0x48"],
+  ["I2CDevice", { address: "0x80" }, "must be a 7-bit address such as 0x48"],
   ["SPIDevice", { chipSelect: 10 }, "should be less than or equal to 9"],
   ["GPIOQuota", { hard: { gpiopins: "many" } }, "must be a whole number such as 10"],
   ["GPIOQuota", { hard: { "power-budget": "500" } }, "must be a power such as 500mW or 2W"],
@@ -57,7 +57,7 @@ const manifestOf = (kind: string, spec: object, name: string) => ({
 
 /** How the API server validates the custom resources of pins. @param machine runs a control plane, and no peer */
 export function describePinResources(machine: () => K3sMachine): void {
-  describe("the custom resources of pins", () => {
+  describe("the custom resources for pins", () => {
     let server: K3sMachine;
     let files = 0;
 
@@ -76,19 +76,19 @@ export function describePinResources(machine: () => K3sMachine): void {
       return server.kubectl("apply", "-f", file).catch((error: { readonly stderr: string }) => error.stderr);
     }
 
-    it.each(good)("takes a %s of %j", async (kind, spec) => {
+    it.each(good)("accept a %s of %j", async (kind, spec) => {
       expect(await apply(kind, spec)).toContain("created");
     });
 
-    it.each(bad)("refuses a %s of %j", async (kind, spec, reason) => {
+    it.each(bad)("reject a %s of %j", async (kind, spec, reason) => {
       expect(await apply(kind, spec)).toContain(reason);
     });
 
-    it("refuses names that are too long to be shown with a pin", async () => {
+    it("reject names that are too long to be shown with a pin", async () => {
       expect(await apply("GPIOPin", { pin: 17 }, "p".repeat(64))).toContain("at most 63 characters");
     });
 
-    it("lets the level be changed, and no pin or mode", async () => {
+    it("allow changing the level, but not the pin or mode", async () => {
       await apply("GPIOPin", { pin: 17, mode: "output" }, "pump");
       expect(await apply("GPIOPin", { pin: 17, mode: "output", state: "high" }, "pump")).toContain(
         "configured",
@@ -101,7 +101,7 @@ export function describePinResources(machine: () => K3sMachine): void {
       );
     });
 
-    it("explains its fields", async () => {
+    it("document their fields", async () => {
       // The API server publishes a schema a moment after it serves the kind.
       await expect
         .poll(() => server.kubectl("explain", "gpiopin.spec.pin"), { interval: KUBECTL_POLL_MS })

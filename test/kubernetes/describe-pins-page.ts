@@ -41,12 +41,13 @@ export function describePinsPage(mesh: () => KubeMesh): void {
     });
     afterAll(() => cleanup.run());
 
-    it("shows a manifest to begin with, which works", () => beginWithManifest(scene));
-    it("shows what is held, what waits and why, and what quotas leave", () => showPinsAndQuotas(scene));
-    it("says what a pod that claims a pin waits for", () => showWaitingPod(scene));
+    it("shows a working example manifest", () => beginWithManifest(scene));
+    it("shows held pins, waiting objects with their reasons, and quota usage", () =>
+      showPinsAndQuotas(scene));
+    it("shows what a pod that claims a pin is waiting for", () => showWaitingPod(scene));
     it("hides the pins of a namespace that the user may not list", () => hideOtherNamespaces(scene));
-    it("links to the pin, whose card names the object and takes the pin from it", () => forceRelease(scene));
-    it("shows a long list in parts, and says when no server answers", () => showLongListAndOutage(scene));
+    it("links to the pin's card, which names the object and can force a release", () => forceRelease(scene));
+    it("paginates a long list, and reports when no server responds", () => showLongListAndOutage(scene));
   });
 }
 
@@ -105,7 +106,9 @@ async function showWaitingPod({ mesh, page }: Scene): Promise<void> {
     spec: { resourceClaims: [{ name: "pin", resourceClaimName: "wire" }], containers: [container] },
   };
   await mesh.apply([claim, pod]);
-  await row(page, "wire").getByText("Pod blink waits for a node that fits. Kubernetes says: 0/2").waitFor();
+  await row(page, "wire")
+    .getByText("Pod blink is waiting for a suitable node. Kubernetes reports: 0/2")
+    .waitFor();
   await expectFits(page, "cluster-pins-claim");
   await mesh.kubectl(["delete", "pod/blink", "resourceclaim/wire"]);
 }
@@ -147,7 +150,7 @@ async function showLongListAndOutage({ mesh, server, agent, page, complaints }: 
   await row(page, "spare-59").waitFor();
   await expectFits(page, "cluster-pins-many");
   await server.kill("SIGKILL");
-  await pins(page).getByText("No server of cluster home is answering").waitFor();
+  await pins(page).getByText("No server of cluster home is responding").waitFor();
   await expectFits(page, "cluster-pins-error");
   await expectAccessible(page, "a cluster whose server is away");
   expect(complaints.filter((text) => !REFUSED.test(text))).toEqual([]);

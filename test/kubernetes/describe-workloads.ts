@@ -39,7 +39,7 @@ export function describeWorkloads(cluster: () => MachineCluster): void {
       await waitFor("the pod's log", printsGreeting, PATIENTLY);
     });
 
-    it("refuses a pod beyond the quota, and says so", async () => {
+    it("rejects a pod that exceeds the quota, and reports why", async () => {
       await cluster().apply([workload("Deployment", "extra", podSpec())], IN_NAMESPACE);
       await waitForWorkload(
         "extra",

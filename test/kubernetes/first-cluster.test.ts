@@ -69,7 +69,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))(
       await expect.poll(heldByPod, POLL).toEqual([]);
     });
 
-    it("runs an app that answers a call", async () => {
+    it("runs an app that responds to a call", async () => {
       const serve = ["sh", "-c", "cd /dev/shm && printf hello > index.html && exec httpd -f -p 8080"];
       const app = { name: "greeter", image: TEST_IMAGE, port: 8080, clusters: ["home"], command: serve };
       // A busy node can miss a request's deadline, and applying the same source again changes nothing.

@@ -51,7 +51,7 @@ describe.skipIf(lacksHelm)("the rendered Helm chart", () => {
     );
   });
 
-  it("passes settings and devices on", async () => {
+  it("passes settings and devices through", async () => {
     const values = join(cleanup.temporaryDirectory(), "values.yaml");
     const settings = {
       port: 443,
@@ -80,7 +80,7 @@ describe.skipIf(lacksHelm)("the rendered Helm chart", () => {
 });
 
 // The tests share one cluster, and follow the manual in this order.
-describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cluster", () => {
+describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in an existing cluster", () => {
   let cluster: ForeignCluster;
   let access: MeshAccess;
   /** The ids of the mesh's nodes, once it is complete. */
@@ -114,7 +114,7 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
     return waitFor("both nodes are alive", aliveIds, PATIENTLY);
   }
 
-  it("makes a mesh of its pods, which find each other through their Service", async () => {
+  it("forms a mesh of its pods, which find each other through their Service", async () => {
     const notes = await install();
     await rollsOut();
     const status = await cluster.shell(/kubectl exec .+/.exec(notes)?.[0] ?? "false");
@@ -133,7 +133,7 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
     expect(endpoints.split(" ").toSorted()).toEqual(addressesOf(cluster));
   });
 
-  it("lets its pods open the board's devices, also after a restart of the kubelet", async () => {
+  it("lets its pods open the board's devices, even after a kubelet restart", async () => {
     const { agent, kubectl } = cluster;
     const onAgent = [NAMESPACE, "--field-selector=spec.nodeName=pi-b"];
     const peer = [...onAgent, "--selector=app.kubernetes.io/name=pi-controller"];
@@ -173,7 +173,7 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
     expect(await cluster.kubectl("get", "gpiopins", "--output=name")).toBe("");
   });
 
-  it("is the same mesh when it is installed again, and leaves nothing when uninstalled as the manual says", async () => {
+  it("keeps its mesh when reinstalled, and leaves nothing when uninstalled as documented", async () => {
     const notes = await install();
     expect(await bothAlive()).toEqual(nodeIds);
     await cluster.apply([LISTENER]);

@@ -115,7 +115,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
         await cluster.reaches(object, "Ready");
     });
 
-    it("follows what happens at an input", async () => {
+    it("tracks an input's level", async () => {
       await cluster.apply(
         manifest("GPIOPin", "switch", { ...onNode("pi-b"), pin: 22, mode: "input", pullResistor: "up" }),
       );
@@ -141,7 +141,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
       await cluster.reaches("gpiopin/second", "Ready");
     });
 
-    it("makes a pin safe that nobody renews, and gives it back when it is renewed", async () => {
+    it("makes a pin safe when renewals stop, and restores it when they resume", async () => {
       const spec = { pin: 24, mode: "output", state: "high", onExpire: "low", leaseDurationSeconds: 2 };
       await cluster.apply(manifest("GPIOPin", "heater", spec));
       await cluster.reaches("gpiopin/heater", "Expired");
@@ -199,7 +199,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
       await expectHeld().toHaveLength(objects.length);
     });
 
-    it("gives the room in a quota to only as many waiting objects as fit", async () => {
+    it("grants only as many waiting objects as the quota has room for", async () => {
       const pin = (gpio: number) =>
         manifest("GPIOPin", `pin-${gpio}`, { pin: gpio, mode: "output", power: "100mW" });
       const waiting = [20, 21, 25, 26];
@@ -283,7 +283,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
       await expectHeld().toHaveLength(2);
     });
 
-    it("puts back everything that it has installed", async () => {
+    it("recreates its CRDs and its Lease when they are deleted", async () => {
       const definitions = join(repositoryRoot, "crds");
       const lease = ["lease/pi-controller-pins", "--namespace=kube-system"];
       const uids = async () => {

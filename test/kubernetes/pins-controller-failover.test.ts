@@ -53,7 +53,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     await waitFor(`${peer.name} is back`, isReady, { ...PATIENCE, withinMs: 180_000 });
   }
 
-  it("goes on when the leader's server is killed, and keeps that server's object there", async () => {
+  it("fails over when the leader's server is killed, and keeps that server's object there", async () => {
     const [leader, first, second] = await byRole();
     const cluster = via(first);
     // Without a selector, the lamp goes to the one node where its pin is free.
@@ -89,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     await expect.poll(grants, { interval: 250 }).toEqual(kept);
   });
 
-  it("leaves pins as they are while Kubernetes does not answer", async () => {
+  it("leaves pins unchanged while Kubernetes is unreachable", async () => {
     const [leader] = await byRole();
     const cluster = via(leader);
     await cluster.apply(manifest("GPIOPin", "siren", { pin: 27, mode: "output", state: "high" }));
@@ -101,7 +101,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     expect(programs.length).toBeGreaterThanOrEqual(3);
     for (const pid of programs) signalIfRunning(pid, "SIGSTOP");
     try {
-      const hasResigned = () => leader.log.includes("No longer controls pins for Kubernetes", logged);
+      const hasResigned = () => leader.log.includes("No longer the Kubernetes controller for pins", logged);
       await waitFor("the leader resigns", hasResigned, PATIENCE);
       expect(await cluster.held()).toMatchObject(before);
     } finally {

@@ -161,7 +161,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await heldFor("Pod default/second");
   });
 
-  it("learn of an emergency stop, and that a person took the pin by force", async () => {
+  it("are notified of an emergency stop and of a forced release", async () => {
     await start("loser", [LED]);
     await cluster.command("POST", `nodes/${nodeId}/gpio-stop`, { reason: "smoke" });
     expect(await setHigh("loser")).toMatchObject({ status: 412 });
@@ -186,7 +186,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await gpio17IsOffered(true);
   });
 
-  it("say in their events what is wrong with a claim", async () => {
+  it("report an invalid claim in their events", async () => {
     await cluster.apply(claimingPod("wrong", [{ ...LED, config: { mode: "input", initialState: "high" } }]));
     await hasEvent("wrong", /initialState: is only for mode output/);
   });
@@ -225,7 +225,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     expect(await read("memory", "0x50")).toMatchObject(noAnswer);
   });
 
-  it("are told that their Deployment needs the strategy Recreate, with which it rolls out", async () => {
+  it("are told that their Deployment needs the Recreate strategy, and roll out with it", async () => {
     const rollout = (...args: readonly string[]) => cluster.kubectl("rollout", ...args, "deployment/porch");
     await cluster.apply(claimingDeployment("porch", [LED]));
     await rollout("status", "--timeout=120s");
@@ -256,7 +256,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await runs("extra");
   });
 
-  it("give their pins back when their namespace is deleted", async () => {
+  it("release their pins when their namespace is deleted", async () => {
     await cluster.kubectl("create", "namespace", "team");
     const account = () => cluster.kubectl("get", "--namespace=team", "serviceaccount/default");
     await waitFor("the namespace accepts pods", account, BY_KUBECTL);
@@ -332,7 +332,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await gpio17IsOffered(true);
   });
 
-  it("lose their pins when they were deleted while the kubelet forgot them", async () => {
+  it("lose their pins if they were deleted after the kubelet lost track of them", async () => {
     const agent = cluster.machine("pi-b");
     await start("forgotten", [LED]);
     await setHigh("forgotten");
@@ -344,7 +344,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     await wireIs("low");
   });
 
-  it("have their pins again promptly after a power cut", async () => {
+  it("get their pins back promptly after a power cut", async () => {
     const node = (path: string) => cluster.kubectl("get", "node/pi-b", `--output=jsonpath=${path}`);
     const bootId = "{.status.nodeInfo.bootID}";
     await start("survivor", [LED]);

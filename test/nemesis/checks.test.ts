@@ -17,8 +17,8 @@ const later = {
   overFromMs: 210,
 };
 
-describe("what five peers are held to", () => {
-  it("is kept by one holder after the other", () => {
+describe("the check of pin grants", () => {
+  it("accepts one holder after another", () => {
     const [first, second] = [grant(), grant(later)];
     const writes = [
       { grant: first, sentMs: 105 },
@@ -27,32 +27,32 @@ describe("what five peers are held to", () => {
     expect(contradictions({ grants: [first, second], writes })).toEqual([]);
   });
 
-  it("is kept by grants of two pins, or at two owners, at the same time", () => {
+  it("accepts concurrent grants of different pins or on different owners", () => {
     const others = [grant({ resource: "GPIO27", token: "1.2" }), grant({ owner: "pi-b" })];
     expect(contradictions({ grants: [grant(), ...others], writes: [] })).toEqual([]);
   });
 
-  it("is not kept by two holders at a time", () => {
+  it("rejects two holders at once", () => {
     const grants = [grant(), grant({ ...later, sentMs: 20, acknowledgedMs: 99 })];
     expect(contradictions({ grants, writes: [] })).toEqual([
       expect.stringMatching(/^two hold a pin: .*one.*two/),
     ]);
   });
 
-  it.each(["0.9", "1.0"])("is not kept by the later token %s", (token) => {
+  it.each(["0.9", "1.0"])("rejects a later grant whose token %s is not higher", (token) => {
     const grants = [grant(), grant({ ...later, token })];
     const found = [expect.stringMatching(/^a later grant has a lower token/)];
     expect(contradictions({ grants, writes: [] })).toEqual(found);
   });
 
-  it("is not kept by one token twice", () => {
+  it("rejects a token that is granted twice", () => {
     const grants = [grant({ token: "1.2" }), grant(later)];
     expect(contradictions({ grants, writes: [] })).toEqual([
       expect.stringMatching(/^a token was given out twice/),
     ]);
   });
 
-  it("is not kept by a write under a former token, or after the end", () => {
+  it("rejects a write with a stale token, or after the grant has ended", () => {
     const [first, second] = [grant({ overFromMs: 1_000 }), grant(later)];
     const former = contradictions({ grants: [first, second], writes: [{ grant: first, sentMs: 111 }] });
     expect(former).toEqual([
@@ -63,11 +63,11 @@ describe("what five peers are held to", () => {
   });
 });
 
-describe("a plan of faults", () => {
+describe("a fault plan", () => {
   const draw = (seed: number) =>
     drawPlan(seededRandom(seed), { machines: 5, durationMs: 60_000, nowMs: 1_795_000_000_000 });
 
-  it.each([1, 2, 3])("has every kind, and one at a time for each machine (seed %i)", (seed) => {
+  it.each([1, 2, 3])("has every kind of fault, and only one at a time on each machine (seed %i)", (seed) => {
     const plan = draw(seed);
     expect(new Set(plan.map(({ kind }) => kind)).size).toBe(9);
     for (const [index, fault] of plan.entries()) {

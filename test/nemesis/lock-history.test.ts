@@ -17,7 +17,7 @@ describe.skipIf(skipWithout(capabilities.porcupine))("the linearizability check 
     expect(linearizabilityViolations([first, grant(7, 145), otherLock])).toEqual([]);
   });
 
-  it("accepts a grant whose answer arrives after the next holder's", () => {
+  it("accepts a grant whose response arrives after the next holder's", () => {
     const delayed = grant(1, 0, { acquired: { sentMs: 0, answeredMs: 500 } });
     expect(linearizabilityViolations([grant(2, 200), delayed])).toEqual([]);
   });

@@ -21,7 +21,7 @@ export const regressions: readonly Regression[] = [
     minutes: 1,
     faultsPerPeerMinute: 3,
     weights: { "disk-stall": 1 },
-    what: "A user who reserved or stopped pins got no answer in time while the disk of the peer that they asked stalled",
+    what: "Reserving or stopping pins timed out while the disk of the serving peer stalled",
   },
   {
     seed: 201,
@@ -29,7 +29,7 @@ export const regressions: readonly Regression[] = [
     minutes: 2,
     strangers: 3,
     parts: trustParts,
-    what: "A member that revoked its own sponsor was cut off by all others for good",
+    what: "A member that revoked its own sponsor was permanently cut off by all others",
   },
   {
     seed: 3,
@@ -38,7 +38,7 @@ export const regressions: readonly Regression[] = [
     strangers: 3,
     faultsPerPeerMinute: 0,
     parts: trustParts,
-    what: "A member that had just been revoked approved a machine, of which nobody else ever heard",
+    what: "A member that had just been revoked approved a machine that no other member learned of",
   },
   {
     seed: 1000,
@@ -47,6 +47,6 @@ export const regressions: readonly Regression[] = [
     strangers: 4,
     faultsPerPeerMinute: 0.6,
     parts: trustParts,
-    what: "A member whose card was put back to a copy from before a revocation never found back into the network",
+    what: "A member whose card was restored to a copy from before a revocation never reconnected",
   },
 ];

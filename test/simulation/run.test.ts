@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ProcessesEnd } from "./invariants/processes.ts";
 import { run } from "./run.ts";
 
-it("starts a machine again that is being switched off when everything heals", async () => {
+it("restarts a machine that is still shutting down when all faults end", async () => {
   const lines: string[] = [];
   const durationMs = 10_000;
   const { violations } = await run(

@@ -18,13 +18,13 @@ function found({ plan, violations }: RunResult) {
   return { seed: plan.seed, violations: violations.slice(0, 10) };
 }
 
-describe("A mesh whose machines, disks, clocks and links fail", () => {
-  it.each(SEEDS)("keeps what it promises (seed %i)", async (seed) => {
+describe("a mesh whose machines, disks, clocks and links fail", () => {
+  it.each(SEEDS)("upholds all invariants (seed %i)", async (seed) => {
     expect(found(await run(planFor(seed)))).toEqual({ seed, violations: [] });
   });
 
   it.each(regressions.map((regression) => [regression.what, regression] as const))(
-    "does so where it once did not: %s",
+    "does not regress: %s",
     async (_what, { seed, minutes, parts, ...scale }) => {
       const plan = planOf(seed, { ...usualPlan, ...scale, durationMs: minutes * 60_000 });
       expect(found(await run(plan, { parts }))).toEqual({ seed, violations: [] });
@@ -32,7 +32,7 @@ describe("A mesh whose machines, disks, clocks and links fail", () => {
   );
 });
 
-describe("Locks and jobs in a mesh whose voters and workers fail", () => {
+describe("locks and jobs in a mesh whose voters and workers fail", () => {
   it("have one holder and one run at a time, and no job is lost", async () => {
     const lines: string[] = [];
     const plan = scenarioPlan("jobs", 1, { peers: 6, minutes: 1, faultsPerPeerMinute: 2 });
@@ -44,7 +44,7 @@ describe("Locks and jobs in a mesh whose voters and workers fail", () => {
   });
 });
 
-describe("Documents in a mesh whose nodes start from old copies of their disks", () => {
+describe("documents in a mesh whose nodes start from old copies of their disks", () => {
   it("keep every write that has reached a healthy disk", async () => {
     const weights = { "old-disk": 2, partition: 1 };
     const plan = scenarioPlan("documents", 1, { peers: 4, minutes: 1, faultsPerPeerMinute: 2, weights });
@@ -52,8 +52,8 @@ describe("Documents in a mesh whose nodes start from old copies of their disks",
   });
 });
 
-describe("Outputs in a mesh whose nodes, cards, clocks and sensors fail", () => {
-  it.each(SEEDS)("are always what the manual says (seed %i)", async (seed) => {
+describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => {
+  it.each(SEEDS)("always behave as the manual says (seed %i)", async (seed) => {
     const lines: string[] = [];
     const plan = scenarioPlan("outputs", seed, { peers: 3, minutes: 2 });
     const result = await run(plan, { parts: scenarios.outputs.parts, trace: (line) => lines.push(line) });
@@ -66,8 +66,8 @@ describe("Outputs in a mesh whose nodes, cards, clocks and sensors fail", () => 
   });
 });
 
-describe("A simulation", () => {
-  it("is the same for the same seed, line by line, and another one for another", async () => {
+describe("a simulation", () => {
+  it("produces the same trace for the same seed, and a different one for another seed", async () => {
     const traceOf = async (seed: number) => {
       const lines: string[] = [];
       const { digest } = await run(planFor(seed), { trace: (line) => lines.push(line) });

@@ -110,7 +110,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("through pigpiod", () => {
   }));
 
   describe("pigpio's PWM", () => {
-    it("drives a servo: 50 times a second", async () => {
+    it("drives a servo at 50 Hz", async () => {
       const { driver } = pwm([], [17]);
       await driver.start(new AbortController().signal);
       const setting = { frequencyHz: 50, dutyCycle: 0.075, inverted: false };

@@ -4,5 +4,5 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectKernelTestsPass, SOFTWARE_PWM_TESTS } from "../kernel/run-tests.ts";
 
 describe.skipIf(skipWithout(capabilities.kernel))("under a kernel with a GPIO interface", () => {
-  it("all tests of software PWM pass", () => expectKernelTestsPass([SOFTWARE_PWM_TESTS]));
+  it("all software PWM tests pass", () => expectKernelTestsPass([SOFTWARE_PWM_TESTS]));
 });

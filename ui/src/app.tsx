@@ -14,7 +14,7 @@ export function App() {
   const match = matchRoute(useFeaturePages(), path.value);
   const title = match === null ? "Not found" : (match.route.title ?? match.page.title);
   useEffect(() => {
-    document.title = `${lost.value ? "(offline) " : ""}${title} · ${peerName} · Pi-Controller`;
+    document.title = `${lost.value ? "(not responding) " : ""}${title} · ${peerName} · Pi-Controller`;
   }, [title, peerName, lost.value]);
   useFocusOnNavigation();
   return (

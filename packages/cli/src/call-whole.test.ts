@@ -19,12 +19,12 @@ const countOf = async (...[procedure, input]: [typeof listNodes | typeof listEve
   ((await callWhole(client, procedure, input as Record<string, unknown>)) as { items: unknown[] }).items
     .length;
 
-describe("a list", () => {
-  it("has all nodes of a mesh that is larger than a page", async () => {
+describe("a list command", () => {
+  it("fetches all pages of the node list", async () => {
     expect(await countOf(listNodes, {})).toBe(250);
   });
 
-  it("has one page of a log, or when one is asked for", async () => {
+  it("fetches only one page of a log, or when a limit is given", async () => {
     expect(await countOf(listEvents, {})).toBe(100);
     expect(await countOf(listNodes, { limit: 100 })).toBe(100);
   });

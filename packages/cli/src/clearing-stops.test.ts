@@ -6,7 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
 import { confirmClearing } from "./clearing-stops.ts";
 
-const held = { source: "stop", text: "a safety stop holds it" };
+const held = { source: "stop", text: "a safety stop is active" };
 const wanted = { ...held, overruled: { text: "thermostat frost wants it on", value: 1 } };
 const output = (name: string, node: string, state: object) => ({
   name,
@@ -49,30 +49,33 @@ async function clear({
   return { isCleared, text: notes.join("") };
 }
 
-const LIST = "These outputs will go on again:\n  heater on pi-a: thermostat frost wants it on\n";
+const LIST = "These outputs will turn on again:\n  heater on pi-a: thermostat frost wants it on\n";
 
-it("lists the outputs that will go on, and keeps the stop if the user declines", async () => {
+it("lists the outputs that will turn on, and keeps the stop if the user declines", async () => {
   expect(await clear({})).toEqual({ isCleared: false, text: expect.stringContaining(LIST) });
 });
 
-it.each([{ isInteractive: false }, { yes: true }])("lists them without asking with %j", async (situation) => {
-  expect(await clear(situation)).toEqual({ isCleared: true, text: LIST });
-});
+it.each([{ isInteractive: false }, { yes: true }])(
+  "lists the outputs without asking for confirmation with %j",
+  async (situation) => {
+    expect(await clear(situation)).toEqual({ isCleared: true, text: LIST });
+  },
+);
 
 it.each<[string, Situation]>([
   ["no rule wants an output on", { devices: [lamp] }],
   ["the node has a stop of its own", { stops: { nodes: [{ node: "pi-a", stops: [{}] }] } }],
   ["the mesh-wide stop remains", { node: "pi-a", stops: { mesh: [{}] } }],
-])("says and asks nothing if %s", async (_, situation) => {
+])("clears the stop without a warning if %s", async (_, situation) => {
   expect(await clear(situation)).toEqual({ isCleared: true, text: "" });
 });
 
 it.each<[Situation, string]>([
-  [{ devices: [output("fan", "pi-b", { status: "unknown" })] }, "Outputs of pi-b may go on"],
-  [{ devices: [output("fan", "pi-old", { status: "stopped" })] }, "Outputs of pi-old may go on"],
-  [{ devices: [lamp], names: ["lamp"] }, "devices that you may not see"],
-  [{ devices: new MeshError("PERMISSION_DENIED", "No right") }, "Could not check which outputs will go on"],
-])("says what it cannot know, and lets a script go on (%#)", async (situation, text) => {
+  [{ devices: [output("fan", "pi-b", { status: "unknown" })] }, "Outputs of pi-b may switch on"],
+  [{ devices: [output("fan", "pi-old", { status: "stopped" })] }, "Outputs of pi-old may switch on"],
+  [{ devices: [lamp], names: ["lamp"] }, "devices that you are not allowed to see"],
+  [{ devices: new MeshError("PERMISSION_DENIED", "No right") }, "Could not check which outputs will turn on"],
+])("warns about outputs that it cannot check, without blocking a script (%#)", async (situation, text) => {
   expect(await clear({ ...situation, isInteractive: false })).toEqual({
     isCleared: true,
     text: expect.stringContaining(text),

@@ -29,7 +29,7 @@ export async function confirmClearing(
   const lines = await warningLines(client, node).catch((error: unknown) => {
     // Clearing a stop needs no right to devices.
     if (!(error instanceof MeshError)) throw error;
-    return [`Could not check which outputs will go on: ${error.message}`];
+    return [`Could not check which outputs will turn on: ${error.message}`];
   });
   for (const line of lines) terminal.note(`${plainText(line)}\n`);
   return lines.length === 0 || yes || !terminal.isInteractive || askYesOrNo(terminal, "Clear the stop?");
@@ -49,9 +49,9 @@ async function warningLines(client: Components["client"], node: string | undefin
   );
   const seesAll = rulesAllow(principal?.rules ?? [], { verb: "list", resource: "devices" });
   return [
-    ...(resuming.length > 0 ? ["These outputs will go on again:"] : []),
+    ...(resuming.length > 0 ? ["These outputs will turn on again:"] : []),
     ...resuming.map(({ device, why }) => `  ${device.name} on ${device.nodeName}: ${why}`),
     ...(unknownNodes.length > 0 ? [unknownNodesText(unknownNodes)] : []),
-    ...(seesAll ? [] : ["Rules may switch on devices that you may not see."]),
+    ...(seesAll ? [] : ["Rules may turn on devices that you are not allowed to see."]),
   ];
 }

@@ -17,28 +17,28 @@ describe("a command", () => {
     ["pins write kitchen GPIO17 high", "pins.write"],
     ["pins show kitchen", "pins.show"],
     ["describe cluster home", "clusters.get"],
-  ])("%s is %s", (typed, name) => {
+  ])("%s resolves to %s", (typed, name) => {
     expect(findCommand(typed.split(" ")).procedure.name).toBe(name);
   });
 
-  it("that is written by hand is found, even if no procedure has its noun", () => {
+  it("is found if it is built in, even if no procedure has its noun", () => {
     expect(builtInNames().filter((name) => builtIn(...name.split(" "))?.name !== name)).toEqual([]);
     expect(() => findCommand(["get", "object", "a"], builtInNames())).toThrow("as: pictl objects get");
   });
 
-  it("that does not exist is answered with those that do", () => {
+  it("gets suggestions if it does not exist", () => {
     expect(() => findCommand(["klusters", "list"])).toThrow("Did you mean “clusters”?");
     expect(() => findCommand(["apps"])).toThrow("Did you mean “deployments”?");
     expect(() => findCommand(["clusters", "paint"])).toThrow(/Choose one of: .*create/);
   });
 
-  it("has a verb of its own, and none that duplicates a standard verb", () => {
+  it("has a unique verb that is not a synonym of a standard verb", () => {
     const shown = commands.map(({ name }) => `${nounOf(name)} ${verbOf(name)}`);
     expect(new Set(shown).size).toBe(commands.length);
     expect(shown.filter((name) => / (add|end|issue|put|register|remove|show|write)$/.test(name))).toEqual([]);
   });
 
-  it("has no flag that means something else everywhere", () => {
+  it("has no flag that clashes with a global flag", () => {
     const common = new Set(Object.keys(commonOptions));
     const flags = commands.flatMap((procedure) => {
       const { flags: others, positional } = fieldsOf(procedure);

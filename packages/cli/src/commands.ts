@@ -116,7 +116,7 @@ function commandWith(
 ): FoundCommand {
   const verbs = verbsOf(noun, builtIns);
   const choices = `Choose one of: ${verbs.join(", ")}`;
-  if (verb === undefined) throw new UsageError(`What about ${noun}? ${choices}`);
+  if (verb === undefined) throw new UsageError(`pictl ${noun} needs a verb. ${choices}`);
   const list = verb === "get" && words.length === 0 ? withVerb(noun, "list") : undefined;
   const procedure = list ?? withVerb(noun, verb);
   if (procedure !== undefined) return { procedure, words };

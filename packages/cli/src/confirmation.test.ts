@@ -18,7 +18,7 @@ function confirmationOf(options: CommandOptions, { answer = "n", isInteractive =
 describe("a destructive command with a plan", () => {
   const options: CommandOptions = { plan: async (_client, input) => `Plan for ${JSON.stringify(input)}\n` };
 
-  it("is confirmed by the password that is typed below the plan", async () => {
+  it("is confirmed by entering the password after the plan", async () => {
     const { ask, confirmation, notes } = confirmationOf(options);
     await confirmation.showPlan({ id: "mona" });
     await confirmation.askSecret("Your password: ");
@@ -30,7 +30,7 @@ describe("a destructive command with a plan", () => {
   it.each([
     ["y", true],
     ["", false],
-  ])("asks if the password was not typed: “%s” means %s", async (answer, expected) => {
+  ])("asks for confirmation if the password was not typed: “%s” means %s", async (answer, expected) => {
     const { confirmation, notes } = confirmationOf(options, { answer });
     await confirmation.showPlan({ id: "mona", password: "from a file" });
     expect(await confirmation.confirm({})).toBe(expected);

@@ -60,11 +60,9 @@ export class Confirmation {
     if (effect !== "destructive" || input["dryRun"] === true) return true;
     if (line.common.yes === true || this.#state === "confirmed") return true;
     if (!terminal.isInteractive)
-      throw new UsageError(
-        `${nounOf(name)} ${verbOf(name)} needs --yes when there is no terminal to confirm on`,
-      );
+      throw new UsageError(`${nounOf(name)} ${verbOf(name)} needs --yes when not run in a terminal`);
     if (this.#state === "new") terminal.note(await this.#describe(input));
-    return askYesOrNo(terminal, "Go on?");
+    return askYesOrNo(terminal, "Continue?");
   }
 
   async #describe(input: Input): Promise<string> {

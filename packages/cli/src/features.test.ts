@@ -8,7 +8,7 @@ import { catalogs, references } from "./features.ts";
 import { fieldsOf } from "./input/fields.ts";
 import { features, needsOnlyEagerFeatures } from "./loaded-features.ts";
 
-it("every reference names a catalog, and a flag that a command has", () => {
+it("every reference names an existing catalog and command flag", () => {
   const flags = commands.flatMap((each) => {
     const fields = fieldsOf(each);
     return [...fields.positional, ...fields.flags].flatMap(({ flag }) => [

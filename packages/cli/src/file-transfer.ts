@@ -21,8 +21,7 @@ export async function downloadFile(
   }: { readonly command: Command; readonly input: Readonly<Record<string, unknown>> },
   terminal: Terminal,
 ): Promise<void> {
-  if (terminal.columns !== undefined)
-    throw new UsageError("The file is not text: add > FILE to save it, with a name of your choice");
+  if (terminal.columns !== undefined) throw new UsageError("The file is binary: add > FILE to save it");
   const client = await connect();
   const definition = {
     http: { method: "GET", path: http?.path ?? "" },

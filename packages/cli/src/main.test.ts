@@ -17,14 +17,14 @@ function onConsole(args: readonly string[], env: NodeJS.ProcessEnv = {}): ChildP
 }
 
 describe("pictl", () => {
-  it("ends without a word when nobody reads on", async () => {
+  it("exits silently when its output pipe is closed", async () => {
     const child = spawn(process.execPath, [program, "--help"], { stdio: ["ignore", "pipe", "pipe"] });
     child.stdout.destroy();
     const [errors, [code]] = await Promise.all([text(child.stderr), once(child, "exit")]);
     expect({ errors, code }).toEqual({ errors: "", code: 0 });
   });
 
-  it("goes without a place for compiled code where none can be made", async () => {
+  it("runs when the compile cache directory cannot be created", async () => {
     const env = { ...process.env, XDG_CACHE_HOME: "/proc/nothing" };
     const child = spawn(process.execPath, [program, "--help"], { stdio: ["ignore", "pipe", "inherit"], env });
     expect(await text(child.stdout)).toContain("Usage: pictl");
@@ -41,10 +41,10 @@ describe("pictl", () => {
     expect(await text(child.stdout)).toContain("home *  mona");
   });
 
-  it("is interrupted by Ctrl-C where it asks something", async () => {
+  it("exits with 130 on Ctrl-C at a prompt", async () => {
     const child = onConsole(["nodes", "remove", NODE_ID]);
     child.stdout.on("data", (shown: Buffer) => {
-      if (shown.includes("Go on?")) child.stdin.write("\u0003");
+      if (shown.includes("Continue?")) child.stdin.write("\u0003");
     });
     expect(await once(child, "exit")).toEqual([130, null]);
   });

@@ -48,7 +48,7 @@ export async function runProcedure(
   const format = formatOf(line.common.output);
   const isWatching = line.common.watch === true || procedure.yields === true;
   if (isWatching && procedure.effect !== "read")
-    throw new UsageError("--watch is for commands that only read");
+    throw new UsageError("--watch only works with read-only commands");
   const staysOnNode = optionsOf(procedure.name).waitFor !== undefined;
   const mesh = new MeshSession(env, line.common.context, { staysOnNode, streams: isWatching });
   try {

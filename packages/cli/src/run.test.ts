@@ -15,18 +15,18 @@ async function notesOf(typed: string): Promise<string> {
   return notes.join("");
 }
 
-it("says how a script gives a password", async () => {
+it("explains how to pass a password without a terminal", async () => {
   const { notes, terminal } = testTerminal({ isInteractive: false });
   const env = { PICTL_PASSWORD: "nonsense, but long" };
   expect(await run(["users", "create", "mona", "monitor"], { terminal, env })).toBe(2);
   expect(await run(["join-tokens", "create", "1", "1"], { terminal, env: {} })).toBe(2);
   expect(notes).toEqual([
-    "There is no terminal to ask for the new password: put it in newPassword of a --file\n",
+    "Cannot prompt for the new password without a terminal: put it in newPassword of a --file\n",
     "There is no terminal to ask for the password: put it in the environment variable PICTL_PASSWORD\n",
   ]);
 });
 
-it("leaves a --help after -- to the command that it belongs to", async () => {
+it("passes a --help after -- through to the command", async () => {
   expect(await notesOf("doctor kitchen -- --help")).toContain("Name one node");
 });
 
@@ -34,7 +34,7 @@ describe("a mistyped command", () => {
   it.each([
     ["pins write kitchen GPIO17", "VALUE is missing"],
     ["pins write kitchen GPIO17 hgh", "“hgh” must be high, low, or for PWM"],
-    ["nodes update kitchen --watch", "--watch is for commands that only read"],
+    ["nodes update kitchen --watch", "--watch only works with read-only commands"],
     ["get nods", "There is nothing called “nods”. Did you mean “nodes”? Choose one of: alerts, api-tokens,"],
     ["stauts", "Did you mean “status”?"],
     ["pins togle kitchen GPIO17", "Did you mean “toggle”?"],
@@ -45,9 +45,9 @@ describe("a mistyped command", () => {
     ["users list -l room=garden", "-l is for commands that"],
     ["get", "What do you want to get? Choose one of: alerts, api-tokens,"],
     ["--colour", "Unknown option '--colour'"],
-    ["logout home porch", "“porch” is one argument too many"],
-    ["nodes get kitchen porch", "“porch” is one argument too many"],
-  ])("%s is told what to type instead", async (typed, problem) => {
+    ["logout home porch", "Unexpected argument “porch”"],
+    ["nodes get kitchen porch", "Unexpected argument “porch”"],
+  ])("%s prints a hint", async (typed, problem) => {
     expect(await notesOf(typed)).toContain(problem);
   });
 });
@@ -72,7 +72,7 @@ async function node(status: number, body: unknown) {
   );
 }
 
-describe("what is asked of the mesh", () => {
+describe("the API request", () => {
   const id = `manual-${"0".repeat(36)}`;
   it.each([
     ["get nodes --search pi", /^\/api\/v1\/nodes\?.*search=pi/],
@@ -86,7 +86,7 @@ describe("what is asked of the mesh", () => {
     [`get node ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
     [`get node --id ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
     [`nodes -o json get ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
-  ])("by %s", async (typed, path) => {
+  ])("for %s has the expected path and query", async (typed, path) => {
     const asked: string[] = [];
     const { url } = await listening(
       createServer((request, answer) => {
@@ -107,7 +107,7 @@ async function listening(server: Server) {
 }
 
 it.each(["pins write kitchen high", "pins release kitchen"])(
-  "%s is told that the pin is missing",
+  "%s reports that the pin is missing",
   async (typed) => {
     const { url } = await node(200, { items: [], total: 0, nextCursor: null });
     const { notes, terminal } = testTerminal();
@@ -119,7 +119,7 @@ it.each(["pins write kitchen high", "pins release kitchen"])(
 it.each([
   ["UNAVAILABLE", 503, "porch is off\n"],
   ["DEADLINE_EXCEEDED", 504, "pictl operations list\n"],
-])("exits with 1 when a node answers %s", async (code, status, end) => {
+])("exits with 1 when a node responds with %s", async (code, status, end) => {
   const { url } = await node(status, {
     type: "about:blank",
     title: "x",
@@ -136,7 +136,7 @@ it.each([
 });
 
 describe("a login", () => {
-  it("that is over is to be made anew where it was made", async () => {
+  it("that has expired suggests logging in again on the same node", async () => {
     const problem = {
       type: "about:blank",
       title: "x",
@@ -153,7 +153,7 @@ describe("a login", () => {
   it.each([
     [401, "UNAUTHENTICATED", "The token is not valid"],
     [403, "FAILED_PRECONDITION", "This node is not set up yet"],
-  ])("on a node that was revoked is not to be repeated there: %i", async (status, code, detail) => {
+  ])("on a revoked node suggests logging in on another node: %i", async (status, code, detail) => {
     const { url } = await node(status, {
       type: "about:blank",
       title: "x",
@@ -167,15 +167,17 @@ describe("a login", () => {
     expect(notes.join("")).toMatch(/revoked.*: pictl login ADDRESS --user mona\n$/);
   });
 
-  it("to a mesh that is away says how to use another node", async () => {
+  it("to an unreachable mesh explains how to use another node", async () => {
     const { stop, url } = await node(200, {});
     await stop();
     const { notes, terminal } = testTerminal();
     expect(await run(["get", "nodes"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(3);
-    expect(notes.join("")).toContain("cannot be reached: the connection was refused\nIs the mesh on");
+    expect(notes.join("")).toContain(
+      "cannot be reached: the connection was refused\nCheck that the nodes are running",
+    );
   });
 
-  it("makes no token that a damaged file cannot keep", async () => {
+  it("creates no token if the config file is damaged", async () => {
     const { url } = await node(500, {});
     const file = loggedIn(url);
     writeFileSync(file, "{");
@@ -184,7 +186,7 @@ describe("a login", () => {
     expect(notes).toEqual([`${file} is damaged: delete it, and log in again\n`]);
   });
 
-  it("makes no token where no file can be", async () => {
+  it("creates no token if the config file cannot be written", async () => {
     const { url } = await node(500, {});
     const { notes, terminal } = testTerminal();
     const env = { PICTL_CONFIG: "/proc/nothing/config.json" };
@@ -192,7 +194,7 @@ describe("a login", () => {
     expect(notes).toEqual([expect.stringContaining("Cannot write /proc/nothing/config.json: ENOENT")]);
   });
 
-  it("is not forgotten by somebody who asks how to", async () => {
+  it("is kept by logout --help", async () => {
     const file = loggedIn("http://127.0.0.1:1");
     const before = readFileSync(file, "utf8");
     const { printed, terminal } = testTerminal();
@@ -204,14 +206,14 @@ describe("a login", () => {
   });
 });
 
-it("says what no virtual address means, and how to set one", async () => {
+it("explains how to set a virtual address when there is none", async () => {
   const { url } = await node(200, { address: null, nodes: [] });
   const { notes, terminal } = testTerminal();
   expect(await run(["mesh-address", "get"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(0);
   expect(notes.join("")).toMatch(/no virtual address.*pictl mesh-address set --address/);
 });
 
-it("prints a download as it is, but not on a terminal", async () => {
+it("writes a download to stdout unchanged, but not to a terminal", async () => {
   const content = Buffer.from([0, 10, 13, 27, 128, 255]);
   const asked: (string | undefined)[] = [];
   const server = createServer(({ url }, answer) => {
@@ -231,7 +233,7 @@ it("prints a download as it is, but not on a terminal", async () => {
   expect(asked.at(-1)).toBe(`/api/v1/cluster-backups/${typed[2]}/file`);
 });
 
-it("uploads a file by its path, and names it only where the mesh wants to know", async () => {
+it("sends the name of an uploaded file only if the route needs it", async () => {
   const asked: (string | undefined)[] = [];
   const server = createServer((request, answer) => {
     asked.push(request.url);
@@ -249,7 +251,7 @@ it("uploads a file by its path, and names it only where the mesh wants to know",
   ]);
 });
 
-it("fails when one of several nodes has not done its part", async () => {
+it("fails when a node has not confirmed an emergency stop", async () => {
   const stoppedExcept = async (...unconfirmed: readonly string[]) => {
     const { url } = await node(200, { mesh: [], nodes: [], unconfirmed });
     const { notes, terminal } = testTerminal();

@@ -72,7 +72,7 @@ async function routeToProcedure(argv: readonly string[], { env, terminal }: Envi
   const [first, second] = words;
   if (first === undefined) {
     if (parseCommandLine(argv, []).common.help !== true && argv.length > 0) {
-      throw new UsageError("There is no command: pictl --help lists them");
+      throw new UsageError("No command given: pictl --help lists the commands");
     }
     terminal.print(generalHelp());
     return exitCodes.done;

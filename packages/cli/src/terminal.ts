@@ -29,7 +29,7 @@ export const processTerminal: Terminal = {
 
 async function ask(question: string, output: NodeJS.WritableStream): Promise<string> {
   if (!processTerminal.isInteractive) {
-    throw new UsageError(`There is no terminal to ask on: ${question.trim() || "a password"}`);
+    throw new UsageError(`Cannot prompt without a terminal: ${question.trim() || "a password"}`);
   }
   const lines = createInterface({ input: process.stdin, output, terminal: true });
   const closed = new AbortController();

@@ -21,7 +21,7 @@ const change: GpioChange = {
   kernelTimestampNs: "1000",
 };
 
-it("tells of changes at pins, one in a line, until the login ends", async () => {
+it("prints one line per pin change until the login ends", async () => {
   const { notes, printed, terminal } = testTerminal();
   const asked: unknown[] = [];
   const client = {
@@ -42,18 +42,18 @@ it("tells of changes at pins, one in a line, until the login ends", async () => 
   expect(printed).toEqual([
     "2026-01-01T00:00:00.000Z  pi-a  gpio.state.changed  gpio=18 cause=edge level=high kernelTimestampNs=1000\n",
   ]);
-  expect(notes).toEqual(["2 changes were left out\n", "pi-a does not answer\n"]);
+  expect(notes).toEqual(["2 changes were skipped\n", "pi-a does not answer\n"]);
   expect(asked).toEqual([{ node: NODE }, "closed"]);
 });
 
-it("asks for what is followed, and not how", async () => {
+it("offers filter flags but no cursor flag for a stream", async () => {
   const { printed, terminal } = testTerminal();
   await run(["pins", "changes", "--help"], { terminal, env: {} });
   expect(printed.join("")).toContain("--namespace");
   expect(printed.join("")).not.toContain("--cursor");
 });
 
-it("says once that the connection is lost, and when it is back", async () => {
+it("reports a lost connection once, and then the reconnection", async () => {
   const { notes, terminal } = testTerminal();
   const waiting = { state: "waiting", retryInMs: 1, error: new MeshError("UNAVAILABLE", "Lost") } as const;
   const client = {

@@ -73,7 +73,7 @@ function followEvents(
       filter: Object.fromEntries(given),
       onEvent: (event) => print(event, event.data),
       onStatus,
-      onGap: () => options.terminal.note("Some events were left out\n"),
+      onGap: () => options.terminal.note("Some events were missed\n"),
     }),
   );
 }
@@ -88,7 +88,7 @@ function followPins(
   return untilInterrupted(terminal, flushed, (onStatus) =>
     client.gpio.follow(query, {
       onChanges(changes, coalesced) {
-        if (coalesced > 0) terminal.note(`${coalesced} changes were left out\n`);
+        if (coalesced > 0) terminal.note(`${coalesced} changes were skipped\n`);
         for (const change of changes) {
           const { type: _, node: __, timestamp: ___, ...data } = change;
           print(change, data);

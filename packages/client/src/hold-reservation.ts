@@ -45,7 +45,7 @@ export async function holdReservation(
   const { token } = view;
   if (signal?.aborted) {
     await client.gpio.release(view.id, token === null ? {} : { token });
-    throw new MeshError("CANCELLED", "The reservation is no longer wanted");
+    throw new MeshError("CANCELLED", "The reservation request was cancelled");
   }
   if (token === null) throw new MeshError("INTERNAL", "The peer granted the reservation without a token");
   return renewLease({ gpio: client.gpio, clock }, { view, token, requestedMs }, options);
@@ -98,7 +98,7 @@ async function pollQueue(client: GpioClient, waiting: GpioView): Promise<GpioVie
     // The request keeps its place in the queue while the peer is unreachable.
     if (isUnreachable(error)) return waiting;
     if (!(error instanceof MeshError) || error.code !== "NOT_FOUND") throw error;
-    throw new MeshError("DEADLINE_EXCEEDED", `${waiting.resource} was not free in time`);
+    throw new MeshError("DEADLINE_EXCEEDED", `Timed out waiting for ${waiting.resource} to become free`);
   }
 }
 

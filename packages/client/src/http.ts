@@ -94,7 +94,7 @@ export class HttpConnection {
       const problem = problemText(fieldProblems(parsed.error).slice(0, 1));
       throw new MeshError(
         "INTERNAL",
-        `Unexpected answer from the peer to ${request.method} ${request.path}: ${problem}`,
+        `Unexpected response from the peer to ${request.method} ${request.path}: ${problem}`,
       );
     }
     const revision = (response.headers.get("etag") ?? "").replace(/^(?:W\/)?"(.*)"$/, "$1");
@@ -127,7 +127,7 @@ export class HttpConnection {
         content: withReadTimeout(
           body,
           timeout,
-          `The peer at ${this.#options.baseUrl.host} broke the file off`,
+          `The download from ${this.#options.baseUrl.host} was interrupted`,
         ),
       };
     });

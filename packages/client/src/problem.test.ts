@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { errorOfAnswer, errorOfClose } from "./problem.ts";
 
 describe("errorOfAnswer", () => {
-  it("keeps when to come again", () => {
+  it("keeps the Retry-After delay", () => {
     expect(errorOfAnswer(429, undefined, "3")).toMatchObject({
       code: "RESOURCE_EXHAUSTED",
       details: { retryAfterMs: 3_000 },
@@ -16,13 +16,13 @@ describe("errorOfAnswer", () => {
     [502, "UNAVAILABLE"],
     [599, "UNAVAILABLE"],
     [418, "INTERNAL"],
-  ])("takes status %i without a problem for %s", (status, code) => {
+  ])("maps status %i without a problem body to %s", (status, code) => {
     expect(errorOfAnswer(status, "<html>", null).code).toBe(code);
   });
 });
 
 describe("errorOfClose", () => {
-  it("tells what will not get better from what may", () => {
+  it("distinguishes permanent from temporary close codes", () => {
     expect(errorOfClose(4401, "log in")).toMatchObject({
       permanent: true,
       error: { code: "UNAUTHENTICATED" },

@@ -23,7 +23,7 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
   const retry = Number.isFinite(retryAfterSeconds) ? { retryAfterMs: retryAfterSeconds * 1_000 } : {};
   const problem = problemSchema.safeParse(body);
   if (!problem.success) {
-    return new MeshError(codeFor(status), `The peer answered with status ${status}`, retry);
+    return new MeshError(codeFor(status), `The peer responded with status ${status}`, retry);
   }
   const { code, detail, correlationId, fields } = problem.data;
   return new MeshError(code, detail, {

@@ -18,21 +18,24 @@ function emptyMesh() {
   return { mesh: meshMethods(client), requests };
 }
 
-describe("the methods of a mesh", () => {
+describe("the generated client methods", () => {
   const called = definitions.filter((definition) => !("yields" in definition));
 
-  it.each(called.map((each) => [each.name, each] as const))("%s asks its route", async (name, definition) => {
-    const { mesh, requests } = emptyMesh();
-    const { method = "", path = "" } = definition.http ?? {};
-    const [noun = "", verb = ""] = name.replace(/-./g, (part) => part.slice(1).toUpperCase()).split(".");
-    const input = Object.fromEntries(pathFields(path).map((field) => [field, field]));
-    const file = "maxBytes" in definition ? new Blob(["content"]) : undefined;
-    const answer = (mesh as unknown as AnyMethods)[noun]?.[verb]?.(input, file);
-    await expect(answer).rejects.toMatchObject({ code: "NOT_FOUND" });
-    expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}`]);
-  });
+  it.each(called.map((each) => [each.name, each] as const))(
+    "%s calls its route",
+    async (name, definition) => {
+      const { mesh, requests } = emptyMesh();
+      const { method = "", path = "" } = definition.http ?? {};
+      const [noun = "", verb = ""] = name.replace(/-./g, (part) => part.slice(1).toUpperCase()).split(".");
+      const input = Object.fromEntries(pathFields(path).map((field) => [field, field]));
+      const file = "maxBytes" in definition ? new Blob(["content"]) : undefined;
+      const answer = (mesh as unknown as AnyMethods)[noun]?.[verb]?.(input, file);
+      await expect(answer).rejects.toMatchObject({ code: "NOT_FOUND" });
+      expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}`]);
+    },
+  );
 
-  it("leave out only the streams, which are for client.follow", () => {
+  it("omit only the streams, which use client.follow", () => {
     expect(definitions.filter((each) => !called.includes(each)).map(({ name }) => name)).toEqual([
       "devices.watch",
       "flags.watch",
@@ -43,7 +46,7 @@ describe("the methods of a mesh", () => {
     expect(emptyMesh().mesh.pins).not.toHaveProperty("changes");
   });
 
-  it("need no input where nothing is required, and send the rest in the query", async () => {
+  it("accept no input if nothing is required, and send optional fields in the query", async () => {
     const { mesh, requests } = emptyMesh();
     await Promise.allSettled([mesh.joinTokens.list(), mesh.nodes.list({ search: "pi" })]);
     expect(requests).toEqual(["GET /api/v1/join-tokens", "GET /api/v1/nodes?search=pi"]);

@@ -35,7 +35,7 @@ export class RequestTimeout {
     if (this.#deadline.signal.aborted) {
       return new MeshError(
         "DEADLINE_EXCEEDED",
-        `No answer from the peer in ${Math.ceil(this.#timeoutMs)} ms`,
+        `No response from the peer within ${Math.ceil(this.#timeoutMs)} ms`,
         {
           cause,
         },

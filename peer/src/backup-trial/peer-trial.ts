@@ -4,7 +4,7 @@ import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { newSetupCode } from "@pi-controller/trust";
 import { spareMemoryBytes } from "../machine/memory-profile.ts";
-import { isTrial, ThrowAwayPeer } from "./throw-away-peer.ts";
+import { isTrial, TemporaryPeer } from "./temporary-peer.ts";
 
 /** The memory for a second peer, and for hashing one password. */
 const NEEDED_BYTES = 220 * 1024 ** 2;
@@ -18,7 +18,7 @@ export interface PeerTrialComponents {
 
 type Named = { readonly items: readonly { readonly name: string }[] };
 
-/** Restores backups into a throw-away peer as a user would: through its set-up API with a new password, and then logs in. */
+/** Restores backups into a temporary peer as a user would: through its setup API with a new password, and then logs in. */
 export class PeerTrial implements RestoreTrial {
   readonly #components: PeerTrialComponents;
   readonly #directory: string;
@@ -30,23 +30,26 @@ export class PeerTrial implements RestoreTrial {
   }
 
   refusal(): string | undefined {
-    if (isTrial()) return "This peer is there for a trial itself";
+    if (isTrial()) return "This peer is itself running a trial restore";
     const free = spareMemoryBytes();
     if (free >= NEEDED_BYTES) return undefined;
     const megabytes = (bytes: number) => `${Math.round(bytes / 1024 ** 2)} MB`;
-    return `The node that made the backup had ${megabytes(free)} of free memory, and a trial takes ${megabytes(NEEDED_BYTES)}`;
+    return `The node that made the backup had ${megabytes(free)} of free memory, but a trial restore needs ${megabytes(NEEDED_BYTES)}`;
   }
 
   async run(request: TrialRequest, stopped: AbortSignal): Promise<BackupSummary> {
     const { clock, logger } = this.#components;
     const setupCode = newSetupCode();
     const signal = AbortSignal.any([stopped, AbortSignal.timeout(WITHIN_MS)]);
-    const peer = await ThrowAwayPeer.start(clock, { directory: this.#directory, setupCode, signal });
+    const peer = await TemporaryPeer.start(clock, { directory: this.#directory, setupCode, signal });
     try {
       return await restoreAt(peer, setupCode, request);
     } catch (error) {
       stopped.throwIfAborted();
-      logger.warn({ log: peer.log }, "The end of the log of the trial's peer");
+      logger.warn(
+        { log: peer.log },
+        "The trial restore failed; these are the temporary peer's last log lines",
+      );
       if (!signal.aborted) throw error;
       throw new MeshError("DEADLINE_EXCEEDED", `The restore took more than ${WITHIN_MS / 60_000} minutes`);
     } finally {
@@ -55,7 +58,7 @@ export class PeerTrial implements RestoreTrial {
   }
 }
 
-async function restoreAt(peer: ThrowAwayPeer, code: string, { backup, key, userName }: TrialRequest) {
+async function restoreAt(peer: TemporaryPeer, code: string, { backup, key, userName }: TrialRequest) {
   const password = randomBytes(18).toString("base64url");
   await peer.until(() => peer.ask("GET", "/api/v1/session"));
   const restore = { code, backup, key, userName, newPassword: password, replaces: null };

@@ -15,8 +15,8 @@ const STATE = "/var/lib/pi-controller";
 /** Why the machine has started without protection. */
 const PROBLEM = "/run/pi-controller-read-only-root";
 
-/** A Pi whose files are texts, and whose programs note that they were called. */
-class PlayedPi {
+/** A fake Pi that keeps its files in memory and records the commands that it runs. */
+class FakePi {
   readonly files = new Map([
     ["/etc/hostname", "raspberrypi\n"],
     ["/etc/hosts", "127.0.0.1\tlocalhost\n127.0.1.1\traspberrypi\n"],
@@ -70,12 +70,12 @@ class PlayedPi {
 }
 
 describe("applyCard", () => {
-  let pi: PlayedPi;
+  let pi: FakePi;
   beforeEach(() => {
-    pi = new PlayedPi();
+    pi = new FakePi();
   });
 
-  it("does what the file asks for, once, and takes secrets off the card", async () => {
+  it("applies the settings once, and removes secrets from the card", async () => {
     pi.files.set(
       FILE,
       `name: kitchen\njoin-token: ${TOKEN}\nwifi:\n  name: Home\n  password: my password\n  country: DE\ntime-server: 10.0.0.1\nssh-key: ${KEY}\n`,
@@ -113,7 +113,7 @@ describe("applyCard", () => {
     expect(pi.commands.filter((command) => !/^(getent|usermod|nmcli radio)/.test(command))).toEqual([]);
   });
 
-  it("names lines with errors in a file beside it, until they are gone", async () => {
+  it("lists invalid lines in an errors file until they are fixed", async () => {
     pi.files.set(FILE, "name: kitchen sink\nwifi:\n  name: Home\n  country: DE\n");
     pi.failing.add("raspi-config");
     await pi.start();
@@ -145,18 +145,18 @@ describe("applyCard", () => {
     expect(pi.files.get(commandLine)).toBe("rootwait\r\ninit=/unused\r\n");
   });
 
-  it("has the system partition only read from the next start on, and written again", async () => {
+  it("turns the read-only root on and off from the next boot", async () => {
     const commandLine = "/boot/firmware/cmdline.txt";
     const copy = "/usr/lib/pi-controller-read-only-root/init";
     pi.files.set(FILE, "read-only-root: yes\n");
     pi.files.set("/usr/lib/pi-controller/read-only-root.sh", "#!/bin/sh\n");
     await pi.start();
     expect(pi.files.get(ERRORS)).toContain(
-      "line 1: read-only-root could not be set: there is no cmdline.txt",
+      "line 1: read-only-root could not be set: cmdline.txt was not found",
     );
     pi.files.set(commandLine, "console=tty1 init=/firstboot\n");
     await pi.start();
-    expect(pi.files.get(ERRORS)).toContain("names another program");
+    expect(pi.files.get(ERRORS)).toContain("already sets another init program");
     pi.files.set(commandLine, "console=tty1 rootwait\n");
     await pi.start();
     expect(pi.log).toEqual([]);
@@ -195,7 +195,7 @@ describe("applyCard", () => {
     expect([pi.log, pi.files.get(commandLine), restarts()]).toEqual([[], "console=tty1 rootwait\n", 0]);
   });
 
-  it("goes on looking for a damaged data partition, and says so", async () => {
+  it("reports a damaged data partition, and keeps the init script that looks for it", async () => {
     const commandLine = "rootwait init=/usr/lib/pi-controller-read-only-root/init\n";
     pi.files.set("/boot/firmware/cmdline.txt", commandLine);
     pi.files.set(PROBLEM, "the data partition is damaged\n");
@@ -216,7 +216,7 @@ describe("applyCard", () => {
     pi.files.set(FILE, "second-system: yes\n");
     await pi.start();
     expect(pi.files.get(ERRORS)).toContain(
-      "line 1: second-system could not be set: it takes `read-only-root",
+      "line 1: second-system could not be set: it also requires `read-only-root",
     );
     pi.files.set(FILE, "second-system: yes\nread-only-root: yes\n");
     await pi.start();
@@ -227,7 +227,7 @@ describe("applyCard", () => {
     expect(pi.log).toEqual([]);
     pi.files.delete(mark);
     await pi.start();
-    expect(pi.files.get(ERRORS)).toContain("write the card anew");
+    expect(pi.files.get(ERRORS)).toContain("write the image to the card again");
   });
 
   it("protects a card with one system when it is too small for two", async () => {
@@ -256,7 +256,7 @@ describe("applyCard", () => {
     expect(pi.files.get(ERRORS)).toContain("wifi could not be set: nmcli radio failed");
   });
 
-  it("turns interfaces on, and reboots only when that has changed something", async () => {
+  it("enables interfaces, and reboots only if something changed", async () => {
     pi.files.set(CONFIG, "dtparam=audio=on\n");
     pi.files.set(FILE, "i2c:yes\nspi: no\n1-wire: on\nuart: maybe\n");
     await pi.start();
@@ -286,14 +286,14 @@ describe("applyCard", () => {
     expect(pi.commands.join()).not.toContain("reboot");
   });
 
-  it("asks for the password again when the network is another one", async () => {
+  it("asks for the password again when the network name changes", async () => {
     const wifi = (name: string) => `wifi:\n  name: ${name}\n  password: taken\n  country: DE\n`;
     pi.files.set(FILE, wifi("Home").replace("taken", "my password"));
     await pi.start();
     pi.files.set(FILE, wifi("Office"));
     const before = pi.files.get(WIFI);
     await pi.start();
-    expect(pi.files.get(ERRORS)).toContain("has no password for this network");
+    expect(pi.files.get(ERRORS)).toContain("has no saved password for this network");
     expect(pi.files.get(WIFI)).toBe(before);
   });
 
@@ -306,7 +306,7 @@ describe("applyCard", () => {
     ["settings.yaml", "pi-controller.yaml"],
     ["setup_code.txt", "setup-code.txt"],
     ["join token.rtf", "join-token.txt"],
-  ])("says what %s should be called, and does not apply it", async (name, expected) => {
+  ])("reports the correct name for %s, and does not apply it", async (name, expected) => {
     pi.files.set(`/boot/firmware/${name}`, "name: kitchen\ntime-server: 10.0.0.1\n");
     await pi.start();
     expect(pi.files.get(ERRORS)).toContain(
@@ -315,7 +315,7 @@ describe("applyCard", () => {
     expect(pi.files.get("/etc/hostname")).toBe("raspberrypi\n");
   });
 
-  it("names a second settings file, but not leftovers or other programs' files", async () => {
+  it("reports a second settings file, but not leftovers or other programs' files", async () => {
     pi.files.set(FILE, "name: kitchen\n");
     for (const name of [
       "._pi-controller.yaml",
@@ -339,7 +339,7 @@ describe("applyCard", () => {
     expect(pi.log).toEqual([]);
   });
 
-  it("keeps the next line when it takes out a password that was written as a block", async () => {
+  it("keeps the next line when it removes a password written as a block", async () => {
     pi.files.set(FILE, "wifi:\n  name: Home\n  password: >-\n    my password\n  country: DE\n");
     await pi.start();
     expect(pi.files.get(FILE)).toBe("wifi:\r\n  name: Home\r\n  password: taken\r\n  country: DE\r\n");
@@ -351,7 +351,7 @@ describe("applyCard", () => {
     ["setup-code.txt.txt", `\uFEFF${CODE}\r\n`, "utf16le"],
     ["join-token.txt", `\uFEFF# For the shed\r\n"${TOKEN}"\r\n`, "utf16le"],
     ["join-token", `${TOKEN.slice(0, 60)}\r\n${TOKEN.slice(60)}`, "utf8"],
-  ] as const)("takes the secret in %s off the card (case %#)", async (name, text, encoding) => {
+  ] as const)("removes the secret in %s from the card (case %#)", async (name, text, encoding) => {
     pi.encoding = encoding;
     pi.files.set(`/boot/${name}`, text);
     await pi.start();
@@ -365,7 +365,7 @@ describe("applyCard", () => {
     ["setup-code", CODE.slice(0, -1)],
     ["setup-code", TOKEN],
     ["join-token", TOKEN.slice(0, -1)],
-  ])("names a %s file that holds %j, and changes nothing", async (secret, text) => {
+  ])("reports a %s file that contains %j, and changes nothing", async (secret, text) => {
     pi.files.set(`${STATE}/${secret}`, "earlier");
     pi.files.set(`/boot/firmware/${secret}.txt`, text);
     await pi.start();
@@ -378,23 +378,26 @@ describe("applyCard", () => {
   it.each([
     [FILE, `setup-code: ${OTHER_CODE}\n`, "pi-controller.yaml, line 1"],
     ["/boot/firmware/setup-code.txt.txt", OTHER_CODE, "setup-code.txt.txt"],
-  ])("names a different code in %s at every boot, until one is removed", async (path, text, where) => {
-    pi.files.set("/boot/firmware/setup-code.txt", CODE);
-    pi.files.set(path, text);
-    for (let boot = 0; boot < 2; boot++) {
+  ])(
+    "reports a conflicting set-up code in %s at every boot, until one is removed",
+    async (path, text, where) => {
+      pi.files.set("/boot/firmware/setup-code.txt", CODE);
+      pi.files.set(path, text);
+      for (let boot = 0; boot < 2; boot++) {
+        await pi.start();
+        expect(pi.files.get(`${STATE}/setup-code`)).toBe(`${CODE}\n`);
+        expect(pi.files.get(ERRORS)).toContain(
+          `${where}: setup-code was not used, because the file setup-code.txt has`,
+        );
+      }
+      pi.files.delete("/boot/firmware/setup-code.txt");
       await pi.start();
-      expect(pi.files.get(`${STATE}/setup-code`)).toBe(`${CODE}\n`);
-      expect(pi.files.get(ERRORS)).toContain(
-        `${where}: setup-code was not used, because the file setup-code.txt has`,
-      );
-    }
-    pi.files.delete("/boot/firmware/setup-code.txt");
-    await pi.start();
-    expect(pi.files.get(`${STATE}/setup-code`)).toBe(`${OTHER_CODE}\n`);
-    expect(pi.files.has(ERRORS)).toBe(false);
-  });
+      expect(pi.files.get(`${STATE}/setup-code`)).toBe(`${OTHER_CODE}\n`);
+      expect(pi.files.has(ERRORS)).toBe(false);
+    },
+  );
 
-  it("takes a token that is in both files off the card", async () => {
+  it("removes a join token from both files on the card", async () => {
     pi.files.set("/boot/firmware/join-token", TOKEN);
     pi.files.set(FILE, `join-token: ${TOKEN}\n`);
     await pi.start();

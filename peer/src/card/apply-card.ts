@@ -50,7 +50,7 @@ export async function applyCard(card: CardAccess): Promise<void> {
     try {
       await report(card.access, `${place}/${CARD_PROBLEMS_FILE}`, lines);
     } catch (error) {
-      card.log(`${place}/${CARD_PROBLEMS_FILE} cannot be written. ${errorMessage(error)}`);
+      card.log(`Could not write ${place}/${CARD_PROBLEMS_FILE}. ${errorMessage(error)}`);
     }
   }
 }
@@ -155,7 +155,7 @@ async function applySettings(
   try {
     await removeSecrets(access, `${place}/${name}`, reading.text, taken);
   } catch (error) {
-    log(`${place} cannot be written, so what is secret in ${name} stays there. ${errorMessage(error)}`);
+    log(`${place} is not writable, so the secrets in ${name} were not removed. ${errorMessage(error)}`);
   }
   const sorted = problems.toSorted((one, other) => one.line - other.line);
   return sorted.map(({ line, message }) => `${name}, line ${line}: ${message}`);
@@ -183,7 +183,7 @@ async function report(access: RootAccess, path: string, lines: readonly string[]
     if (await access.exists(path)) await access.remove(path);
     return;
   }
-  const text = [...lines, "", "Correct these lines, and start the Pi again.", ""].join("\r\n");
+  const text = [...lines, "", "Correct these lines, and restart the Pi.", ""].join("\r\n");
   if ((await access.read(path)) !== text) await access.write(path, text, 0o644);
 }
 

@@ -26,7 +26,7 @@ export async function setHostName(access: RootAccess, name: string): Promise<voi
 /** @throws Error when the system has no NetworkManager, the radio cannot be turned on, or the password was taken for another network */
 export async function setWifi(access: RootAccess, wifi: Wifi): Promise<void> {
   if (!(await access.exists("/etc/NetworkManager"))) {
-    throw new Error("this system has no NetworkManager, which it takes");
+    throw new Error("NetworkManager is required, but is not installed");
   }
   await setCountry(access, wifi.country);
   // Written as numbers, so that no character of the name is taken for syntax.
@@ -72,7 +72,7 @@ async function keptKey(access: RootAccess, name: string): Promise<string> {
   const lines = ((await access.read(WIFI_FILE)) ?? "").split("\n");
   const key = lines.find((line) => line.startsWith("psk="))?.slice("psk=".length);
   if (key !== undefined && lines.includes(name)) return key;
-  throw new Error("the Pi has no password for this network. Write it in the place of `taken`");
+  throw new Error("the Pi has no saved password for this network. Replace `taken` with the password");
 }
 
 export async function setTimeServers(access: RootAccess, servers: readonly string[]): Promise<void> {
@@ -84,7 +84,7 @@ export async function setTimeServers(access: RootAccess, servers: readonly strin
 export async function setSshKeys(access: RootAccess, keys: readonly string[]): Promise<void> {
   const { exitCode, stdout } = await access.run("getent", ["passwd", FIRST_USER]);
   const [name = "", , , , , , shell = ""] = stdout.trim().split(":");
-  if (exitCode !== 0 || name === "") throw new Error("this system has no user yet who could log in");
+  if (exitCode !== 0 || name === "") throw new Error("this system has no user account to log in to yet");
   await replace(access, `${SSH_KEYS}/${FIRST_USER}`, `${keys.join("\n")}\n`, 0o644);
   // Until a password has been chosen, the user may have no shell.
   if (/\/(?:nologin|false)$/.test(shell)) await runChecked(access, "usermod", ["--shell", "/bin/bash", name]);

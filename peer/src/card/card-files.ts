@@ -83,5 +83,5 @@ async function adviceFor(
   }
   return used === undefined
     ? `save it as plain text, with the name ${SETTINGS_FILE}`
-    : `only ${used.place}/${used.name} is. Move your settings there, and delete this file`;
+    : `only ${used.place}/${used.name} is read. Move your settings there, and delete this file`;
 }

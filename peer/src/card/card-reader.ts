@@ -101,7 +101,7 @@ export class CardReader {
       else if (before !== undefined && lists.includes(name)) {
         found.set(name, { kind: "list", line: before.line, items: [before, value].flatMap(itemsOf) });
       } else {
-        this.add(line, `${prefix}${name} is there twice, so neither line was applied`);
+        this.add(line, `${prefix}${name} appears twice, so neither line was applied`);
         found.delete(name);
       }
       seen.add(name);

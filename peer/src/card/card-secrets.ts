@@ -14,7 +14,7 @@ export const secretRules = {
     parse: parseSetupCode,
   },
   "join-token": {
-    expected: "join-token: expected what was shown when it was made; it starts with picjoin_",
+    expected: "join-token: expected a join token, which starts with picjoin_",
     parse: (text: string) =>
       parseJoinToken(text) === undefined ? undefined : typedValue(text).replaceAll(/\s/g, ""),
   },

@@ -43,25 +43,31 @@ const expected = {
 describe("readCardSettings", () => {
   const utf16 = Buffer.from(`\uFEFF${FILE}`, "utf16le");
   it.each([
-    ["as it is", Buffer.from(FILE)],
-    ["with Windows' line ends and a byte-order mark", Buffer.from(`\uFEFF${FILE.replaceAll("\n", "\r\n")}`)],
-    ["with line ends of old Macs", Buffer.from(FILE.replaceAll("\n", "\r"))],
+    ["unchanged", Buffer.from(FILE)],
+    [
+      "with Windows line endings and a byte-order mark",
+      Buffer.from(`\uFEFF${FILE.replaceAll("\n", "\r\n")}`),
+    ],
+    ["with classic Mac line endings", Buffer.from(FILE.replaceAll("\n", "\r"))],
     ["in UTF-16", utf16],
     ["in UTF-16, big-endian", Buffer.from(utf16).swap16()],
     ["with tabs", Buffer.from(FILE.replaceAll("  ", "\t"))],
     ["without spaces after colons", Buffer.from(FILE.replaceAll(": ", ":"))],
     ["with a word processor's quotes", Buffer.from(FILE.replace("Home", "“Home”"))],
-    ["with other capitals", Buffer.from(FILE.replace("setup-code", "Setup_Code").replace("wifi", "WiFi"))],
+    [
+      "with different capitalization",
+      Buffer.from(FILE.replace("setup-code", "Setup_Code").replace("wifi", "WiFi")),
+    ],
   ])("reads the file %s", (_how, bytes) => {
     expect(valuesOf(readCardSettings(bytes))).toEqual(expected);
   });
 
-  it("takes nothing from a file without settings", () => {
+  it("reports no problems for a file without settings", () => {
     for (const text of ["", "# name: pi\n", "name:\nwifi:\n"])
       expect(valuesOf(read(text)).problems).toEqual([]);
   });
 
-  it("takes passwords by the letter when they are in quotes, and asks for quotes where YAML sees something else", () => {
+  it("reads quoted passwords literally, and asks for quotes around YAML special characters", () => {
     const wifi = (password: string) => read(`wifi:\n  name: Home\n  country: DE\n  password: ${password}\n`);
     expect(wifi("'a #b: \\c {d}'").settings.wifi?.value.password?.value).toBe("a #b: \\c {d}");
     expect(wifi("00001234").settings.wifi?.value.password?.value).toBe("00001234");
@@ -91,7 +97,7 @@ describe("readCardSettings", () => {
     ["name: pi kitchen", 1, /^name: expected letters/],
     ["name: $(reboot)", 1, /^name: expected letters/],
     ["\nsetup-code: ABCDE", 2, /^setup-code: expected 20 letters/],
-    ["join-token: picjoin_secret", 1, /^join-token: expected what was shown/],
+    ["join-token: picjoin_secret", 1, /^join-token: expected a join token/],
     ["name: a\ncolour: secret", 2, /^unknown setting; expected lines with name, setup-code/],
     ["name: a\nname: b", 2, /twice/],
     ["secret", 1, /^expected lines with name/],
@@ -112,7 +118,7 @@ describe("readCardSettings", () => {
     ["wifi:\n  name: Home", 2, /^wifi: country is missing/],
     ["wifi:\n  name: Home\n  country: Germany", 3, /^wifi country: expected two letters/],
     ["wifi:\n  name: Home\n  country: DE\n  password: secret", 4, /^wifi password: expected 8 to 63/],
-  ])("says what is wrong with %j, and not what is there", (text, line, message) => {
+  ])("reports the problem with %j without revealing the value", (text, line, message) => {
     const { problems } = read(text);
     expect(problems).toEqual([{ line, message: expect.stringMatching(message) }]);
     expect(JSON.stringify(problems)).not.toMatch(/secret/);
@@ -124,7 +130,7 @@ describe("readCardSettings", () => {
     ["'on'", true],
     ["no", false],
     ["false", false],
-  ])("takes %s for read-only-root", (text, value) => {
+  ])("accepts %s for read-only-root", (text, value) => {
     expect(read(`read-only-root: ${text}\n`).settings.readOnlyRoot?.value).toBe(value);
   });
 
@@ -152,7 +158,7 @@ describe("readCardSettings", () => {
     ["name: a\nName: b", "name"],
     ["read-only-root: yes\nsecond-sytem: yes", "readOnlyRoot"],
     ["read-only-root: yes\nsecond-system: yse", "readOnlyRoot"],
-  ] as const)("does not apply what %j may not mean", (text, setting) => {
+  ] as const)("does not apply the ambiguous setting in %j", (text, setting) => {
     const { settings, problems } = read(text);
     expect(settings[setting]).toBeUndefined();
     expect(problems).not.toEqual([]);
@@ -172,7 +178,7 @@ describe("readCardSettings", () => {
     },
   );
 
-  it.each(["UK", "uk", "XX", "EN", "EU", "DD", "ZZ"])("refuses %s as a country", (code) => {
+  it.each(["UK", "uk", "XX", "EN", "EU", "DD", "ZZ"])("rejects %s as a country", (code) => {
     const { settings, problems } = read(`wifi:\n  name: Cafe\n  country: ${code}\n`);
     expect(settings.wifi).toBeUndefined();
     expect(problems).toEqual([{ line: 3, message: expect.stringContaining("GB for the UK") }]);
@@ -182,11 +188,11 @@ describe("readCardSettings", () => {
     expect(read(`wifi:\n  name: Cafe\n  country: ${code}\n`).settings.wifi?.value.country).toBe(code);
   });
 
-  it("composes the accents of a network's name", () => {
+  it("normalizes the accents in a network name", () => {
     expect(read("wifi:\n  name: Cafe\u0301\n  country: FR\n").settings.wifi?.value.name).toBe("Caf\u00E9");
   });
 
-  it("takes what is right beside what is wrong", () => {
+  it("applies the valid settings of a file that also has invalid ones", () => {
     expect(read("name: kitchen sink\ntime-server: pool.ntp.org\n").settings.timeServers?.value).toEqual([
       "pool.ntp.org",
     ]);

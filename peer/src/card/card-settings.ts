@@ -90,7 +90,7 @@ function doubtsAbout(settings: CardSettings, root: TypedNode, reader: CardReader
   const followsWifi = wifiLines.length > 0 && (name?.line ?? 0) > (wifiEntry?.line ?? 0);
   if (name !== undefined && !isWifiNamed && (hasStrayWifiKey || followsWifi)) {
     const message =
-      "name was not applied: it may be the Wi-Fi's name. Indent the Wi-Fi's lines below `wifi:`";
+      "name was not applied: it may be the Wi-Fi network's name. Indent the Wi-Fi settings below `wifi:`";
     doubts.push({ key: "name", message });
   }
   if (wifi !== undefined && (hasStrayWifiKey || (unknown.length > 0 && wifi.value.password === undefined))) {
@@ -114,19 +114,19 @@ function settingsOf(found: ReadonlyMap<string, TypedNode>, reader: CardReader): 
   const wifi = found.get("wifi");
   return {
     name: reader.text(found.get("name"), {
-      expected: "name: expected letters from a to z, digits and dashes, as in pi-kitchen",
+      expected: "name: expected letters from a to z, digits and dashes, such as pi-kitchen",
       parse: (text) => (HOST_LABEL.test(text) ? text.toLowerCase() : undefined),
     }),
     setupCode: reader.secret(found.get("setup-code"), secretRules["setup-code"]),
     joinToken: reader.secret(found.get("join-token"), secretRules["join-token"]),
     wifi: wifi && wifiOf(wifi, reader),
     timeServers: reader.list(found.get("time-server"), {
-      expected: "time-server: expected a name or an address, as in 192.168.1.1",
+      expected: "time-server: expected a name or an address, such as 192.168.1.1",
       parse: timeServersIn,
     }),
     sshKeys: reader.list(found.get("ssh-key"), {
       expected:
-        "ssh-key: expected a public key in one line, as in the file id_ed25519.pub: ssh-ed25519 AAAA...",
+        "ssh-key: expected a public key on one line, as in the file id_ed25519.pub: ssh-ed25519 AAAA...",
       parse: publicKeysIn,
     }),
     ...Object.fromEntries(interfaceNames.map((name) => [name, reader.yesOrNo(found.get(name), name)])),
@@ -159,13 +159,13 @@ function wifiOf(node: TypedNode, reader: CardReader): Setting<Wifi> | undefined 
   });
   const password = reader.secret(found.get("password"), {
     expected:
-      "wifi password: expected 8 to 63 letters, digits and signs. For an open network, remove this line",
+      "wifi password: expected 8 to 63 letters, digits and symbols. For an open network, remove this line",
     parse: (text) => (WIFI_PASSWORD.test(text) ? text : undefined),
     exact: true,
     keepsTaken: true,
   });
   const country = reader.text(found.get("country"), {
-    expected: "wifi country: expected two letters (an ISO 3166 code), as in DE, or GB for the UK",
+    expected: "wifi country: expected two letters (an ISO 3166 code), such as DE, or GB for the UK",
     parse: parseCountryCode,
   });
   const hidden = reader.yesOrNo(found.get("hidden"), "wifi hidden");
@@ -174,7 +174,7 @@ function wifiOf(node: TypedNode, reader: CardReader): Setting<Wifi> | undefined 
   if (name === undefined || country === undefined) {
     return reader.add(
       line,
-      `wifi: ${name === undefined ? "name" : "country"} is missing. Expected name, password and country (two letters), each in a line of its own, indented`,
+      `wifi: ${name === undefined ? "name" : "country"} is missing. Expected name, password and country (two letters), each on its own indented line`,
     );
   }
   return {

@@ -39,13 +39,14 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
   // Without its init script, the machine would not find its data after that has been repaired.
   if (problem !== undefined && (wanted || (await hasDataPartition(access)))) throw new Error(problem.trim());
   if (isChosen === wanted) return;
-  if (commandLine === undefined) throw new Error("there is no cmdline.txt, as Raspberry Pis have it");
+  if (commandLine === undefined)
+    throw new Error("cmdline.txt was not found, so this may not be a Raspberry Pi");
   if (!wanted) {
     await access.remove(TWO_SYSTEMS);
     return access.write(path, withoutKernelParameter(commandLine, INIT), 0o644);
   }
   if (parameters.some((it) => it.startsWith("init="))) {
-    throw new Error("cmdline.txt names another program that has to start first (init=)");
+    throw new Error("cmdline.txt already sets another init program (init=)");
   }
   const script = await access.read(PROTECTION_SCRIPT);
   if (script === undefined) throw new Error(`${PROTECTION_SCRIPT} is missing`);
@@ -69,9 +70,11 @@ export async function setSecondSystem(
   const isThere = await access.exists(TWO_SYSTEMS);
   if (await hasDataPartition(access)) {
     if (isThere || !wanted) return;
-    throw new Error("the card has its data partition already: write the card anew, with both settings");
+    throw new Error(
+      "the card already has a data partition: write the image to the card again, with both settings",
+    );
   }
-  if (wanted && !isProtected) throw new Error("it takes `read-only-root: yes` as well");
+  if (wanted && !isProtected) throw new Error("it also requires `read-only-root: yes`");
   if (wanted === isThere) return;
   if (wanted) await access.write(TWO_SYSTEMS, "", 0o644);
   else await access.remove(TWO_SYSTEMS);

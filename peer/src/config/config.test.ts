@@ -26,14 +26,14 @@ describe("loadConfig", () => {
     expect(config).toMatchObject({ port: 8080, meshPort: 4101, listen: ["0.0.0.0"], mdns: true, join: [] });
   });
 
-  it("lets flags win over the environment, and that over the file", async () => {
+  it("prefers flags to the environment, and the environment to the file", async () => {
     const path = file("port: 1\nmesh-port: 2\nname: from-file\n");
     const env = { PI_CONTROLLER_CONFIG: path, PI_CONTROLLER_PORT: "11", PI_CONTROLLER_MESH_PORT: "12" };
     const config = await loadConfig({ argv: ["--port", "21"], env });
     expect(config).toMatchObject({ port: 21, meshPort: 12, name: "from-file" });
   });
 
-  it("takes lists repeated, separated by commas in the environment, and as YAML", async () => {
+  it("accepts lists as repeated flags, comma-separated values and YAML", async () => {
     const flags = await loadConfig({ argv: ["--join", "pi-a", "--join=pi-b:4101"], env: {} });
     expect(flags.join).toEqual(["pi-a", "pi-b:4101"]);
     const environment = await loadConfig({
@@ -47,7 +47,7 @@ describe("loadConfig", () => {
     expect(single.join).toEqual(["pi-c"]);
   });
 
-  it("turns switches on and off", async () => {
+  it("sets boolean settings", async () => {
     expect((await loadConfig({ argv: ["--no-mdns", "--recover"], env: {} })).mdns).toBe(false);
     expect((await loadConfig({ argv: [], env: { PI_CONTROLLER_MDNS: "false" } })).mdns).toBe(false);
   });
@@ -67,7 +67,7 @@ describe("loadConfig", () => {
     ["name: &unused roof\n", { name: "roof" }],
     ["", { port: 8080 }],
     ["\r\n# port: 1\r\n", { port: 8080 }],
-  ])("understands a file as people type it: %j", async (content, expected) => {
+  ])("accepts the loosely formatted file %j", async (content, expected) => {
     for (const encoding of ["utf8", "utf16le"] as const) {
       const path = file("");
       writeFileSync(path, content.replace(/^\uFEFF?/, "\uFEFF"), encoding);
@@ -93,11 +93,11 @@ describe("loadConfig", () => {
     ["no-mdns: maybe\n", "must be true or false"],
     ["no-mdns:\n", "must be true or false"],
     ["mdns: yes\nno-mdns: yes\n", "is set twice"],
-  ])("refuses what nobody can understand, with the cause: %j", async (content, message) => {
+  ])("rejects the invalid file %j with the reason", async (content, message) => {
     await expect(loadConfig({ argv: ["--config", file(content)], env: {} })).rejects.toThrow(message);
   });
 
-  it("understands the same in flags and the environment", async () => {
+  it("accepts loosely formatted flags and environment variables", async () => {
     const env = { PI_CONTROLLER_HSTS: "yes\r", PI_CONTROLLER_PORT: '"81"', PI_CONTROLLER_ALLOW_FROM: "" };
     const argv = ["--mdns=off", "--join", "pi-a, pi-b", "--data-dir=~/pi"];
     expect(await loadConfig({ argv, env })).toMatchObject({
@@ -111,7 +111,7 @@ describe("loadConfig", () => {
     await expect(loadConfig({ argv: ["--no-mdns=no"], env: {} })).rejects.toThrow("takes no value");
   });
 
-  it("keeps a node where the first release put its data, which took a path as it was typed", async () => {
+  it("keeps using an untrimmed data directory from the first release", async () => {
     const typed = `${directory}/data `;
     const dataDir = async () =>
       (await loadConfig({ argv: [], env: { PI_CONTROLLER_DATA_DIR: typed } })).dataDir;
@@ -124,7 +124,7 @@ describe("loadConfig", () => {
     }
   });
 
-  it("reports everything that is wrong at once, and where", async () => {
+  it("reports all problems at once, with their sources", async () => {
     const path = file("ports: 1\nname: Not A Name\n");
     const argv = ["--config", path, "--port", "99999", "--prot=1", "stray", "--mesh-port"];
     const failure = loadConfig({ argv, env: { PI_CONTROLLER_BOARD: "pi-9", PI_CONTROLLER_TYPO: "1" } });
@@ -147,13 +147,13 @@ describe("loadConfig", () => {
   });
 
   it.each(["--print-config=x", "--help=x", "--version=x"])(
-    "refuses a value where there is none: %s",
+    "rejects a value for a flag that takes none: %s",
     async (flag) => {
       await expect(loadConfig({ argv: [flag], env: {} })).rejects.toThrow("takes no value");
     },
   );
 
-  it("names a file that is missing or is no YAML", async () => {
+  it("reports a config file that is missing or is not valid YAML", async () => {
     await expect(loadConfig({ argv: ["--config", join(directory, "none")], env: {} })).rejects.toThrow(
       "ENOENT",
     );
@@ -161,7 +161,7 @@ describe("loadConfig", () => {
     await expect(loadConfig({ argv: ["--config", file("- a\n")], env: {} })).rejects.toThrow("key: value");
   });
 
-  it("takes networks and names, and refuses what is none", async () => {
+  it("validates networks and host names", async () => {
     const argv = [
       "--allow-from",
       "192.168.1.0/24",
@@ -182,7 +182,7 @@ describe("loadConfig", () => {
     );
   });
 
-  it("tells of a rule between settings together with what is wrong by itself", async () => {
+  it("reports cross-setting errors together with errors in single settings", async () => {
     const argv = ["--oidc-issuer", "https://login.example.org", "--port", "x"];
     await expect(loadConfig({ argv, env: {} })).rejects.toThrow(
       /--port: must be a port[^]*oidc-client-id: is required with oidc-issuer/,
@@ -191,16 +191,16 @@ describe("loadConfig", () => {
 
   it.each([
     ["an empty port", ["--port", ""], "--port: must be a port"],
-    ["a port in other than decimal digits", ["--port", "0x50"], "--port: must be a port"],
-    ["a log level for a component that there is none of", ["--log-level", "info,msh=debug"], "documents"],
-    ["a peer to join at a port that there is none of", ["--join", "pi-a:99999"], "--join: must be"],
-    ["a flag for the file without a file", ["--config"], "--config: needs a value"],
-    ["the negation of a flag that is no switch", ["--no-port"], "--no-port: unknown flag"],
-  ])("refuses %s", async (_what, argv, message) => {
+    ["a port that is not decimal", ["--port", "0x50"], "--port: must be a port"],
+    ["a log level for an unknown component", ["--log-level", "info,msh=debug"], "documents"],
+    ["a join address with an invalid port", ["--join", "pi-a:99999"], "--join: must be"],
+    ["--config without a file", ["--config"], "--config: needs a value"],
+    ["the negation of a flag that is not boolean", ["--no-port"], "--no-port: unknown flag"],
+  ])("rejects %s", async (_what, argv, message) => {
     await expect(loadConfig({ argv, env: {} })).rejects.toThrow(message);
   });
 
-  it("takes an IPv6 address to join through, with a port and without", async () => {
+  it("accepts IPv6 addresses for --join, with or without a port", async () => {
     const join = ["fe80::1:2", "[::1]:4101", "::1", "[::1]", "pi-a:65535"];
     expect((await loadConfig({ argv: join.map((peer) => `--join=${peer}`), env: {} })).join).toEqual(join);
   });
@@ -210,30 +210,30 @@ describe("loadConfig", () => {
     [["--listen", "[::1]", "--listen", "127.0.0.1"], { listen: ["::1", "127.0.0.1"], port: 8080 }],
     [["--listen=0.0.0.0:81,[::]:81", "--port", "81"], { listen: ["0.0.0.0", "::"], port: 81 }],
     [["--pigpiod", "[::1]:8888"], { pigpiod: "[::1]:8888" }],
-  ])("takes IPv6 addresses in brackets, with a port: %j", async (argv, expected) => {
+  ])("accepts IPv6 addresses in brackets, with a port: %j", async (argv, expected) => {
     expect(await loadConfig({ argv, env: {} })).toMatchObject(expected);
   });
 
-  it("takes the port from the file's list of addresses, too", async () => {
+  it("takes the port from the listen list in the file", async () => {
     const argv = ["--config", file("listen:\n  - '[fd00::1]:82'\n  - 127.0.0.1\n")];
     expect(await loadConfig({ argv, env: {} })).toMatchObject({ listen: ["fd00::1", "127.0.0.1"], port: 82 });
   });
 
   it.each([
-    [["--listen", "[::]:81", "--listen", "0.0.0.0:82"], "--listen: must have the same port"],
-    [["--listen", "[::]:81", "--port", "82"], "--listen: must have the same port"],
+    [["--listen", "[::]:81", "--listen", "0.0.0.0:82"], "--listen: must use the same port"],
+    [["--listen", "[::]:81", "--port", "82"], "--listen: must use the same port"],
     [["--listen", "[::]:99999"], "--listen: must be a port"],
     [["--listen", "[pi]:81"], "--listen: must be IP addresses"],
-  ])("refuses %j", async (argv, message) => {
+  ])("rejects %j", async (argv, message) => {
     await expect(loadConfig({ argv, env: {} })).rejects.toThrow(message);
   });
 
-  it("takes no true for a port in a file", async () => {
+  it("rejects true and null as ports in a file", async () => {
     const argv = ["--config", file("port: true\nmesh-port: null\n")];
     await expect(loadConfig({ argv, env: {} })).rejects.toThrow(/port[^]*mesh-port/);
   });
 
-  it("is frozen", async () => {
+  it("returns a frozen object", async () => {
     expect(Object.isFrozen(await loadConfig({ argv: [], env: {} }))).toBe(true);
   });
 });
@@ -280,7 +280,7 @@ describe("log levels", () => {
 });
 
 describe("helpText", () => {
-  it("tells of every setting", () => {
+  it("mentions every setting", () => {
     for (const { key } of settingDefinitions) expect(helpText()).toContain(`--${key}`);
   });
 });

@@ -92,7 +92,10 @@ function portToListenOn(
   );
   if (listen === undefined || first === undefined) return port;
   if (others.length > 0 || (port !== undefined && Number(port.value) !== Number(first))) {
-    problems.push({ field: listen.origin, message: "must have the same port everywhere, and as in `port`" });
+    problems.push({
+      field: listen.origin,
+      message: "must use the same port in every address, matching `port` if that is set",
+    });
   }
   return port ?? { value: first, origin: listen.origin };
 }

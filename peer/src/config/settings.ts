@@ -146,7 +146,7 @@ const coreSettings = [
   {
     key: "tolerated-stall-seconds",
     placeholder: "SECONDS",
-    help: "how long another node may be silent without being declared dead; use the same value on all nodes",
+    help: "how long another node may be silent before it is considered down; use the same value on all nodes",
     schema: integerSetting("must be a whole number of seconds from 2 to 60", 2, 60),
     defaultValue: 2,
   },

@@ -80,7 +80,7 @@ describe("the jumper test on a simulated board", () => {
     expect(await statuses()).toBe("ok ok ok ok failed");
   });
 
-  it("tests only PWM at a pin that can do nothing else, whichever is named first", async () => {
+  it("tests only PWM on a PWM-only pin, in either order", async () => {
     wires.connect(18, 24);
     const take = pins.take.bind(pins);
     // Simulated hardware PWM does not reach the simulated wires.
@@ -94,8 +94,8 @@ describe("the jumper test on a simulated board", () => {
   it.each([
     ["GPIO2", "used by i2c-1"],
     ["header:6", "ground"],
-    ["header:16", "another pin than GPIO23"],
-  ])("refuses %s", async (pin, reason) => {
+    ["header:16", "a pin other than GPIO23"],
+  ])("rejects %s", async (pin, reason) => {
     await expect(statuses("GPIO23", pin)).rejects.toThrow(reason);
     await expect(hardware.gpio.read([23])).rejects.toThrow("not set up");
   });

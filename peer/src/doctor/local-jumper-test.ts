@@ -48,7 +48,7 @@ export async function testThroughPeer(node: NodeId, jumper: Jumper): Promise<rea
   const [response] = (await once(sent, "response").catch((error: unknown) => {
     throw new MeshError(
       "UNAVAILABLE",
-      `The running peer owns the pins, and cannot be asked (${errorMessage(error)}). Use sudo, or: pictl doctor NODE --jumper PIN,PIN`,
+      `The running peer owns the pins, but is unreachable (${errorMessage(error)}). Use sudo, or: pictl doctor NODE --jumper PIN,PIN`,
     );
   })) as [IncomingMessage];
   const answer = await json(response);

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { allowList } from "./allow-list.ts";
 
 describe("a simulated machine with the simulations of all features", () => {
-  it("protects its system partition, and ends that, from the next start on", async () => {
+  it("turns system partition protection on and off from the next boot", async () => {
     const machine = await startSimulatedMachine(allowList);
     onTestFinished(() => machine.stop());
     const host = machine.rootClient(machineActions);

@@ -42,16 +42,16 @@ describe("the root helper", () => {
   const ask = async (request: unknown) => JSON.parse(await say(`${JSON.stringify(request)}\n`));
 
   it.each([
-    ["no JSON", "GET / HTTP/1.1\n"],
-    ["another type", "[]\n"],
+    ["invalid JSON", "GET / HTTP/1.1\n"],
+    ["JSON that is not an object", "[]\n"],
     ["an unknown action", '{"act":"shell","arguments":["id"]}\n'],
     ["an action that needs no root", '{"act":"installedPeer","arguments":[]}\n'],
     ["an inherited name", '{"act":"constructor","arguments":[]}\n'],
     ["__proto__", '{"act":"k3s","arguments":[],"__proto__":{"act":"reboot"}}\n'],
     ["too many arguments", '{"act":"k3s","arguments":[1,2]}\n'],
     ["binary data", Buffer.from([0, 255, 254, 10])],
-    ["a line without end", "x".repeat(200_000)],
-  ])("refuses %s, and changes nothing", async (_name, bytes) => {
+    ["an unterminated line", "x".repeat(200_000)],
+  ])("rejects %s, and changes nothing", async (_name, bytes) => {
     expect(JSON.parse(await say(bytes)).error.code).toBe("INVALID_ARGUMENT");
     expect(await helper.existing(PLACES)).toEqual(before);
   });
@@ -68,13 +68,13 @@ describe("the root helper", () => {
     ["setClock", 4e12],
     ["readHotspotLeases", "wlan0/../other"],
     ["facts", ["6443 or sport = :22"]],
-  ])("refuses what looks like a flag or a path in %s", async (act, argument) => {
+  ])("rejects an argument that looks like a flag or a path in %s", async (act, argument) => {
     const { error } = await ask({ act, arguments: [argument] });
     expect(error.code).toMatch(/INVALID_ARGUMENT|FAILED_PRECONDITION/);
     expect(await helper.existing(["/usr/local/bin/k3s"])).toEqual([]);
   });
 
-  it("gives up on a caller that is slow, and serves others meanwhile", async () => {
+  it("times out a slow caller, and serves others meanwhile", async () => {
     const slow = open();
     slow.write('{"act":');
     expect((await helper.host.k3s()).state).toBe("removed");
@@ -87,21 +87,21 @@ describe("the root helper", () => {
     expect(await helper.existing(["/usr/local/bin/k3s"])).toEqual([]);
   });
 
-  it("refuses more callers than it has room for", async () => {
+  it("rejects callers beyond its connection limit", async () => {
     const waiting = Array.from({ length: TIMES.maxConnections }, open);
     await expect(helper.host.k3s()).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
     for (const socket of waiting) socket.destroy();
     await expect.poll(() => helper.host.k3s().catch(() => undefined)).toMatchObject({ state: "removed" });
   });
 
-  it("refuses a file that is larger than any of K3s", async () => {
+  it("rejects a file that exceeds the size limit for K3s files", async () => {
     const socket = open();
     const files = { ...helper.files, program: { ...helper.files.program, path: "program" }, images: null };
     socket.write(`${JSON.stringify({ act: "installK3s", arguments: [files] })}\n{"bytes":1e12}\n`);
     expect(await text(socket)).toContain("INVALID_ARGUMENT");
   });
 
-  it("follows no link that lies in the way", async () => {
+  it("does not follow a symlink at a path that it writes", async () => {
     const precious = join(helper.directory, "precious");
     writeFileSync(precious, "as it was");
     await helper.put("/usr/local/bin/other", "");
@@ -111,7 +111,7 @@ describe("the root helper", () => {
     expect(readFileSync(precious, "utf8")).toBe("as it was");
   });
 
-  it("does one change at a time", async () => {
+  it("makes one change at a time", async () => {
     const { host, files, newerFiles } = helper;
     await Promise.all([
       host.installK3s(files),
@@ -126,7 +126,7 @@ describe("the root helper", () => {
     ]);
   });
 
-  it("writes each action into its journal, a line each, without secrets", async () => {
+  it("logs one journal line per action, without secrets", async () => {
     await helper.host.installK3s(helper.files);
     await helper.access.write("/etc/rancher/k3s/k3s.yaml", "secret", 0o600);
     for (let time = 0; time < 2; time++) {
@@ -146,11 +146,11 @@ describe("the root helper", () => {
   it("does not start with two actions of the same name", () => {
     const components = { access: () => helper.access, journal: () => undefined, onIdle: () => undefined };
     expect(() => new HelperServer({ ...components, allowList: [hostActions, hostActions] })).toThrow(
-      "Two root actions",
+      "Duplicate root action",
     );
   });
 
-  it("says what to do where there is none", async () => {
+  it("is named in the error when it is not available", async () => {
     const host = helperClient(hostActions, { socket: join(helper.directory, "nowhere.sock") });
     await expect(host.facts()).rejects.toMatchObject({
       code: "UNAVAILABLE",

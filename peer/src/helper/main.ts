@@ -9,7 +9,7 @@ const IDLE_MS = 30_000;
 const SYSTEMD_SOCKET = 3;
 
 if (process.env.LISTEN_FDS !== "1") {
-  process.stderr.write("systemd starts this program, by pi-controller-helper.socket\n");
+  process.stderr.write("This program must be started by systemd, through pi-controller-helper.socket\n");
   process.exit(2);
 }
 

@@ -110,7 +110,7 @@ export function podHost(env: Readonly<Record<string, string | undefined>>): PodH
   const kubeconfig = async () => {
     const text = podKubeconfig(env);
     if (text !== undefined) return text;
-    throw new MeshError("FAILED_PRECONDITION", "This pod has no token of a service account");
+    throw new MeshError("FAILED_PRECONDITION", "This pod has no service account token");
   };
   return {
     podDevices,

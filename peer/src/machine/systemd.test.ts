@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-it("expects to come back only from a restart with settings that the next process can read", async () => {
+it("expects to come back only from a restart with a valid configuration", async () => {
   const config = join(directory, "config.yaml");
   const sources = { argv: [`--config=${config}`], env: {} };
   const isRestarted = async () => true;

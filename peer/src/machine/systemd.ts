@@ -24,7 +24,7 @@ export function systemdNotifier(
     try {
       await promisify(execFile)("systemd-notify", [`--pid=${process.pid}`, state], { timeout: 5_000 });
     } catch (error) {
-      logger.warn({ error, state }, "systemd could not be told; is systemd-notify there?");
+      logger.warn({ error, state }, "Failed to notify systemd; check that systemd-notify is installed");
     }
   };
   return {

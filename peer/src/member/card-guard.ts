@@ -104,7 +104,7 @@ export class CardGuard implements Service, KeptCopy {
     const { copy } = this.#note;
     for (const part of parts()) await part.dismiss?.();
     if (this.#note.copy !== copy)
-      throw new MeshError("ABORTED", "A still newer copy has just arrived. Review it first");
+      throw new MeshError("ABORTED", "A newer copy has just arrived. Review it first");
     this.#note.copy = undefined;
     await this.#save();
     // Last, so that a user can try again after a failure.
@@ -114,7 +114,7 @@ export class CardGuard implements Service, KeptCopy {
   async #noteSerial(serial: string): Promise<void> {
     const { caughtUp, logger, parts } = this.#components;
     if (this.isCardChanged) {
-      logger.warn({}, "The card has another serial number than before, so it is a copy");
+      logger.warn({}, "The card's serial number has changed, so the card is a copy");
       const applied = parts().map((part) => this.#retry(part.name, async () => part.applyChangedCard?.()));
       await Promise.all([caughtUp, ...applied]);
     }
@@ -182,7 +182,7 @@ export class CardGuard implements Service, KeptCopy {
         return await work();
       } catch (error) {
         if (isFirst && !signal.aborted)
-          logger.warn({ error, part }, "The check of the card is incomplete; trying again");
+          logger.warn({ error, part }, "Could not finish checking the card; retrying");
         await sleep(clock, RETRY_MS, signal).catch(() => undefined);
       }
     }
@@ -191,7 +191,7 @@ export class CardGuard implements Service, KeptCopy {
   #save(): Promise<void> {
     return this.#writes.run(async () => {
       // Work that ends during a stop may have been cut short, so the next start repeats it.
-      if (this.#stopping.signal.aborted) throw new MeshError("UNAVAILABLE", "This node is stopping");
+      if (this.#stopping.signal.aborted) throw new MeshError("UNAVAILABLE", "This node is shutting down");
       await this.#components.card.saveNote(JSON.stringify(this.#note)).catch((cause: unknown) => {
         throw new MeshError("UNAVAILABLE", "The node could not write to its card", { cause });
       });

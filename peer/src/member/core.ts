@@ -223,7 +223,7 @@ function servicesInStartOrder(
     state.documents,
     ...features.flatMap(({ storageServices = [] }) => storageServices),
     state.guard,
-    state.carrier,
+    state.replicator,
     state.news,
     state.events,
     // After the events, because it reports a wrong clock as an event.

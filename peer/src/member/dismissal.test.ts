@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-it("writes down that a machine has to forget its identity as soon as the disk takes it", async () => {
+it("retries recording that the identity must be erased until the disk is writable", async () => {
   const clock = new VirtualClock();
   const directory = join(folder, "data");
   const problems: string[] = [];

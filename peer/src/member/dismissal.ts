@@ -13,10 +13,7 @@ export async function noteDismissal(
       await markForgetting(dataDir);
       return;
     } catch (error) {
-      logger.error(
-        { error },
-        "This machine has to forget its identity and cannot write that down: trying again",
-      );
+      logger.error({ error }, "Could not record that this node must erase its identity; retrying");
       await sleep(clock, RETRY_MS);
     }
   }

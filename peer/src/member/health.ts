@@ -56,7 +56,7 @@ function forkChecks({ documents: { forkedPeers }, roster, self }: HealthComponen
   if (forkedPeers.length === 0) return [];
   const nameOf = (node: NodeId) => roster.nameOf(node) ?? node;
   const others = forkedPeers.map(nameOf).join(", ");
-  const detail = `the mesh document on ${nameOf(self())} conflicts with that on ${others}: stop the nodes of one side, and move their documents directories away`;
+  const detail = `the mesh document on ${nameOf(self())} conflicts with the one on ${others}: stop the nodes on one side, and move their documents directories away`;
   return [{ name: "documents", ok: false, detail }];
 }
 

@@ -36,8 +36,8 @@ import {
   OlderSecrets,
   secretRollover,
   type Trust,
-  TrustCarrier,
   type TrustNews,
+  TrustReplicator,
 } from "@pi-controller/trust";
 import type { Component } from "../context.ts";
 
@@ -81,7 +81,7 @@ export interface MeshStateOptions {
 interface Replication {
   readonly membership: Membership;
   readonly documents: Documents;
-  readonly carrier: TrustCarrier;
+  readonly replicator: TrustReplicator;
   readonly news: TrustNews;
   readonly rollover: Service;
   readonly olderSecrets: Service;
@@ -181,7 +181,7 @@ function createReplication(
     { recover },
   );
   const document = documents.mesh;
-  const carrier = new TrustCarrier({ ...component("trust"), trust, document });
+  const replicator = new TrustReplicator({ ...component("trust"), trust, document });
   const news = createTrustNews({ trust, network });
   const rollover = secretRollover({ ...component("trust"), trust, secrets, node: nodeKey, document });
   const olderSecrets = new OlderSecrets({ ...component("trust"), trust, secrets, node: nodeKey, network });
@@ -198,7 +198,7 @@ function createReplication(
     bootEpoch,
     historyPoints: metricsHistoryPoints,
   });
-  return { membership, documents, carrier, news, rollover, olderSecrets, events, metrics };
+  return { membership, documents, replicator, news, rollover, olderSecrets, events, metrics };
 }
 
 function createMetricsExchange(

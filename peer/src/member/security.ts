@@ -27,7 +27,7 @@ import {
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../context.ts";
-import { knockOriginsOf } from "../network/addresses.ts";
+import { joinOriginsOf } from "../network/addresses.ts";
 import { openPendingNetwork } from "../network/pending-network.ts";
 import { markForgetting } from "../storage/data-directory.ts";
 import { createAuthentication } from "./authentication.ts";
@@ -186,7 +186,7 @@ function createRevocationInquiry(
   config: Config,
   { context, documents, membership, network, nodeKey, trust }: MemberSecurityComponents,
 ): ReturnType<typeof revocationInquiry> {
-  const joinOrigins = knockOriginsOf(config.join, config.port);
+  const joinOrigins = joinOriginsOf(config.join, config.port);
   return revocationInquiry({
     ...context.component("enrolment"),
     trust,

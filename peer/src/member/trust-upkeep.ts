@@ -28,7 +28,7 @@ export function trustUpkeep(components: TrustUpkeepComponents): Service {
   const checkClock = async () => {
     const status = trust.clockStatus();
     if (status !== null && !isWrong) {
-      logger.warn(status, "The clock of this machine is wrong; what expires is judged by a better one");
+      logger.warn(status, "This machine's clock is wrong, so expiry is checked against the mesh's time");
       onClockWrong(status.behindByMs);
     }
     isWrong = status !== null;
@@ -42,7 +42,7 @@ export function trustUpkeep(components: TrustUpkeepComponents): Service {
     trust.rememberTime();
     trust.tidy();
   };
-  const onError = (error: unknown) => logger.error({ error }, "The trust database could not be kept up");
+  const onError = (error: unknown) => logger.error({ error }, "Trust database maintenance failed");
   return backgroundService("trust upkeep", async (subscriptions) => {
     // Before pruning, so that nothing is removed that only seems expired.
     await checkClock();

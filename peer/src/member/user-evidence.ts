@@ -45,7 +45,7 @@ export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit
         action: earlierAuditMethod.name,
         target: "audit log",
         detail:
-          requester?.refusal({ verb: "list", resource: "audit" }) ?? "the evidence of the user is not valid",
+          requester?.refusal({ verb: "list", resource: "audit" }) ?? "the user's credentials are not valid",
       };
       audit.record({
         actor: requester?.userName ?? from,
@@ -55,7 +55,7 @@ export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit
         action: procedure,
         target,
         outcome,
-        detail: code ?? "asked over the mesh",
+        detail: code ?? "requested over the mesh",
         correlationId,
         ...refused,
       });

@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-it("remembers what was signed well, over a restart, and nothing else", async () => {
+it("remembers only verified signatures, even after a restart", async () => {
   const accepted = new AcceptedSignatures(path, silentLogger);
   expect(await accepted.isGood(ONE, no)).toBe(false);
   expect(await Promise.all([accepted.isGood(ONE, yes), accepted.isGood(OTHER, no)])).toEqual([true, false]);
@@ -28,7 +28,7 @@ it("remembers what was signed well, over a restart, and nothing else", async () 
   expect([await restarted.isGood(ONE, no), await restarted.isGood(OTHER, no)]).toEqual([true, false]);
 });
 
-it("goes on without a file that can be read or written, and drops what is no digest", async () => {
+it("tolerates an unwritable or damaged file", async () => {
   const nowhere = new AcceptedSignatures(join(directory, "none", "file"), silentLogger);
   expect(await nowhere.isGood(ONE, yes)).toBe(true);
   expect(await nowhere.isGood(ONE, no)).toBe(true);

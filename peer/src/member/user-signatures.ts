@@ -67,7 +67,10 @@ export class AcceptedSignatures {
     try {
       await writePrivateFile(this.#path, [...accepted.keys()].join("\n"));
     } catch (error) {
-      this.#logger.warn({ error }, "Could not note what users have decided: it counts until they log out");
+      this.#logger.warn(
+        { error },
+        "Could not save an accepted user signature, so it may only be valid until the user logs out",
+      );
     }
     return true;
   }
@@ -75,7 +78,10 @@ export class AcceptedSignatures {
   async #read(): Promise<RecentMap<string, true>> {
     const accepted = new RecentMap<string, true>(this.#capacity);
     const text = await ifThere(readFile(this.#path, "utf8")).catch((error: unknown) => {
-      this.#logger.warn({ error }, "Could not read what users have decided: it is checked again");
+      this.#logger.warn(
+        { error },
+        "Could not read the accepted user signatures, so they will be verified again",
+      );
       return undefined;
     });
     for (const digest of text?.split("\n") ?? []) if (DIGEST.test(digest)) accepted.set(digest, true);

@@ -6,7 +6,7 @@ import { silentLogger } from "@pi-controller/runtime";
 import { expect, it, onTestFinished } from "vitest";
 import { userSocketOf } from "./user-socket.ts";
 
-it("is for a Unix group that there is, where systemd has a directory for it", async () => {
+it("is created only if the Unix group exists and systemd provides a directory", async () => {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-groups-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, "group");

@@ -28,6 +28,9 @@ export function userSocketOf(
   if (groupId !== undefined) {
     return { path: join(directory, SOCKET_FILE), groupId: Number(groupId), userOf: socketUser };
   }
-  logger.warn({ group: loginGroup }, "There is no Unix group of the name in `login-group`: nobody is in it");
+  logger.warn(
+    { group: loginGroup },
+    "The Unix group in `login-group` does not exist, so local users have to log in",
+  );
   return undefined;
 }

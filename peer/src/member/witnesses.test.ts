@@ -12,12 +12,12 @@ const facts: WitnessFacts = {
 const idsOf = (changed: Partial<WitnessFacts>) => witnessesOf({ ...facts, ...changed }).map(({ id }) => id);
 
 describe("the members that a peer asks whether it was revoked", () => {
-  it("is nobody while it is connected to all, or is all there is", () => {
+  it("are none if it is connected to all members, or is the only one", () => {
     expect(idsOf({})).toEqual([]);
     expect(idsOf({ members: ["self"], connected: [] })).toEqual([]);
   });
 
-  it("are not those that it merely has no connection to, as in a large mesh", () => {
+  it("exclude live members that it is not connected to, as in a large mesh", () => {
     expect(idsOf({ connected: ["one"] })).toEqual([]);
   });
 
@@ -27,7 +27,7 @@ describe("the members that a peer asks whether it was revoked", () => {
     }
   });
 
-  it("is everybody when there is nobody left, and where it was told to join", () => {
+  it("are all members and join addresses if it has no connections", () => {
     expect(witnessesOf({ ...facts, connected: [] })).toEqual([
       { id: "one", origins: ["https://one:8080"] },
       { id: "other", origins: ["https://other:8080"] },

@@ -58,7 +58,7 @@ export function macAddressesOf(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>):
  * @returns origins such as `https://192.168.1.20:8080`
  * @throws MeshError INVALID_ARGUMENT when an entry of `join` is not an address
  */
-export function knockOriginsOf(join: readonly string[], port: number): readonly string[] {
+export function joinOriginsOf(join: readonly string[], port: number): readonly string[] {
   if (port === 0) return [];
   return [...new Set(join.map((text) => `https://${urlHostOf(text)}:${port}`))];
 }

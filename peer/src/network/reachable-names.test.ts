@@ -10,8 +10,8 @@ const machine: MachineNames = {
 };
 const usual = { listen: ["0.0.0.0"], port: 8080, hostName: [], allowFrom: ["192.168.0.0/16"] };
 
-describe("what the API listens on", () => {
-  it("is IPv6, too, where the machine has that and all addresses are asked for", () => {
+describe("the API's listen addresses", () => {
+  it("include IPv6 if the machine has it and all addresses are requested", () => {
     const open = { listen: ["0.0.0.0"], allowFrom: [] };
     expect(apiHosts(open, true)).toEqual(["0.0.0.0", "::"]);
     expect(apiHosts(open, false)).toEqual(["0.0.0.0"]);
@@ -22,8 +22,8 @@ describe("what the API listens on", () => {
   });
 });
 
-describe("what is listened on for peers", () => {
-  it("is both families where all addresses of one are asked for", () => {
+describe("the mesh's listen addresses", () => {
+  it("include both IP families if all addresses of one are requested", () => {
     expect(meshHosts({ listen: ["0.0.0.0"] }, true)).toEqual(["0.0.0.0", "::"]);
     expect(meshHosts({ listen: ["0.0.0.0"] }, false)).toEqual(["0.0.0.0"]);
     expect(meshHosts({ listen: ["::"] }, true)).toEqual(["0.0.0.0", "::"]);
@@ -32,8 +32,8 @@ describe("what is listened on for peers", () => {
   });
 });
 
-describe("the addresses of a page", () => {
-  it("begin with the name that is answered for, and leave out what other machines may not reach", () => {
+describe("the URLs of the web UI", () => {
+  it("start with the mDNS name, and omit addresses that other machines may not reach", () => {
     expect(pageUrls(usual, machine)).toEqual([
       "https://pi-a.local:8080",
       "https://192.168.1.20:8080",
@@ -41,7 +41,7 @@ describe("the addresses of a page", () => {
     ]);
   });
 
-  it("have no .local name where nobody answers for it, and the names that were configured", () => {
+  it("include configured names, but no .local name without an mDNS responder", () => {
     const urls = pageUrls(
       { ...usual, hostName: ["pi.example.org"], port: 443 },
       { ...machine, answered: [] },
@@ -49,7 +49,7 @@ describe("the addresses of a page", () => {
     expect(urls).toEqual(["https://pi.example.org", "https://192.168.1.20", "https://192.168.1.21"]);
   });
 
-  it("are those that the peer listens on", () => {
+  it("use only the addresses that the peer listens on", () => {
     const unnamed = { ...machine, answered: [] };
     expect(pageUrls({ ...usual, listen: ["192.168.1.21"] }, unnamed)).toEqual(["https://192.168.1.21:8080"]);
     expect(pageUrls({ ...usual, listen: ["::"] }, machine)).toContain("https://[2001:db8::20]:8080");
@@ -57,8 +57,8 @@ describe("the addresses of a page", () => {
   });
 });
 
-describe("what a peer is reached by", () => {
-  it("is all that the machine is called, and where the peer listens", () => {
+describe("a peer's reachable names", () => {
+  it("include all of the machine's names and listen addresses", () => {
     const config = { ...usual, hostName: ["pi.example.org"] };
     expect(reachableNames(config, machine)).toEqual({
       dnsNames: ["pi.example.org", "pi-a.local", "pi-a.lan", "pi-a"],
@@ -66,12 +66,12 @@ describe("what a peer is reached by", () => {
     });
   });
 
-  it("has no address of IPv6 that is good on the internet: they change too often for certificates", () => {
+  it("exclude global IPv6 addresses, which change too often for certificates", () => {
     const { ipAddresses } = reachableNames({ ...usual, listen: ["::"] }, machine);
     expect(ipAddresses).toEqual(["192.168.1.20", "192.168.1.21", "fd00::20", "172.17.0.1"]);
   });
 
-  it("is nothing of the machine when the peer is there for that alone", () => {
+  it("are empty if the peer only listens on loopback", () => {
     const config = { ...usual, listen: ["127.0.0.1", "::1"] };
     expect(reachableNames(config, machine)).toEqual({ dnsNames: [], ipAddresses: [] });
   });

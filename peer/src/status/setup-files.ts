@@ -36,7 +36,7 @@ export function setupFiles(
       // Readable by the group, whatever the service's umask is.
       await chmod(path, 0o640);
     } catch (error) {
-      logger.warn({ name, error }, "Cannot show the set-up instructions on the console");
+      logger.warn({ name, error }, "Cannot show the setup instructions on the console");
     }
   };
   const tell = () => write(NOTICE_FILE, noticeOf(setupCode, urls()));

@@ -24,19 +24,19 @@ const waiting: PeerStatus = {
   lastError: undefined,
 };
 
-describe("the status of a peer, in words", () => {
-  it("has all that the set-up takes, as long as it is to be done", () => {
+describe("the status text", () => {
+  it("shows the URLs, set-up code and fingerprint until the node is set up", () => {
     const text = statusText(waiting);
     for (const part of [...waiting.urls, "AAAAA-BBBBB-CCCCC-DDDDD", "not part of a mesh yet", "AB:CD"])
       expect(text).toContain(part);
     expect(text).not.toContain("wrong");
   });
 
-  it("tells those who may not know the code who may", () => {
+  it("suggests sudo if the user cannot read the set-up code", () => {
     expect(statusText({ ...waiting, setupCode: null })).toContain("sudo pi-controller status");
   });
 
-  it("names mesh and node of a member, and what is wrong", () => {
+  it("shows a member's name, mesh and failed checks", () => {
     const text = statusText({
       ...waiting,
       session: { ...session, state: "member", meshName: "garden" },
@@ -52,13 +52,13 @@ describe("the status of a peer, in words", () => {
     expect(text).not.toContain("Set-up code");
   });
 
-  it("says what to do about a disk that cannot be written", () => {
+  it("explains what to do about a read-only disk", () => {
     const text = statusText({ ...waiting, session: { ...session, state: "member", storage: "read-only" } });
     expect(text).toContain("The disk is read-only");
     expect(text).toContain("replace the card");
   });
 
-  it("says why a peer does not run, and what to do", () => {
+  it("explains why the peer is not running, and how to start it", () => {
     const text = statusText({
       ...waiting,
       session: undefined,

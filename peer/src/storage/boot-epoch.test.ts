@@ -13,14 +13,14 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("nextBootEpoch", () => {
-  it("counts from 1, and makes the data directory", async () => {
+  it("counts from 1, and creates the data directory", async () => {
     const data = join(directory, "data");
     expect(await nextBootEpoch(data, NOW_MS)).toBe(1);
     expect(await nextBootEpoch(data, NOW_MS)).toBe(2);
   });
 
   it.each(["", "abc", "-1", "1.5", "\0\0", undefined])(
-    "goes on from a number that no peer has counted to when the counter holds %j",
+    "continues from the Unix time when the counter file contains %j",
     async (text) => {
       mkdirSync(join(directory, "documents"));
       if (text !== undefined) writeFileSync(join(directory, "boot-epoch"), text);

@@ -29,7 +29,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-it("forgets a mesh with all that was half written, or damaged and set aside; what is not of a peer stays", async () => {
+it("forgetMesh deletes the peer's files, including partial and damaged ones, and no others", async () => {
   const own = [
     "identity.key",
     `identity.key.${randomUUID()}`,
@@ -58,7 +58,7 @@ it("forgets a mesh with all that was half written, or damaged and set aside; wha
   await forgetMesh(directory);
 });
 
-describe("what people have moved to another disk, with a link left in its place", () => {
+describe("data that was moved to another disk and symlinked", () => {
   let disk: string;
   let mesh: TestMesh;
   beforeAll(async () => {
@@ -83,25 +83,25 @@ describe("what people have moved to another disk, with a link left in its place"
   const mend = () =>
     mendDataDirectory(directory, silentLogger, { recover: false, nowMs: 0, openKeys: async () => plainKeys });
 
-  it("is no damage", async () => {
+  it("is not treated as damaged", async () => {
     const before = readdirSync(directory);
     await mend();
     expect(readdirSync(directory)).toEqual(before);
   });
 
-  it("is missed when that disk is not there", async () => {
+  it("is reported as missing if that disk is not mounted", async () => {
     rmSync(disk, { recursive: true });
     await expect(mend()).rejects.toThrow(/is a link to .*its disk may not be mounted/);
   });
 
-  it("is copied into memory where the disk cannot be written", async () => {
+  it("is copied into memory if the disk is not writable", async () => {
     const memory = await memoryDirectory(directory);
     expect(lstatSync(join(memory.path, "documents")).isDirectory()).toBe(true);
     await memory.close();
     expect(existsSync(join(disk, "documents/format.json"))).toBe(true);
   });
 
-  it("is forgotten with the mesh", async () => {
+  it("is deleted when the node leaves the mesh", async () => {
     await forgetMesh(directory);
     expect([readdirSync(directory), readdirSync(disk)]).toEqual([[], []]);
   });

@@ -19,5 +19,6 @@ describe("a directory", () => {
     expect(isReadOnly(mounts, path)).toBe(expected);
   });
 
-  it("is taken to be writable where nobody tells", () => expect(isReadOnly("", "/home")).toBe(false));
+  it("is assumed to be writable if the mount table is empty", () =>
+    expect(isReadOnly("", "/home")).toBe(false));
 });

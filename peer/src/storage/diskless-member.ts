@@ -33,7 +33,7 @@ export async function createDisklessMember(
   }
   logger.error(
     {},
-    `${refusal.message}. Until then this peer stores nothing, and refuses what would have to last`,
+    `${refusal.message}. Until then, this peer stores nothing and rejects changes that need to be saved`,
   );
   const member = await createMemberStage({ ...config, dataDir: memory.path }, store, context, {
     problem,
@@ -45,10 +45,10 @@ export async function createDisklessMember(
     LOOK_EVERY_MS,
     async () => {
       if ((await diskProblem(config.dataDir)) !== undefined) return;
-      logger.info({}, "The disk can be written again: this peer goes on as usual");
+      logger.info({}, "The disk is writable again; resuming normal operation");
       back.resolve({ kind: "again" });
     },
-    (error) => logger.debug({ error }, "Nobody knows how the disk is"),
+    (error) => logger.debug({ error }, "Could not check the disk"),
   );
   return {
     start: (signal) => member.start(signal),

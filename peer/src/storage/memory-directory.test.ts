@@ -16,7 +16,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("a data directory in memory", () => {
-  it("has copies of what the peer keeps, and shows the rest where it is", async () => {
+  it("copies the peer's state, and symlinks the rest", async () => {
     const memory = await memoryDirectory(directory);
     try {
       expect(lstatSync(memory.path).mode & 0o777).toBe(0o700);
@@ -33,7 +33,7 @@ describe("a data directory in memory", () => {
     expect(readFileSync(join(directory, "boot-epoch"), "utf8")).toBe("9\n");
   });
 
-  it("is removed at the next start when its peer was killed, and not while that runs", async () => {
+  it("is removed at the next start only if its peer is no longer running", async () => {
     const memory = await memoryDirectory(directory);
     await removeLeftCopies(directory);
     expect(existsSync(memory.path)).toBe(true);

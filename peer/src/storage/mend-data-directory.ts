@@ -34,31 +34,31 @@ import { IDENTITY } from "./data-place.ts";
 
 /** Files that a peer can do without, and what their loss means for users. */
 const REPLACED: Readonly<Record<string, string>> = {
-  [BOOT_EPOCH]: "starts are counted on from a higher number",
+  [BOOT_EPOCH]: "the boot counter continues from a higher number",
   [DOCUMENT_CLOCKS]: "nothing changes, because only older releases use it",
-  [GPIO_LEASES]: "leases end as if they had not been renewed",
-  [HISTORY]: "the history of this node and its devices starts again",
-  [AUTHORITY_KEY]: "browsers warn of this node's page until an admin logs in there",
-  "tls-leaf.pem": "a new certificate is made",
-  "setup-code": "the set-up code is written there again",
-  "sessions.db": "everybody has to log in at this node again",
-  "audit.db": "its audit log begins anew",
-  "events.db": "its event log begins anew",
-  [IDENTITY_CONTEST]: "another machine with this identity is looked for again",
-  [CARD_NOTE]: "a change of the card since the last start goes unnoticed",
+  [GPIO_LEASES]: "leases expire as if they had not been renewed",
+  [HISTORY]: "the history of this node and its devices starts over",
+  [AUTHORITY_KEY]: "browsers show a certificate warning for this node until an admin logs in on it",
+  "tls-leaf.pem": "a new certificate is generated",
+  "setup-code": "the set-up code file is written again",
+  "sessions.db": "all users have to log in on this node again",
+  "audit.db": "the audit log starts over",
+  "events.db": "the event log starts over",
+  [IDENTITY_CONTEST]: "detection of other machines with this identity starts over",
+  [CARD_NOTE]: "a card swap since the last start will not be detected",
   [DEVICES]: "this node's devices have to be restored from a backup, or added again",
-  [DEVICE_STATES]: "counters start again, and outputs forget their last state",
+  [DEVICE_STATES]: "counters are reset, and outputs lose their last state",
   [RULES]: "this node's rules do not run until they are saved again",
   [FILES]: "files are fetched from other nodes again",
   [RESTORED]: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
-  [SCHEDULE]: "the backup schedule is taken from the mesh again",
+  [SCHEDULE]: "the backup schedule is fetched from the mesh again",
   [TARGETS]: "this node's backup targets have to be added again",
   [CLUSTER_KEYS]: "a cluster that was being restored has to be restored again",
-  [MQTT_CONNECTION]: "the MQTT connection is taken from other nodes again",
-  [ACCEPTED]: "users' signatures are checked again",
+  [MQTT_CONNECTION]: "the MQTT connection is fetched from other nodes again",
+  [ACCEPTED]: "user signatures are verified again",
   [ALERT_CHANNELS]:
-    "alert channels are taken from other nodes again, or need their destinations entered again",
-  [ALERT_QUEUE]: "alerts that no other node has are not sent",
+    "alert channels are fetched from other nodes again, or need their destinations entered again",
+  [ALERT_QUEUE]: "pending alerts that only this node had will not be sent",
   [LOG_FORWARDING]: "log forwarding continues with new lines",
 };
 const JSON_FILES: ReadonlySet<string> = new Set([CARD_NOTE, RESTORED, DEVICES, DEVICE_STATES, RULES]);
@@ -109,7 +109,7 @@ export async function mendDataDirectory(
     for (const name of KEPT) await setAside(name);
     logger.warn(
       {},
-      `${lost}: all was set aside, and this node waits to be admitted to its mesh as a new one`,
+      `${lost}: all data was set aside, and this node is waiting to be admitted to its mesh as a new node`,
     );
     return openKeys();
   };
@@ -127,13 +127,13 @@ export async function mendDataDirectory(
   if (documents !== undefined) {
     const what = `${join(directory, DOCUMENTS)} is damaged (${documents})`;
     if (!recover) {
-      const remedy = "Start once with --recover to set it aside and fetch the state from other peers";
+      const remedy = "Start once with --recover to set it aside and fetch the state from other nodes";
       throw new MeshError("DATA_LOSS", `${what}. ${remedy}`);
     }
     await setAside(DOCUMENTS);
     logger.warn(
       { problem: documents },
-      "Damaged documents were set aside; their state comes from other peers",
+      "Damaged documents were set aside; their state will be fetched from other nodes",
     );
   }
   const lost = await membershipProblem(directory, keys);
@@ -161,7 +161,7 @@ async function membershipProblem(directory: string, keys: KeyCipher): Promise<st
   const [hasIdentity, hasTrust] = [await isThere(IDENTITY), await isThere(TRUST)];
   if (!hasIdentity && hasTrust) return `The identity file ${join(directory, IDENTITY)} is missing`;
   if (!hasTrust && (await isThere(DOCUMENTS))) {
-    return `${join(directory, TRUST)} is missing, which says to which mesh this node belongs`;
+    return `The trust database ${join(directory, TRUST)} is missing, so this node's mesh is unknown`;
   }
   const trust = await problemOf(directory, TRUST, keys);
   if (trust !== undefined) return `The trust database ${join(directory, TRUST)} is damaged (${trust})`;
@@ -209,7 +209,7 @@ async function problemOfPath(path: string, expected: "file" | "directory"): Prom
   const kind = await kindOf(path);
   if (kind === undefined) return undefined;
   if (kind === "broken link") {
-    return `it is a link to ${await readlink(path)}, which is not there: its disk may not be mounted`;
+    return `it is a link to ${await readlink(path)}, which does not exist: its disk may not be mounted`;
   }
   if (kind !== expected) return `it is a ${kind}`;
   try {
@@ -260,6 +260,6 @@ async function problemOfKey(path: string, keys: KeyCipher): Promise<string | und
     createPrivateKey(keys.open(text));
     return undefined;
   } catch {
-    return "it holds no key";
+    return "it contains no key";
   }
 }

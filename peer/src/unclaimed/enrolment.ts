@@ -17,7 +17,7 @@ import {
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
-import { knockOriginsOf } from "../network/addresses.ts";
+import { joinOriginsOf } from "../network/addresses.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
 import { buildDateMs } from "../version.ts";
 
@@ -80,7 +80,7 @@ export function createUnclaimedEnrolment(
       name: config.name,
       board: identity.boardModel,
       buildDateMs: buildDateMs(),
-      knockAt: secrets.joinToken === undefined ? [] : knockOriginsOf(config.join, config.port),
+      joinOrigins: secrets.joinToken === undefined ? [] : joinOriginsOf(config.join, config.port),
     },
   );
   const restore = async (request: RestoreRequest) => {

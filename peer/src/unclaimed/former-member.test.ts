@@ -20,7 +20,7 @@ async function cleanupsRun(failures: number): Promise<readonly string[]> {
   return ran;
 }
 
-describe("a node that belongs to no mesh", () => {
+describe("a node that is not in a mesh", () => {
   it("runs the cleanup of every feature once", async () => {
     expect(await cleanupsRun(0)).toEqual(["first", "second"]);
   });

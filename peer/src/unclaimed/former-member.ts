@@ -24,7 +24,7 @@ export function formerMember({ cleanups, clock, logger }: FormerMemberComponents
       const failure = results.find((result) => result.status === "rejected");
       if (failure === undefined || isStopped) return;
       const error: unknown = failure.reason;
-      logger.warn({ error }, "Could not remove what the former mesh set up on this machine; trying again");
+      logger.warn({ error }, "Could not remove what the former mesh set up on this machine; retrying");
       timer.set(RETRY_MS);
     }
     subscriptions.add(timer, () => {

@@ -113,12 +113,12 @@ class UnclaimedStage implements Stage {
     const logger = this.#context.log.component("peer");
     const { addresses } = this.#network.status();
     const url = this.url();
-    logger.info({ node: this.#identity.self, url, addresses }, `Belongs to no mesh: serving ${url}`);
+    logger.info({ node: this.#identity.self, url, addresses }, `Not part of a mesh yet: serving ${url}`);
     if (this.#identity.secrets.joinToken === undefined) {
       this.#showSetupNotice();
     } else {
       const { fingerprint } = this.#node;
-      logger.info({ fingerprint }, "Waiting for a member of the mesh whose join token this node carries");
+      logger.info({ fingerprint }, "Waiting for a mesh member to accept this node's join token");
     }
   }
 

@@ -2,10 +2,10 @@ import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
 import { OperationStore } from "@pi-controller/operations";
-import { ObeyedSettings } from "@pi-controller/pins/testing";
+import { EnforcedSettings } from "@pi-controller/pins/testing";
 import { selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
-import { MeshSecrets, secretRollover, Trust, TrustCarrier } from "@pi-controller/trust";
+import { MeshSecrets, secretRollover, Trust, TrustReplicator } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { simulatedPi } from "../../simulation/world/compose-peer.ts";
@@ -117,19 +117,19 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
   );
   const trusted = { ...common, trust, document: documents.mesh };
   const rollover = secretRollover({ ...trusted, secrets, node: machine.node.key });
-  const carrier = new TrustCarrier(trusted);
+  const replicator = new TrustReplicator(trusted);
   const { signal } = new AbortController();
   for (const service of [documents, network, registration]) await service.start(signal);
   await done.promise;
   // What features write at their first start. Otherwise all peers would write it at once, and send it to all others.
   await new OperationStore(documents).takePart(machine.id);
-  await new ObeyedSettings({ own: documents.own, seal: sealOf(machine.node.privateKey) }).mark();
+  await new EnforcedSettings({ own: documents.own, seal: sealOf(machine.node.privateKey) }).mark();
   await rollover.start(new AbortController().signal);
   // It enters all that is missing, though it waits a little before it does.
-  if (machine.index === 0) await carrier.start();
+  if (machine.index === 0) await replicator.start();
   if (machine.index === 0) await clock.advance(60_000);
   for (const service of [rollover, registration]) await service.stop();
-  if (machine.index === 0) await carrier.stop();
+  if (machine.index === 0) await replicator.stop();
   await documents.stop();
   world.hub.kill(machine.id);
 }

@@ -18,12 +18,12 @@ describe("the report of a soak run", () => {
     expect(figures).toMatchObject({ fds: "45.0", fds_rise: "3.0", anon_mb_rise: "0.0", cpu_percent: "5.0" });
   });
 
-  it("does not take a single spike for a rise", () => {
+  it("does not mistake a single spike for growth", () => {
     const samples = samplesOf("pi-a", (minute) => (minute === 11 ? { anonymousMb: 140 } : {}));
     expect(figuresOf(samples)).toMatchObject({ anon_mb: "70.0", anon_mb_rise: "0.0" });
   });
 
-  it("counts the capped logs apart from the rest of the disk, and states their caps", () => {
+  it("reports the capped logs and their caps separately from other disk use", () => {
     const samples = samplesOf("pi-a", (minute) => ({ diskMb: { history: 3, "audit.db": minute } }));
     expect(figuresOf(samples)).toMatchObject({ disk_mb: "3.0", disk_mb_rise: "0.0", logs_mb_rise: "3.0" });
     expect(tableOf(samples)).toMatch(/audit\.db +1\.00 +4\.00 +7\.00 +10\.00 +grows up to 50,000 records/);

@@ -11,7 +11,7 @@ import { SSH_PASSWORD as PASSWORD, startSshServer } from "../../support/ssh-serv
 import type { OneNodeUi } from "./shared.ts";
 
 export function describeInstallDialog(ui: () => OneNodeUi): void {
-  describe.skipIf(skipWithout(capabilities.sshServer))("the dialog that installs over SSH", () => {
+  describe.skipIf(skipWithout(capabilities.sshServer))("the SSH install dialog", () => {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 

@@ -48,7 +48,7 @@ export function describeJobsPage(ui: () => OneNodeUi): void {
       await expectAccessible(page, "job");
     });
 
-    it("previews a schedule that does not fit, creates and pauses it, and lists it beside a failed job", async () => {
+    it("previews, creates and pauses a schedule that fits no node, and lists it beside a failed job", async () => {
       await page.goto(`${peer.url}/new-job`);
       await field("Command").fill("date");
       await field("When").selectOption("On a schedule");

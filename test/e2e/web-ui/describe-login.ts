@@ -9,7 +9,7 @@ export function describeLoginPage(ui: () => OneNodeUi): void {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
-    it("leads to the terminal that somebody wants to log in, and lets them", async () => {
+    it("leads to the approval of a terminal's login", async () => {
       const { browser, peer } = ui();
       const ask = (request: object) => peer.send("POST", "/api/v1/terminal-logins", request);
       const { body } = await ask({ name: "pictl on laptop", publicKey: "A".repeat(43), expiresInDays: 30 });

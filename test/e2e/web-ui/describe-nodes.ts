@@ -6,7 +6,7 @@ import { Cleanup } from "../../support/peer-process.ts";
 import type { OneNodeUi } from "./shared.ts";
 
 export function describeNodePages(ui: () => OneNodeUi): void {
-  describe("the pages of nodes", () => {
+  describe("the node pages", () => {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
@@ -25,7 +25,7 @@ export function describeNodePages(ui: () => OneNodeUi): void {
 
       const doctor = page.getByRole("region", { name: "Doctor" });
       await doctor.getByRole("button", { name: "Run checks" }).click();
-      await doctor.getByText("Not yet as in config.txt: 1-Wire.").waitFor();
+      await doctor.getByText("Changed in config.txt but not applied yet: 1-Wire.").waitFor();
       await doctor.getByRole("button", { name: "Test pins" }).click();
       await dialog.getByLabel("First pin").fill("GPIO23");
       await dialog.getByLabel("Second pin").fill("GPIO24");

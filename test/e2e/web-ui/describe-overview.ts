@@ -49,7 +49,7 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       expect(page.url()).toBe(`${first.url}/nodes?q=pi-b`);
     });
 
-    it("leads with the one-line install, and checks a name while it is typed", async () => {
+    it("offers the one-line install first, and validates a name as it is typed", async () => {
       const { browser, first } = ui();
       const { page, complaints } = await openAsAdmin(cleanup, browser, first);
       // These nodes listen on loopback only, so they have no address to offer to another machine.

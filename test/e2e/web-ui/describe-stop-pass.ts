@@ -22,11 +22,11 @@ async function clearStops(peer: PeerProcess): Promise<void> {
 }
 
 export function describeStopPass(ui: () => TwoNodeUi): void {
-  describe("the pass that a page gets for an emergency stop", () => {
+  describe("a page's emergency stop pass", () => {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
-    it("stops outputs from a page of another origin and from the stop page, and does nothing else", async () => {
+    it("allows only stopping outputs, from another origin or from the stop page", async () => {
       const { browser, first: peer } = ui();
       const { page, token } = await openWithPass(cleanup, browser, peer);
       cleanup.add(() => clearStops(peer));

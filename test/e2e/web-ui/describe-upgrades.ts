@@ -11,7 +11,7 @@ export function describeUpgradesPage(ui: () => TwoNodeUi): void {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
-    it("plans and runs upgrades, and claims no new version for simulated nodes", async () => {
+    it("plans and runs upgrades, and reports no new version for simulated nodes", async () => {
       const { browser, first, second } = ui();
       const directory = cleanup.temporaryDirectory();
       const processor = process.arch;
@@ -31,7 +31,7 @@ export function describeUpgradesPage(ui: () => TwoNodeUi): void {
       const dialog = page.getByRole("dialog");
       await dialog.getByLabel("Files").setInputFiles(other.path);
       await dialog.getByRole("button", { name: "Upload", exact: true }).click();
-      await dialog.getByText("This is the Debian package nginx").waitFor();
+      await dialog.getByText("Expected the Debian package pi-controller, but got nginx").waitFor();
       await dialog.getByLabel("Files").setInputFiles(newer.path);
       await dialog.getByRole("button", { name: "Upload", exact: true }).click();
       await dialog.waitFor({ state: "detached" });

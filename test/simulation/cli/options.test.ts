@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { parseOptions } from "./options.ts";
 
 describe("the options of npm run simulate", () => {
-  it("are numbers, switches and places of faults", () => {
+  it("are parsed as numbers, flags and fault indexes", () => {
     const argv = ["--seed", "7", "--peers", "100", "--minutes", "0.5", "--keep", "3,14", "--no-shrink"];
     expect(parseOptions(argv)).toMatchObject({
       seed: 7,
@@ -26,7 +26,7 @@ describe("the options of npm run simulate", () => {
     [["--seeds", "5", "--trace"], "--trace and --keep are for one seed"],
     [["--scenario", "pins"], "--scenario pins: expected one of usual, "],
     [["--sedes", "5"], "--sedes"],
-  ])("%j are refused, and it is said which and why", (argv, message) => {
+  ])("%j are rejected with the option's name and the reason", (argv, message) => {
     expect(() => parseOptions(argv)).toThrow(message);
   });
 });

@@ -21,7 +21,7 @@ function runThatNeeds(needed: readonly object[]) {
 }
 
 describe("shrink", () => {
-  it.each([1, 2, 3, 4, 5])("keeps what is needed and nothing else (seed %i)", async (seed) => {
+  it.each([1, 2, 3, 4, 5])("keeps only the faults that are needed (seed %i)", async (seed) => {
     const random = seededRandom(seed);
     const plan = planOf(seed, { ...usualPlan, peers: 30, durationMs: 180_000 });
     const needed = [...new Set([0, 1, 2].map(() => randomInteger(random, plan.faults.length)))];
@@ -31,13 +31,13 @@ describe("shrink", () => {
     expect(result.plan.faults).toHaveLength(needed.length);
   });
 
-  it("needs no fault at all where none is to blame", async () => {
+  it("keeps no faults if the failure needs none", async () => {
     const plan = planOf(1, { ...usualPlan, peers: 5 });
     const run = runThatNeeds([]);
     expect((await shrink(await run(plan), run, 100)).keep).toEqual([]);
   });
 
-  it("gives up after so many runs, with what fails", async () => {
+  it("stops at the run limit with a plan that still fails", async () => {
     const plan = planOf(1, { ...usualPlan, peers: 30 });
     const run = runThatNeeds([plan.faults[0] as object]);
     const { keep, runs } = await shrink(await run(plan), run, 3);

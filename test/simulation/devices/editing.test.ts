@@ -76,7 +76,7 @@ describe("a new unit for a sensor", () => {
     expect([changes, (await home.rule("warm")).status]).toEqual([[], "active"]);
   });
 
-  it("is noticed for a rule that an earlier release has saved", async () => {
+  it("is detected for a rule that an earlier release saved", async () => {
     const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
     const { rulesFile } = home.machine();
     rulesFile.text = rulesFile.text?.replace(/"meanings":\{.*?\},/, "");
@@ -87,7 +87,7 @@ describe("a new unit for a sensor", () => {
     expect((await home.rule("warm")).status).toBe("suspended");
   });
 
-  it("is noticed if the sensor is deleted and added again", async () => {
+  it("is detected if the sensor is deleted and added again", async () => {
     const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
     await home.call(deleteDevice, { name: "air" });
     await home.add("air", air);
@@ -146,7 +146,7 @@ it.each([
   expect((await home.rule("tell")).lastFiredAt).toBeNull();
 });
 
-it("switches a pump off if correcting its float switch shows that to be open", async () => {
+it("switches a pump off if its float switch reads open after a correction", async () => {
   const home = await Home.start();
   await home.add("pump", { kind: "switch", gpio: 17 });
   await home.add("float", { kind: "contact", gpio: 27, activeLow: false });

@@ -9,7 +9,7 @@ import { describe, expect, it } from "vitest";
 import { Home, unplugged } from "./home.ts";
 
 describe("a button", () => {
-  it("is pressed when its wire is pulled to ground, once however it bounces", async () => {
+  it("registers one press when its wire is pulled to ground, however much it bounces", async () => {
     const home = await Home.start();
     expect((await home.add("bell", { kind: "button", gpio: 27 })).state.values).toEqual({ pressed: 0 });
     const seen: unknown[] = [];
@@ -23,7 +23,7 @@ describe("a button", () => {
     await expect(home.set("bell", "on")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   });
 
-  it("reaches an output through a watcher without any time passing, even if the disk hangs", async () => {
+  it("switches an output through a watcher without delay, even if the disk hangs", async () => {
     const home = await Home.start();
     await home.add("bell", { kind: "button", gpio: 27, pull: "down", debounceMs: 0 });
     await home.add("lamp", { kind: "switch", gpio: 17, afterRestart: "last" });
@@ -58,7 +58,7 @@ describe("a contact", () => {
     expect(await home.state("door")).toEqual({ ...before, changedAt: expect.any(String) });
   });
 
-  it("gives no time after a restart", async () => {
+  it("reports no time of change after a restart", async () => {
     const home = await closedDoor();
     await home.crash();
     expect(await home.state("door")).toEqual({ status: "ok", values: { closed: expect.any(Number) } });
@@ -99,7 +99,7 @@ describe("a counter", () => {
   });
 
   it.each([{ startCount: 500 }, { unitsPerPulse: 0.2 }])(
-    "is unknown for a moment after %o, so that nobody takes the jump for pulses",
+    "is briefly unknown after %o, so that the jump is not mistaken for pulses",
     async (change) => {
       const home = await Home.start();
       await home.add("water", meter);
@@ -114,7 +114,7 @@ describe("a counter", () => {
     ["is set by its start count, even if that is the same", { startCount: 100 }, 100],
     ["is kept when all settings are sent again", { ...meter, room: "Cellar" }, 102],
     ["is kept when its start count is removed", { unset: ["startCount"] }, 102],
-    ["is kept when pulses get another size", { unitsPerPulse: 0.3 }, 102],
+    ["is kept when the units per pulse change", { unitsPerPulse: 0.3 }, 102],
     ["is kept on another pin", { gpio: 22 }, 102],
     ["is converted to another unit", { unit: "m³", unitsPerPulse: 0.0001 }, 0.102],
   ])("has a total that %s", async (_what, change, total) => {
@@ -148,7 +148,7 @@ describe("a counter", () => {
 describe("a sensor", () => {
   const probe = (serial: string): DeviceSettings => ({ kind: "sensor", chip: "ds18b20", serial, gpio: 4 });
 
-  it("is calibrated, is never a number while it fails, and reports each outage once", async () => {
+  it("is calibrated, has no value while it fails, and reports each outage once", async () => {
     const home = await Home.start();
     const calibration = { temperature: { scale: 1.8, offset: 32, unit: "°F" } };
     const { channels } = await home.add("soil", { ...probe("a"), calibration, intervalSeconds: 5 });
@@ -172,7 +172,7 @@ describe("a sensor", () => {
     expect(home.eventsOf("recovered")).toEqual([{ name: "soil" }]);
   });
 
-  it("is reported once if it keeps failing briefly, until it has been steady for a while", async () => {
+  it("is reported only once while it flaps, until it has been stable for a while", async () => {
     const home = await Home.start();
     await home.add("air", { kind: "sensor", chip: "bme280", intervalSeconds: 2 });
     const warnings: boolean[] = [];
@@ -202,7 +202,7 @@ describe("a sensor", () => {
     expect((await home.state("stuck")).problem).toContain("did not answer");
   });
 
-  it("is unbound when it is deleted, but not when the peer stops, which would keep outputs waiting", async () => {
+  it("is unbound when it is deleted, but not when the peer stops, which would delay outputs", async () => {
     const home = await Home.start();
     await home.add("soil", probe("a"));
     await home.add("pond", probe("b"));
@@ -233,7 +233,7 @@ it.each<[DeviceSettings, string]>([
   [{ kind: "sensor" }, "chip"],
   [{ kind: "sensor", chip: "bme280", intervalSeconds: 1 }, "intervalSeconds"],
   [{ kind: "sensor", chip: "bme280", calibration: { heat: {} } }, "calibration.heat"],
-])("refuses %o, naming %s", async (settings, field) => {
+])("rejects %o, naming %s", async (settings, field) => {
   const home = await Home.start();
   await expect(home.add("wrong", settings)).rejects.toMatchObject({ details: { fields: [{ field }] } });
   expect(await home.names()).toEqual([]);

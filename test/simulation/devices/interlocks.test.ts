@@ -46,13 +46,13 @@ describe("an interlock", () => {
     expect((await home.state("up")).reason).toEqual({ source: "interlock", text: "down was switched on" });
   });
 
-  it("answers a command after a short dead time", async () => {
+  it("responds to a command after a short dead time", async () => {
     const home = await shutter();
     await home.set("up", "on");
     expect((await home.set("down", "on")).values).toEqual({ on: 1 });
   });
 
-  it("answers at once if the longest dead time of its outputs is long, and says what it waits for", async () => {
+  it("responds at once if the dead time is long, and says what it is waiting for", async () => {
     const home = await shutter();
     await home.call(updateDevice, { name: "up", deadTimeMs: 10_000 });
     await home.run(10_000);
@@ -100,14 +100,14 @@ describe("an interlock", () => {
     },
   );
 
-  it("runs a timed command for its whole time, and does not return to the other output", async () => {
+  it("runs a timed command for its full duration, and does not return to the other output", async () => {
     const home = await shutter();
     await home.set("up", "on");
     byRule(home, "down", "on", 2);
     expect(await closedAfter(home, 2_499, 1, 5_000)).toEqual(["down", "", ""]);
   });
 
-  it("lets the last of several commands in one moment win, even without a dead time", async () => {
+  it("lets the last of several simultaneous commands win, even without a dead time", async () => {
     const home = await shutter({ deadTimeMs: 0 });
     await home.set("up", "on");
     const changes = home.recordSwitching();
@@ -116,11 +116,11 @@ describe("an interlock", () => {
     expect(changes).toEqual(["up 0", "down 1"]);
   });
 
-  it("refuses a command if the other output does not go off, and does not carry it out later", async () => {
+  it("rejects a command if the other output does not go off, and does not run it later", async () => {
     const home = await shutter();
     await home.set("up", "on");
     home.pins().failWrites(GPIOS.up, 3);
-    await expect(home.set("down", "on")).rejects.toThrow("interlocked with up, which did not go off");
+    await expect(home.set("down", "on")).rejects.toThrow("interlocked with up, which did not switch off");
     expect(await closedAfter(home, 10_000)).toEqual([""]);
   });
 
@@ -164,7 +164,7 @@ describe("an interlock", () => {
     expect(await closedAfter(home, 0, 500)).toEqual(["", "up"]);
   });
 
-  it("returns after a restart to a command that was waiting for the dead time", async () => {
+  it("resumes a command that was waiting for the dead time after a restart", async () => {
     const home = await shutter({ afterRestart: "last", deadTimeMs: 10_000 });
     await home.set("up", "on");
     await home.set("down", "on");
@@ -172,7 +172,7 @@ describe("an interlock", () => {
     expect(await closedAfter(home, 0, 10_000)).toEqual(["", "down"]);
   });
 
-  it("does not pulse an output whose longest time on runs out in the dead time after a restart", async () => {
+  it("does not pulse an output whose maximum on time expires in the dead time after a restart", async () => {
     const home = await shutter({ afterRestart: "last", deadTimeMs: 10_000, maxOnSeconds: 5 });
     await home.set("up", "on");
     await home.crash();
@@ -181,7 +181,7 @@ describe("an interlock", () => {
     expect(changes).toEqual([]);
   });
 
-  it("gives way to a device that was added again under an earlier release", async () => {
+  it("yields to a device that was added again under an earlier release", async () => {
     const home = await shutter();
     const { definitionsFile } = home.machine();
     const { devices } = JSON.parse(definitionsFile.text ?? "") as { devices: { interlocked: object }[] };
@@ -222,7 +222,7 @@ describe("an interlock", () => {
     ["deadTimeMs", 0, { kind: "switch", gpio: 22, deadTimeMs: 100 }],
     ["interlock", 0, { ...relay("down"), kind: "servo" }],
     ["interlock", 1, relay("down")],
-  ])("refuses a wrong %s on node %i", async (field, node, settings) => {
+  ])("rejects an invalid %s on node %i", async (field, node, settings) => {
     const home = await Home.start(2);
     await home.add("up", { ...relay("up"), afterRestart: "on" });
     await home.run(1_000);

@@ -31,7 +31,7 @@ async function withRemotePump(): Promise<Home> {
 }
 
 describe("a device of another node", () => {
-  it("is operated from here, has a name of its own, and is unknown while its node is down", async () => {
+  it("is operated remotely, has a unique name, and is unknown while its node is down", async () => {
     const home = await withRemotePump();
     await home.set("pump", "on");
     expect([home.pins(1).level(17), (await home.state("pump")).values]).toEqual(["high", { on: 1 }]);
@@ -41,12 +41,12 @@ describe("a device of another node", () => {
     expect(await home.state("pump")).toEqual({
       status: "unknown",
       values: {},
-      problem: "gpio-0001 is unreachable",
+      problem: "gpio-0001 is not responding",
     });
     await expect(home.set("pump", "off")).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("is followed from before it exists, with every change, through an outage and until it is deleted", async () => {
+  it("can be watched from before its creation until its deletion, through an outage", async () => {
     const home = await Home.start(2);
     const seen: DeviceState[] = [];
     const taken = () => seen.splice(0).map(({ status, values }) => values["pressed"] ?? status);
@@ -84,7 +84,7 @@ describe("a device of another node", () => {
     expect(home.mesh.peer(0).documents.mesh.collection(rawCollection("device-deletions")).all()).toEqual([]);
   });
 
-  it("survives a deletion that nobody has signed, and ignores a definition that is only in the document", async () => {
+  it("ignores an unsigned deletion, and a definition that is only in the document", async () => {
     const home = await withRemotePump();
     const published = home.mesh.peer(1).documents.own.collection(rawCollection("devices"));
     const record = published.get("pump");
@@ -96,7 +96,7 @@ describe("a device of another node", () => {
     expect([await home.names(0), await home.names(1)]).toEqual([["pump"], ["pump"]]);
   });
 
-  it.each([true, false])("moves here with its settings, if its node is up: %s", async (isUp) => {
+  it.each([true, false])("moves to this node with its settings (old node is up: %s)", async (isUp) => {
     const home = await withRemotePump();
     if (!isUp) home.kill(1);
     await home.run(20_000);
@@ -111,7 +111,7 @@ describe("a device of another node", () => {
   });
 });
 
-it("keeps both devices of a name that was given twice in a split mesh, and asks which one is meant", async () => {
+it("keeps both devices that got the same name during a partition, and asks which is meant", async () => {
   const home = await Home.start(2, { isConnected: false });
   await home.add("pump", relay, 0);
   await home.add("pump", relay, 1);
@@ -176,7 +176,7 @@ describe("a backup", () => {
   }
   const lostNode = { id: "node-lost-0000", name: "shed", labels: {}, model: null };
 
-  it("brings back deleted and changed devices, on the node that now has the name", async () => {
+  it("restores deleted and changed devices on the node that now has the name", async () => {
     const home = await withRemotePump();
     await home.add("lamp", relay);
     const part = partOf(home);

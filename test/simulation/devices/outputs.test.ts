@@ -24,7 +24,7 @@ async function homeWith(settings: Partial<DeviceSettings>): Promise<Home> {
 const level = (home: Home) => home.pins().level(17);
 
 describe("a switch", () => {
-  it("starts off, drives an active-low relay, and says who switched it", async () => {
+  it("starts off, drives an active-low relay, and records who switched it", async () => {
     const home = await homeWith({ activeLow: true, afterRestart: "on" });
     expect(level(home)).toBe("high");
     expect(await home.set("pump", "toggle")).toMatchObject({
@@ -74,7 +74,7 @@ describe("a switch", () => {
     expect([home.eventsOf("failed").length, home.eventsOf("recovered").length]).toEqual([1, 1]);
   });
 
-  it("changes its pin before anything is saved, and answers after that", async () => {
+  it("changes its pin before saving, and responds after saving", async () => {
     const home = await homeWith({ afterRestart: "last" });
     const disk = Promise.withResolvers<void>();
     home.machine().statesFile.beforeWrite = () => disk.promise;
@@ -87,7 +87,7 @@ describe("a switch", () => {
     await answered;
   });
 
-  it("bounds the saves and events of a rule that toggles two switches all the time", async () => {
+  it("limits the saves and events of a rule that constantly toggles two switches", async () => {
     const home = await homeWith({ afterRestart: "last" });
     await home.add("fan", { ...relay, gpio: 22, afterRestart: "last" });
     for (let count = 1; count <= 251; count++) {
@@ -123,7 +123,7 @@ describe("a switch", () => {
     [2, undefined, "value"],
     [0.5, undefined, "value"],
     ["off", 5, "forSeconds"],
-  ] as const)("refuses %s for %s s", async (value, seconds, field) => {
+  ] as const)("rejects %s for %s s", async (value, seconds, field) => {
     const home = await homeWith({});
     await expect(home.set("pump", value, seconds)).rejects.toMatchObject({
       details: { fields: [{ field }] },
@@ -185,7 +185,7 @@ describe("after a restart", () => {
     expect((await home.state("pump")).changedBy?.type).toBe(afterRestart === "last" ? "user" : "restart");
   });
 
-  it.each(["on", "last"] as const)("the longest time on keeps running, with %s", async (afterRestart) => {
+  it.each(["on", "last"] as const)("the maximum on time keeps counting, with %s", async (afterRestart) => {
     const home = await homeWith({ afterRestart, maxOnSeconds: 60 });
     await home.set("pump", "on");
     await home.run(20_000);
@@ -264,7 +264,7 @@ describe("the emergency stop", () => {
 describe("reservations", () => {
   const usersPin = { node, resource: "GPIO22", mode: { kind: "output" }, ttlMs: null } as const;
 
-  it("conflict both ways, and a refused change leaves the device as it was", async () => {
+  it("conflict both ways, and a rejected change leaves the device unchanged", async () => {
     const home = await homeWith({});
     await home.set("pump", "on");
     await expect(home.call(reservePin, { ...usersPin, resource: "GPIO17" })).rejects.toThrow("(pump)");
@@ -276,7 +276,7 @@ describe("reservations", () => {
     expect([await home.names(), level(home)]).toEqual([["pump"], "high"]);
   });
 
-  it("count against the quota of the namespace devices", async () => {
+  it("count against the quota of the devices namespace", async () => {
     const home = await homeWith({});
     await home.call(setPinQuota, { namespace: "devices", pins: 1 });
     await home.run(1_000);
@@ -285,7 +285,7 @@ describe("reservations", () => {
     });
   });
 
-  it("are taken back when the disk is full", async () => {
+  it("are rolled back when the disk is full", async () => {
     const home = await homeWith({});
     const full = Object.assign(new Error("No space"), { code: "ENOSPC" });
     home.machine().definitionsFile.beforeWrite = () => Promise.reject(full);

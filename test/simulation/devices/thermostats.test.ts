@@ -49,7 +49,7 @@ async function secondsToSwitch(home: Home): Promise<number> {
 }
 
 describe("a thermostat", () => {
-  it("heats from the bottom of its band to the top, in its own name", async () => {
+  it("heats from the bottom of its band to the top, and is recorded as the cause", async () => {
     const home = await homeAt(19.1);
     const states: boolean[] = [];
     for (const reading of [19.1, 19, 20.9, 21, 19.1, 18]) states.push(await isOnAt(home, reading));
@@ -64,7 +64,7 @@ describe("a thermostat", () => {
     });
   });
 
-  it("keeps its shortest times, however the clock jumps", async () => {
+  it("respects its minimum on and off times, however the clock jumps", async () => {
     const home = await homeAt(COLD, { thermostat: { minOnSeconds: 30, minOffSeconds: 90 } });
     home.setTemperature(WARM);
     home.machine().clockErrorMs = 1e11;
@@ -74,11 +74,11 @@ describe("a thermostat", () => {
     expect(await secondsToSwitch(home)).toBe(90);
   });
 
-  it("says that it waits for a shortest time", async () => {
+  it("reports that it is waiting for a minimum time", async () => {
     const home = await homeAt(COLD, { thermostat: { minOnSeconds: 600 } });
     await isOnAt(home, WARM);
     expect((await home.rule("frost")).activity).toBe(
-      "Heating at 30 °C; its shortest time on ends in 10 minutes",
+      "Heating at 30 °C; its minimum on time ends in 10 minutes",
     );
     expect((await home.state("heater")).reason).toMatchObject({
       source: "shortest-time",
@@ -86,7 +86,7 @@ describe("a thermostat", () => {
     });
   });
 
-  it("keeps its output and its shortest time when it or its output is edited", async () => {
+  it("keeps its output and its minimum time when it or its output is edited", async () => {
     const home = await homeAt(COLD, { thermostat: { minOnSeconds: 30 } });
     const changes = home.recordSwitching();
     await home.run(10_000);
@@ -95,7 +95,7 @@ describe("a thermostat", () => {
     expect([await secondsToSwitch(home), changes]).toEqual([20, ["heater 0"]]);
   });
 
-  it("goes off within its shortest time on when its sensor is lost", async () => {
+  it("switches off during its minimum on time when its sensor is lost", async () => {
     const home = await homeAt(COLD, { thermostat: { minOnSeconds: 600, minOffSeconds: 60 } });
     home.setTemperature("unplugged");
     expect(await secondsToSwitch(home)).toBeLessThan(20);
@@ -110,7 +110,7 @@ describe("a thermostat", () => {
     expect(await isOnAt(await homeAt(temperature, { onStale }), "unplugged", 20)).toBe(true);
   });
 
-  it("rests for its shortest time off after the heater's longest time on", async () => {
+  it("stays off for its minimum off time after the heater's maximum on time", async () => {
     const home = await homeAt(COLD, { heater: { maxOnSeconds: 10 }, thermostat: { minOffSeconds: 5 } });
     expect([await secondsToSwitch(home), await secondsToSwitch(home)]).toEqual([10, 5]);
   });
@@ -119,7 +119,7 @@ describe("a thermostat", () => {
     const home = await homeAt(COLD);
     await home.call(stopPins, { id: nodeIdOf(0) });
     expect(await isOnAt(home, COLD, 20)).toBe(false);
-    expect((await home.rule("frost")).problem).toBe("An emergency stop holds heater");
+    expect((await home.rule("frost")).problem).toBe("heater is blocked by an emergency stop");
     expect((await home.state("heater")).reason).toMatchObject({ source: "stop", overruled: { value: 1 } });
     await home.call(clearStop, { id: nodeIdOf(0) });
     expect(await isOnAt(home, COLD)).toBe(true);
@@ -139,7 +139,7 @@ describe("a thermostat", () => {
     expect([isOn(home), home.machine().statesFile.writes]).toEqual([true, writes]);
   });
 
-  it.each([disableRule, deleteRule])("switches its output off for good on $name", async (definition) => {
+  it.each([disableRule, deleteRule])("switches its output off permanently on $name", async (definition) => {
     const home = await homeAt(COLD, { heater: { afterRestart: "last" }, thermostat: { minOnSeconds: 600 } });
     await home.call(definition as typeof deleteRule, { name: "frost" });
     expect(isOn(home)).toBe(false);
@@ -151,7 +151,7 @@ describe("a thermostat", () => {
 describe("a command for a thermostat's output", () => {
   const thermostat = { overrideSeconds: 120 };
 
-  it("holds for the time of the override", async () => {
+  it("lasts for the override time", async () => {
     const home = await homeAt(WARM, { thermostat });
     const { reason } = await home.set("heater", "on");
     expect(reason).toMatchObject({
@@ -162,14 +162,14 @@ describe("a command for a thermostat's output", () => {
     expect(await secondsToSwitch(home)).toBe(120);
   });
 
-  it("holds even if it did not change the value", async () => {
+  it("overrides the thermostat even if it did not change the value", async () => {
     const home = await homeAt(WARM, { thermostat });
     await home.set("heater", "off");
     home.setTemperature(COLD);
     expect(await secondsToSwitch(home)).toBe(120);
   });
 
-  it("that a rule gave during a stop ends like any other", async () => {
+  it("expires as usual if a rule gave it during an emergency stop", async () => {
     const home = await homeAt(COLD, { thermostat });
     await home.call(stopPins, { id: nodeIdOf(0) });
     const refused = home.directory().operate("heater", { value: "off" }, { type: "rule", name: "window" });
@@ -178,26 +178,26 @@ describe("a command for a thermostat's output", () => {
     expect(await secondsToSwitch(home)).toBe(120);
   });
 
-  it("reaches the pin even if overrides last no time", async () => {
+  it("reaches the pin even if the override time is zero", async () => {
     const home = await homeAt(WARM, { thermostat: { overrideSeconds: 0, minOnSeconds: 5 } });
     await home.set("heater", "on");
     expect([isOn(home), await secondsToSwitch(home)]).toEqual([true, 5]);
   });
 
-  it("to be on ends when the sensor is lost", async () => {
+  it("to switch on ends when the sensor is lost", async () => {
     const home = await homeAt(WARM, { thermostat });
     await home.set("heater", "on");
     expect(await isOnAt(home, "unplugged", 20)).toBe(false);
   });
 
-  it("to be off outlasts a loss of the sensor", async () => {
+  it("to switch off outlasts a loss of the sensor", async () => {
     const home = await homeAt(COLD, { thermostat });
     await home.set("heater", "off");
     await isOnAt(home, "unplugged", 20);
     expect(await isOnAt(home, COLD, 10)).toBe(false);
   });
 
-  it("heats for the time of the override while the sensor is lost", async () => {
+  it("heats for the override time while the sensor is lost", async () => {
     const home = await homeAt(COLD, { thermostat });
     await isOnAt(home, "unplugged", 20);
     await home.set("heater", "on");
@@ -206,7 +206,7 @@ describe("a command for a thermostat's output", () => {
 });
 
 describe("after a restart, a thermostat's output", () => {
-  it("waits for the shortest time off, even in 1970", async () => {
+  it("waits for the minimum off time, even in 1970", async () => {
     const home = await homeAt(COLD, { heater: { afterRestart: "last" }, thermostat: { minOffSeconds: 90 } });
     home.machine().clockErrorMs = -home.clock.now();
     await home.crash();

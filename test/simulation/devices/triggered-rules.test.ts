@@ -85,19 +85,19 @@ describe("after an emergency stop, a rule", () => {
     expect(await isOnAfterStop(home, () => isOnAt(home, 27))).toBe(false);
   });
 
-  it("does not undo a person's off, and says why the output is off", async () => {
+  it("does not override a user who switched the output off, and says why it is off", async () => {
     const home = await homeWith({ hot });
     await isOnAt(home, 35);
     await home.set("fan", "off");
     expect(await isOnAfterStop(home)).toBe(false);
-    expect((await home.rule("hot")).activity).toBe("The condition holds, but fan is off: set by ada");
+    expect((await home.rule("hot")).activity).toBe("The condition is met, but fan is off: set by ada");
   });
 
   it.each<[string, Body, Partial<DeviceSettings>]>([
     ["toggle", { ...hot, ...set("toggle") }, {}],
     ["timed command", { ...hot, ...set("on", 600) }, {}],
     ["pulse", hot, { pulseMs: 60_000 }],
-  ])("does not make up for a %s", async (_what, rule, fan) => {
+  ])("does not replay a missed %s", async (_what, rule, fan) => {
     const home = await homeWith({ rule }, fan);
     expect(await isOnAfterStop(home, () => isOnAt(home, 35))).toBe(false);
   });
@@ -118,7 +118,7 @@ describe("a rule whose condition holds", () => {
     expect([isOn(home), home.pins().level(22)]).toEqual([false, "high"]);
   });
 
-  it("cannot keep an output on beyond its longest time", async () => {
+  it("cannot keep an output on beyond its maximum on time", async () => {
     const home = await homeWith({ hot }, { maxOnSeconds: 10 });
     await isOnAt(home, 35);
     await home.run(10_000);
@@ -173,14 +173,14 @@ describe("when its input is lost and returns, a rule", () => {
     expect(await isOnAt(home, 35)).toBe(false);
   });
 
-  it("yields to a person meanwhile", async () => {
+  it("yields to a user's command in the meantime", async () => {
     const home = await homeWith({ hot });
     await isOnAt(home, "unplugged");
     await home.set("fan", "on");
     expect([await isOnAt(home, "unplugged"), await isOnAt(home, 20)]).toEqual([true, true]);
   });
 
-  it("with onStale on keeps its output on only for that time", async () => {
+  it("with onStale on keeps its output on only while the input is lost", async () => {
     const home = await homeWith({ hot: { ...hot, onStale: "on" } });
     await isOnAt(home, 20);
     expect([await isOnAt(home, "unplugged"), await isOnAt(home, 20)]).toEqual([true, false]);
@@ -214,7 +214,7 @@ describe("time rules", () => {
     ["a", "b"],
     ["b", "a"],
   ])(
-    "that daylight saving makes due together leave a valve shut (%s opens, %s shuts)",
+    "that coincide because of daylight saving leave a valve shut (%s opens, %s shuts)",
     async (open, shut) => {
       const home = await homeAt("2027-03-28T00:59:30Z", {
         [shut]: at("03:00", "off"),
@@ -233,7 +233,7 @@ describe("time rules", () => {
     expect(isOn(home)).toBe(true);
   });
 
-  it("leave an output on if its node was down from before the off until after the next on", async () => {
+  it("leave an output on if its node was down through an off time and the next on time", async () => {
     const rules = { open: at("06:00", "on"), shut: at("22:00", "off") };
     const home = await homeAt("2027-01-05T20:00:00Z", rules, { afterRestart: "last" });
     await home.set("fan", "on");
@@ -242,13 +242,13 @@ describe("time rules", () => {
     expect(isOn(home)).toBe(true);
   });
 
-  it("that are overdue after a restart count in the order of their times", async () => {
+  it("that are overdue after a restart apply in chronological order", async () => {
     const home = await homeAt("2027-01-05T05:00:00Z", { a: at("06:03", "on"), b: at("06:02", "off") });
     await home.crash(4 * 60_000);
     expect(isOn(home)).toBe(true);
   });
 
-  it("switch off however late, after a jump of the clock", async () => {
+  it("switch off after a clock jump, however late", async () => {
     const home = await homeAt("2027-01-05T04:59:50Z", { open: at("06:00", "on"), shut: at("06:30", "off") });
     await home.run(20_000);
     expect(isOn(home)).toBe(true);

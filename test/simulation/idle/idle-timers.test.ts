@@ -28,7 +28,7 @@ function expectWithinBudget(scenario: string, fired: ReadonlyMap<string, number>
   expect(overBudget(scenario, fired), HOW_TO_UPDATE).toEqual([]);
 }
 
-it("a whole peer with all features unused stays within its budget", async () => {
+it("an idle peer with all features stays within its timer budget", async () => {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-idle-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   // Ahead of the real clock, by which the mesh is founded.
@@ -46,7 +46,7 @@ it("a whole peer with all features unused stays within its budget", async () => 
   }
 });
 
-it("a member of a simulated mesh of five stays within its budget", async () => {
+it("a member of a simulated mesh of five stays within its timer budget", async () => {
   const determinism = beDeterministic();
   onTestFinished(() => determinism.restore());
   const options = { seed: 1, members: PEERS, strangers: 0, conditions: {} };

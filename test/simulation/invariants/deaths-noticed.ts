@@ -49,7 +49,7 @@ export class DeathsAreNoticed implements Invariant {
     const isUndisturbed = witnesses.length === death.witnesses.size && witnesses.length >= MIN_WITNESSES;
     if (!isUndisturbed || machine.state !== "off") return false;
     if (nowMs - atMs < NOTICED_WITHIN_MS) return true;
-    const isBusy = witnesses.some(([, { core }]) => core.membership.isPatientWith(machine.id));
+    const isBusy = witnesses.some(([, { core }]) => core.membership.isVerdictDelayed(machine.id));
     if (isBusy && nowMs - atMs < NOTICED_IF_BUSY_WITHIN_MS) return true;
     for (const [witness, { core }] of witnesses) {
       const believed = core.membership.member(machine.id);

@@ -9,26 +9,26 @@ const QUICK = ["gpio-two-holders", "requests-wait-for-ever", "enrolment-token-on
 /** Only the number of seeds should limit the hunt. It runs at a low priority, so a busy machine slows it down a lot. */
 const WITHIN_MS = 840_000;
 
-describe("Planted bugs", () => {
+describe("planted bugs", () => {
   it.each(mutations.map((mutation) => [mutation.name, mutation] as const))(
-    "%s fits the code",
+    "%s still matches the source code",
     (_name, mutation) => {
       const source = readFileSync(fileOf(mutation), "utf8");
       expect(mutate(mutation, source)).not.toBe(source);
     },
   );
 
-  it("have names of their own", () => {
+  it("have unique names", () => {
     expect(new Set(mutations.map(({ name }) => name)).size).toBe(mutations.length);
   });
 
-  it("are refused where their text is not, or is more than once", () => {
+  it("are rejected unless their text occurs exactly once", () => {
     const mutation = mutationNamed(QUICK[0] ?? "");
     expect(() => mutate(mutation, "")).toThrow("0 times");
     expect(() => mutate(mutation, mutation.find.repeat(2))).toThrow("2 times");
   });
 
-  it.each(QUICK)("%s is found", async (name) => {
+  it.each(QUICK)("%s is caught by the simulation", async (name) => {
     const caught = await hunt(mutationNamed(name), { seeds: 10, withinMs: WITHIN_MS });
     expect(caught?.violation.text).toBeTypeOf("string");
   });

@@ -112,7 +112,7 @@ describe("a node that starts from an old copy while another node is on", () => {
     expect(house.high).toEqual([...AGREED, SAW, PUMP, SAUNA, FAN]);
   });
 
-  it("lets no rule end the hold of an output", async () => {
+  it("does not let a rule release a held output", async () => {
     const house = await restoredHouse();
     const when = { type: "reading", device: "frost-air", below: 10 } as const;
     await house.call(createRule, {
@@ -148,7 +148,7 @@ describe("a node that starts from an old copy while another node is on", () => {
     expect(await house.rules()).toMatchObject({ evening: "active" });
   });
 
-  it("restores nothing for an unknown name or part, or without the right", async () => {
+  it("restores nothing for an unknown name or part, or without permission", async () => {
     const house = await restoredHouse();
     const node = house.pi.id;
     const refusals = [
@@ -166,7 +166,7 @@ describe("a node that starts from an old copy while another node is on", () => {
     expect(await deviceNames(house)).not.toContain("lamp");
   });
 
-  it("takes over a stop that only the newer copy has", async () => {
+  it("adopts an emergency stop that only the newer copy has", async () => {
     const house = await House.start();
     await house.reserve(STEADY);
     const image = house.pi.image();
@@ -192,7 +192,7 @@ describe("a node that starts from an old copy while another node is on", () => {
 });
 
 describe("a node that starts from an old copy while the other node is off", () => {
-  it("switches the changed outputs off as soon as that is back", async () => {
+  it("switches the changed outputs off as soon as the other node is back", async () => {
     const { house, image } = await changedHouse();
     await house.reboot({ from: image, alone: true });
     expect(house.high).toEqual([...AGREED, SAW, VALVE, PUMP, SAUNA, FAN, SIREN]);
@@ -222,7 +222,7 @@ describe("a changed card", () => {
     return house;
   }
 
-  it("drops only the last values if another node answers", async () => {
+  it("discards only the last values if another node responds", async () => {
     const house = await houseWithPump(2);
     house.pi.cardSerial = "second card";
     await house.reboot();
@@ -232,17 +232,20 @@ describe("a changed card", () => {
     expect(house.high).toEqual([STEADY, PUMP]);
   });
 
-  it.each([1, 2])("stops the node once if nobody answers in a mesh of %i", async (members) => {
-    const house = await houseWithPump(members);
-    house.pi.cardSerial = "second card";
-    await house.reboot({ alone: true });
-    expect([everHigh(house), await stopReasons(house)]).toEqual([[], ["This card is a copy"]]);
-    await house.call(clearStop, { id: house.pi.id });
-    await house.reboot();
-    expect([everHigh(house), await stopReasons(house)]).toEqual([[], []]);
-  });
+  it.each([1, 2])(
+    "triggers one emergency stop if no other node responds in a mesh of %i",
+    async (members) => {
+      const house = await houseWithPump(members);
+      house.pi.cardSerial = "second card";
+      await house.reboot({ alone: true });
+      expect([everHigh(house), await stopReasons(house)]).toEqual([[], ["This card is a copy"]]);
+      await house.call(clearStop, { id: house.pi.id });
+      await house.reboot();
+      expect([everHigh(house), await stopReasons(house)]).toEqual([[], []]);
+    },
+  );
 
-  it("is not assumed when the disk has no serial number, or none was noted", async () => {
+  it("is not assumed if the disk has no serial number, or none was recorded", async () => {
     const house = await houseWithPump(1);
     house.pi.cardSerial = null;
     await house.reboot();
@@ -255,7 +258,7 @@ describe("a changed card", () => {
   });
 });
 
-it("leaves an ordinary restart alone, and writes no note for it", async () => {
+it("treats an ordinary restart as usual, and does not rewrite card.json", async () => {
   const { house } = await changedHouse();
   const note = house.pi.disk.files.read("card.json");
   await house.set("pump", "on");

@@ -4,7 +4,7 @@ import type { InstalledPeer, PeerUpgrade, UpgradeClient } from "@pi-controller/u
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 
 /** What a version does that does not work: its peer does not start, or starts and never joins the others. */
-export type Defect = "does not start" | "stays alone";
+export type Defect = "does not start" | "does not rejoin";
 
 type Upgrade = NonNullable<InstalledPeer["upgrade"]>;
 

@@ -48,7 +48,7 @@ class PinHolder {
   }
 }
 
-it("upgrades five nodes under load, one of which loses its power in the middle", async () => {
+it("upgrades five nodes under load, one of which loses power midway", async () => {
   mesh = await UpgradeWorld.start(5, SEED);
   const [first] = mesh.machines;
   if (first === undefined) throw new Error("There are five");
@@ -95,7 +95,7 @@ it("upgrades five nodes under load, one of which loses its power in the middle",
   expect(mesh.world.violations).toEqual([]);
 });
 
-it("goes on without a node that is off, which is upgraded when it is back", async () => {
+it("continues without a node that is down, and upgrades it when it is back", async () => {
   mesh = await UpgradeWorld.start(5, SEED);
   const [first, , , off] = mesh.machines;
   const root = off && mesh.roots.get(off);
@@ -116,9 +116,9 @@ it("goes on without a node that is off, which is upgraded when it is back", asyn
 
 it.each([
   ["does not start", "does not start"],
-  ["stays alone", "not back in the mesh"],
+  ["does not rejoin", "not back in the mesh"],
 ] as const)(
-  "goes back everywhere when the new version %s on one of them, though its coordinator dies",
+  "rolls back everywhere when the new version %s on one node, even if the coordinator dies",
   async (defect, reason) => {
     mesh = await UpgradeWorld.start(5, SEED);
     const [first, , , broken] = mesh.machines;

@@ -87,7 +87,7 @@ export class Enrolments implements Workload {
   #carry(world: World, machine: SimulatedMachine, token: string): void {
     const random = this.#random as Random;
     machine.card.joinToken = parseJoinToken(token);
-    machine.card.knockAt = random.next() < 0.5 ? world.joinOrigins : [];
+    machine.card.joinOrigins = random.next() < 0.5 ? world.joinOrigins : [];
     this.#trace(world, `${machine.name} carries the token ${machine.card.joinToken?.id}`);
     if (machine.state === "unclaimed") machine.kill();
     machine.start();

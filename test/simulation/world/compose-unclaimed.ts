@@ -47,7 +47,7 @@ export function composeUnclaimed(machine: UnclaimedMachine, context: UnclaimedCo
           silence = localNetwork.announce({ peer: id, addresses, name: NAME, ...token });
         },
       },
-      sendKnock: (origin, knock) =>
+      sendJoinRequest: (origin, knock) =>
         apis.ask(machine, origin, (enrolment, address) => enrolment.knock(knock, { address })),
       lockOuts: {
         load: async () => card.lockOuts,
@@ -65,7 +65,7 @@ export function composeUnclaimed(machine: UnclaimedMachine, context: UnclaimedCo
       name: NAME,
       board: "Raspberry Pi 4 Model B",
       buildDateMs: BUILD_MS,
-      knockAt: card.knockAt,
+      joinOrigins: card.joinOrigins,
     },
   );
   const services: readonly Service[] = [network, unclaimed];

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { beDeterministic } from "./determinism.ts";
 import { createPublicKey, verify } from "./known-signatures.ts";
 
-it("gives the results of Node, whatever is asked and however often", () => {
+it("returns the same results as Node's crypto, also for repeated calls", () => {
   const pairs = [generateKeyPairSync("ed25519"), generateKeyPairSync("ed25519")];
   // The same bytes, divided otherwise between signature and text, are another question.
   const texts = ["", "a", "ab"].map((text) => Buffer.from(text));
@@ -30,13 +30,13 @@ it("gives the results of Node, whatever is asked and however often", () => {
   expect(new Set(found)).toEqual(new Set([true, false]));
 });
 
-it("parses what is no key anew each time, and throws as Node does", () => {
+it("throws Node's error for an invalid key every time", () => {
   const input = { key: Buffer.from("no key"), format: "der", type: "spki" } as const;
   const expected = thrownBy(() => nodeCrypto.createPublicKey(input));
   expect([1, 2].map(() => thrownBy(() => createPublicKey(input)))).toEqual([expected, expected]);
 });
 
-it("leaves a process as it was when a simulation is over", () => {
+it("restores Node's crypto functions when a simulation ends", () => {
   const before = { ...nodeCrypto };
   const determinism = beDeterministic();
   expect(nodeCrypto.verify).not.toBe(before.verify);

@@ -13,8 +13,8 @@ export interface EnrolmentCard {
   readonly setupCode: string;
   /** Put there by somebody with physical access to the machine. */
   joinToken: JoinTokenSecret | undefined;
-  /** Where it was told to knock. */
-  knockAt: readonly string[];
+  /** The members that it sends join requests to. */
+  joinOrigins: readonly string[];
   lockOuts: ReadonlyMap<string, number>;
 }
 

@@ -110,7 +110,7 @@ export class SimulatedMachine {
     this.disk = new SimulatedDisk({ clock: world.clock, random });
     this.trustDisk = new SimulatedTrustDisk({ onChange: (changed) => world.trustChanged(this, changed) });
     this.things = new MachineThings((text) => world.violation("operations", `${text} on ${this.name}`));
-    this.card = { setupCode: newSetupCode(), joinToken: undefined, knockAt: [], lockOuts: new Map() };
+    this.card = { setupCode: newSetupCode(), joinToken: undefined, joinOrigins: [], lockOuts: new Map() };
     this.#world = world;
     this.#context = context;
   }

@@ -8,7 +8,7 @@ import { NameField } from "../forms/name-field.tsx";
 import type { MethodProperties } from "./method.ts";
 import { useRegister } from "./use-register.ts";
 
-/** Registers a machine by its address. If a member of the mesh runs there, the peer connects to it. */
+/** Registers a machine by its address. If a node of this mesh runs there, the peer connects to it. */
 export function ByAddress({ onClose }: MethodProperties) {
   const register = useRegister(onClose);
   const [draft, field] = useDraft({ address: "", name: "", macAddress: "" });
@@ -35,7 +35,7 @@ export function ByAddress({ onClose }: MethodProperties) {
         label="Address"
         {...field("address")}
         placeholder="192.168.1.20"
-        hint="Host name, IP address or multiaddr. If a member of the mesh already runs there, this node connects to it."
+        hint="Host name, IP address or multiaddr. If a node of this mesh already runs there, this node connects to it."
       />
       <NameField label="Name (optional)" {...field("name")} placeholder="pi-kitchen" />
       <Field label="MAC address (optional)" {...field("macAddress")} placeholder="dc:a6:32:01:02:03" />

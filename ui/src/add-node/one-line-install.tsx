@@ -52,7 +52,7 @@ function Command({ command, onClose }: MethodProperties & { readonly command: st
   const joined = peers.find(({ id }) => !knownIds.has(id));
   return (
     <div class="stack">
-      <p>Run this on the new Raspberry Pi. It works once, within 24 hours. Keep it to yourself until then.</p>
+      <p>Run this on the new Raspberry Pi. It works once, within 24 hours. Keep it secret until then.</p>
       <CopyField label="Command" text={command} />
       <p class="waiting" role="status">
         {joined === undefined

@@ -33,7 +33,7 @@ export function DeleteDeploymentDialog({ deployment, onClose }: Properties) {
       </p>
       {mayHaveObjects && (
         <Checkbox value={deleteObjects} onChange={setDeleteObjects}>
-          Also delete its stored objects, for good
+          Also delete its stored objects permanently
         </Checkbox>
       )}
     </FormDialog>

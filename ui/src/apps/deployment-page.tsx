@@ -95,10 +95,7 @@ function About({ deployment: { functions, revision } }: { readonly deployment: D
         facts={[
           ["Package", `${revision.package}@${revision.version}`],
           ["Class", revision.class],
-          [
-            "Requires",
-            requirements.length === 0 ? "nothing special" : <List look="plain" items={requirements} />,
-          ],
+          ["Requires", requirements.length === 0 ? "none" : <List look="plain" items={requirements} />],
           [
             "Functions",
             <List

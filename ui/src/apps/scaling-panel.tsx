@@ -16,7 +16,7 @@ export function ScalingPanel({ units }: { readonly units: readonly UnitView[] })
         rows={decisions}
         keepsWords
         keyOf={(decision) => `${decision.cluster} ${decision.function} ${decision.decidedAt}`}
-        empty={<p>No decisions yet. Replicas are added when load breaks a requirement.</p>}
+        empty={<p>No decisions yet. Replicas are added when a requirement is not met under load.</p>}
         columns={[
           { label: "Decision", cell: scalingText },
           { label: "Function", cell: (decision) => `${decision.function} in ${decision.cluster}` },

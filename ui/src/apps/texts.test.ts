@@ -9,17 +9,17 @@ it.each([
   ["docker.io/library/hello:1.0", "hello"],
   ["registry.local:5000/team/my_app@sha256:abc", "my-app"],
   ["2048:1", "app"],
-])("names the app of %s %s", (image, name) => {
+])("for the image %s names the app %s", (image, name) => {
   expect(sourceForImage(image)).toContain(`name: ${name}\nimage: ${image}\n`);
 });
 
-it("tells scaling from a recommendation and from a limit", () => {
+it("distinguishes scaling from a recommendation and from a limit", () => {
   expect(scalingText({ from: 2, to: 4, isApplied: true })).toBe("Scaled from 2 to 4");
   expect(scalingText({ from: 2, to: 4, isApplied: false })).toBe("Recommends 4 instead of 2");
   expect(scalingText({ from: 4, to: 4, isApplied: false })).toBe("Stayed at 4");
 });
 
-it("shows a response as it is, unless it is binary or long", () => {
+it("shows a response unchanged, unless it is binary or long", () => {
   const textOf = (body: string) => responseText(new TextEncoder().encode(body));
   expect(textOf("<b>grüß</b>")).toBe("<b>grüß</b>");
   expect(textOf("PNG\0")).toBe("The response is not text.");

@@ -82,7 +82,7 @@ function Summary({ list }: { readonly list: BackupList }) {
   if (verified === undefined) return null;
   return (
     <p>
-      The mesh was last backed up <Ago timestamp={list.items[0]?.madeAt ?? null} />. The last successful test
+      The mesh was last backed up <Ago timestamp={list.items[0]?.madeAt ?? null} />. The last successful trial
       restore was <Ago timestamp={verified.trial.at} />.
     </p>
   );

@@ -63,7 +63,7 @@ export function OldCardBanner() {
           }
           onClose={close}
         >
-          <p>Devices and rules that you have not restored are discarded for good.</p>
+          <p>Devices and rules that you have not restored are discarded permanently.</p>
           <p>Nothing is switched on: suspended rules stay suspended, and held outputs stay off.</p>
         </FormDialog>
       )}

@@ -42,8 +42,8 @@ export function OldCardDialog({ node, onClose }: { readonly node: string; readon
       onClose={onClose}
     >
       <p>
-        The other nodes last saw them like this. Outputs begin off. Enabled rules run at once, with your
-        rights.
+        The other nodes last saw them like this. Outputs start switched off. Enabled rules run at once, with
+        your rights.
       </p>
       <Problem text={plan.error?.message ?? null} />
       <div role="status">

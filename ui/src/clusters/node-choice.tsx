@@ -61,7 +61,7 @@ export function NodeChoice({ chosen, cluster, onChange }: Properties) {
 function refusalOf(node: NodeView, taken: ReadonlyMap<string, string>): string | null {
   const cluster = taken.get(node.id);
   if (cluster !== undefined) return `already in cluster ${cluster}`;
-  return node.membership.state === "alive" ? null : "not responding";
+  return node.membership.state === "alive" ? null : "not available";
 }
 
 function describe({ board }: NodeView): string {

@@ -3,12 +3,21 @@ import { useNodeStatus } from "../features/parts.tsx";
 import { useSession } from "../session/session-context.ts";
 import { Icon } from "./icon.tsx";
 
+/** How each state is shown. These differ from the API's values. */
+export const stateLabels: Readonly<Record<MembershipState, string>> = {
+  alive: "alive",
+  suspect: "not responding",
+  dead: "down",
+  left: "shut down",
+  unknown: "unknown",
+};
+
 /** What each state means, shown on hover and on the node's page. */
 export const stateMeanings: Readonly<Record<MembershipState, string>> = {
   alive: "responding",
   suspect: "missed a health check; other nodes are checking it",
-  dead: "not responding",
-  left: "was shut down",
+  dead: "stopped responding",
+  left: "stopped cleanly",
   unknown: "not seen yet, or Pi-Controller is not running there",
 };
 
@@ -17,7 +26,7 @@ export function StateBadge({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const { state } = node.membership;
   const { label, look, description } = useNodeStatus(node) ?? {
-    label: lost.value && state !== "unknown" ? `was ${state}` : state,
+    label: lost.value && state !== "unknown" ? `was ${stateLabels[state]}` : stateLabels[state],
     look: state,
     description: stateMeanings[state],
   };

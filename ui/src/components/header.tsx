@@ -30,7 +30,10 @@ function PeerPill() {
   const words = {
     connecting: "connecting",
     connected: "connected",
-    lost: lastAnswerAt === null ? "offline" : `no response for ${formatDuration(now.value - lastAnswerAt)}`,
+    lost:
+      lastAnswerAt === null
+        ? "not responding"
+        : `no response for ${formatDuration(now.value - lastAnswerAt)}`,
   };
   return (
     <a class={`peer peer-${phase}`} href={href} title="The node that serves this page">

@@ -123,8 +123,9 @@ function PartitionBanner() {
     <Banner kind="warning" label="Partition" role="status">
       <p>
         <strong>{mesh.value?.value.name} has lost contact with part of the mesh:</strong> {some}
-        {more} unreachable{ageMs === null ? "" : ` for ${formatDuration(ageMs)}`}. Both sides keep working,
-        and sync when they reconnect.
+        {more}
+        {ageMs === null ? "" : `, for ${formatDuration(ageMs)}`}. Both sides keep working, and sync when they
+        reconnect.
       </p>
     </Banner>
   );

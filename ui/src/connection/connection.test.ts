@@ -12,7 +12,7 @@ const answered = (now: number): ConnectionChange => ({ kind: "answered", now });
 const failed = (now: number): ConnectionChange => ({ kind: "failed", now, reason: "no answer", chance: 0.5 });
 
 describe("nextConnection", () => {
-  it("is connected once the peer answers", () => {
+  it("is connected once the peer responds", () => {
     expect(after({ kind: "attempted" }, answered(5))).toMatchObject({ phase: "connected", lastAnswerAt: 5 });
   });
 

@@ -27,7 +27,7 @@ describe("otherPeers", () => {
     expect(otherPeers(nodes, new URL("http://127.0.0.1:9999/"))[0]?.url).toBe("http://127.0.0.1:8080/");
   });
 
-  it("keeps to IPv6 if the page was opened over IPv6", () => {
+  it("prefers IPv6 if the page was opened over IPv6", () => {
     const nodes = [inState("pi", "alive", ["https://192.168.1.21:8080", "https://[fd00::21]:8080"])];
     expect(otherPeers(nodes, page)[0]?.url).toContain("192.168.1.21");
     expect(otherPeers(nodes, new URL("https://[fd00::20]:8080/"))[0]?.url).toBe("https://[fd00::21]:8080/");

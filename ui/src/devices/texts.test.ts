@@ -18,7 +18,7 @@ describe("summaryOf", () => {
     [{ status: "stopped", values: { on: 0 } }, "stopped Stopped"],
     [{ status: "failed", values: { on: 0 } }, "failed Failed"],
     [{ status: "unknown", values: { on: 0 } }, "unknown Unknown"],
-  ])("calls a switch off only if that is known: %j", (state, expected) => {
+  ])("shows a switch as off only if its state is known: %j", (state, expected) => {
     const { look, text } = summaryOf(device("pump"), state);
     expect(`${look} ${text}`).toBe(expected);
   });
@@ -31,7 +31,7 @@ describe("summaryOf", () => {
   });
 });
 
-it("tells a servo that is not driven from one that is out of reach", () => {
+it("distinguishes a servo that is not driven from one whose state is unknown", () => {
   const servo = device("vent", { kind: "servo" });
   expect(summaryOf(servo, { status: "ok", values: {} }).look).toBe("idle");
   expect(summaryOf(servo, { status: "unknown", values: {} }).look).toBe("unknown");
@@ -74,9 +74,9 @@ describe("noteOf", () => {
     ],
     [{ ...off, changedAt: "C", reason: byAnn }, "set by ann · since C", "set by ann · since C"],
     [
-      { ...off, status: "stopped", reason: { source: "stop", text: "a safety stop holds it", overruled } },
-      "a safety stop holds it",
-      "a safety stop holds it; thermostat frost wants it on",
+      { ...off, status: "stopped", reason: { source: "stop", text: "a safety stop is active", overruled } },
+      "a safety stop is active",
+      "a safety stop is active; thermostat frost wants it on",
     ],
   ])("gives an output's reason briefly and in full (%#)", (state, brief, full) => {
     expect([note("switch", state, true), note("switch", state, false)]).toEqual([brief, full]);
@@ -109,7 +109,7 @@ describe("rooms", () => {
     device("pump", { room: "Garden" }),
   ];
 
-  it("are sorted as people count, with devices that have no room last", () => {
+  it("are sorted in natural order, with devices that have no room last", () => {
     expect(byRoom(devices).map((room) => [room.name, ...room.devices.map(({ name }) => name)])).toEqual([
       ["Garden", "pump"],
       ["Küche", "lamp-2", "lamp-10"],

@@ -53,7 +53,7 @@ describe("the feed", () => {
 });
 
 describe("mergeTimeline", () => {
-  it("shows what is both live and in the log once, newest first", () => {
+  it("shows an event that is both live and in the log only once, newest first", () => {
     const live = [3, 1].map((number) => ({ kind: "event" as const, event: numbered(number) }));
     const merged = mergeTimeline(live, [numbered(2), numbered(1), numbered(0)]);
     expect(ids(merged)).toEqual([3, 2, 1, 0].map((number) => numbered(number).id));

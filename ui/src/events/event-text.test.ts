@@ -5,18 +5,18 @@ import { describeEvent, subjectOf } from "./event-text.ts";
 const nameOf = (id: string) => (id === "id-b" ? "pi-b" : id);
 
 describe("describeEvent", () => {
-  it("puts a known event in words", () => {
+  it("describes a known event in words", () => {
     const event = eventOf({ type: "hardware.temperature.high", data: { celsius: 81.25 } });
     expect(describeEvent(event, nameOf)).toEqual({ severity: "warning", text: "is hot: 81.3 °C" });
   });
 
-  it("calls nodes by their names", () => {
+  it("refers to nodes by name", () => {
     const data = { reachable: 2, unreachable: ["id-b", "id-c"] };
     const event = eventOf({ type: "mesh.partition.suspected", data });
     expect(describeEvent(event, nameOf).text).toContain("lost contact with pi-b, id-c");
   });
 
-  it("calls nodes by their names also inside of a reason", () => {
+  it("refers to nodes by name inside a reason too", () => {
     const id = `12D3KooW${"A".repeat(44)}`;
     const event = eventOf({
       type: "cluster.node.failed",
@@ -27,7 +27,7 @@ describe("describeEvent", () => {
     );
   });
 
-  it("shows the data of a type that it does not know", () => {
+  it("shows the data of an unknown event type", () => {
     const event = eventOf({ type: "gpio.pin.claimed", data: { pin: 18, by: "fan" } });
     expect(describeEvent(event, nameOf)).toEqual({ severity: "info", text: "pin: 18, by: fan" });
   });
@@ -37,7 +37,7 @@ describe("describeEvent", () => {
     expect(describeEvent(event, nameOf).text).toBe("kelvin: 354");
   });
 
-  it("takes no property of every object for an event type", () => {
+  it("does not mistake an Object.prototype property for an event type", () => {
     expect(describeEvent(eventOf({ type: "constructor", data: {} }), nameOf).severity).toBe("info");
   });
 });
@@ -45,11 +45,11 @@ describe("describeEvent", () => {
 describe("subjectOf", () => {
   const removed = eventOf({ type: "cluster.node.removed", node: "id-gone-1", data: { name: "pi-old" } });
 
-  it("is the present name of the node", () => {
+  it("is the node's current name", () => {
     expect(subjectOf(removed, new Map([["id-gone-1", "pi-new"]]))).toBe("pi-new");
   });
 
-  it("is the name in the event when the node is gone, and nothing when there is none", () => {
+  it("falls back to the name in the event if the node is gone, or else to nothing", () => {
     expect(subjectOf(removed, new Map())).toBe("pi-old");
     expect(subjectOf(eventOf({ data: {} }), new Map())).toBeNull();
   });

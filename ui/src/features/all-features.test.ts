@@ -54,7 +54,7 @@ describe("the routes of all features", () => {
     },
   );
 
-  it("has no path twice", () => {
+  it("has no duplicate paths", () => {
     const paths = pages.flatMap(({ routes }) => routes.map(({ path }) => path));
     expect(paths).toEqual([...new Set(paths)]);
   });

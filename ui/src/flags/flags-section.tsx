@@ -97,7 +97,8 @@ function SignatureWarnings({ needSigning, onSigned, unverified }: WarningPropert
       <SubmissionError of={signing} what="Cannot sign" />
       {needSigning.length > 0 && (
         <p class="warning">
-          New nodes would reject these flags, because their signatures have lapsed: {needSigning.join(", ")}.{" "}
+          New nodes would reject these flags, because their signatures are no longer valid:{" "}
+          {needSigning.join(", ")}.{" "}
           {maySign && <Button text="Sign again" look="inline" disabled={signing.busy} onClick={sign} />}
         </p>
       )}
@@ -139,7 +140,7 @@ function FlagDialog({ flag, ...callbacks }: DialogCallbacks & { readonly flag: F
         {...field("text")}
         hint={
           flag === null
-            ? "true or false, a number, text or JSON. This decides its type"
+            ? "true or false, a number, text or JSON. This determines its type"
             : `Of type ${flag.type}`
         }
         code

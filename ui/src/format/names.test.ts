@@ -7,12 +7,12 @@ describe("hostOfMultiaddr", () => {
     ["/ip6/fe80::1/tcp/4101", "fe80::1"],
     ["/dns4/pi-a.local/tcp/4101/p2p/12D3KooW", "pi-a.local"],
     ["/memory/1", "/memory/1"],
-  ])("%s: %s", (multiaddr, host) => {
+  ])("converts %s to %s", (multiaddr, host) => {
     expect(hostOfMultiaddr(multiaddr)).toBe(host);
   });
 });
 
-it("leaves out what all models have in common, and leaves others alone", () => {
+it("strips the common prefix from Raspberry Pi models, and leaves other models unchanged", () => {
   expect(shortModel("Raspberry Pi 5 Model B Rev 1.0")).toBe("Pi 5 Model B");
   expect(shortModel("Raspberry Pi Zero 2 W Rev 1.0")).toBe("Pi Zero 2 W");
   expect(shortModel("QEMU Virtual Machine")).toBe("QEMU Virtual Machine");
@@ -33,7 +33,7 @@ describe("browserName", () => {
     ["Mozilla/5.0 (X11; Linux x86_64) HeadlessChrome/140.0 Safari/537.36", "Chrome on Linux"],
     ["curl/8.14", "curl"],
     ["", "unknown"],
-  ])("calls %j %s", (userAgent, name) => {
+  ])("identifies %j as %s", (userAgent, name) => {
     expect(browserName(userAgent)).toBe(name);
   });
 });

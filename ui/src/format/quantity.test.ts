@@ -10,13 +10,13 @@ describe("formatBytes", () => {
     [150 * 1024 ** 2, "150 MiB"],
     [8 * 1024 ** 3, "8.0 GiB"],
     [5000 * 1024 ** 4, "5000 TiB"],
-  ])("writes %d as %s", (bytes, text) => {
+  ])("formats %d as %s", (bytes, text) => {
     expect(formatBytes(bytes)).toBe(text);
   });
 });
 
 describe("quantities", () => {
-  it("carry their unit", () => {
+  it("include their unit", () => {
     expect(formatByteRate(2048)).toBe("2.0 KiB/s");
     expect(formatPercent(0.417)).toBe("42 %");
     expect(formatCelsius(48.26)).toBe("48.3 °C");

@@ -16,7 +16,7 @@ describe("showRemote", () => {
     });
   });
 
-  it("shows the last value of an unreachable node beside unknown, with its age", () => {
+  it("shows an unknown value with the last known one and its age", () => {
     const metrics = { ...remote, status: "unknown", value: null, lastValue: sampleOf({}) } as const;
     expect(showRemote(metrics, temperature, formatCelsius, 12_000)).toEqual({
       status: "unknown",
@@ -30,7 +30,7 @@ describe("showRemote", () => {
     expect(showRemote({ ...metrics, status: "unknown" }, temperature, formatCelsius, null).last).toBeNull();
   });
 
-  it("tells a value that cannot be measured from one that is unknown", () => {
+  it("distinguishes a value that cannot be measured from one that is unknown", () => {
     const sample = sampleOf({ temperatureCelsius: null });
     const metrics = { ...remote, status: "current", value: sample, lastValue: sample } as const;
     expect(showRemote(metrics, temperature, formatCelsius, 0).status).toBe("unmeasured");

@@ -20,7 +20,7 @@ describe("formatDuration", () => {
     [7_500_000, "2 h 5 min"],
     [86_400_000, "1 d"],
     [352_800_000, "4 d 2 h"],
-  ])("writes %d ms as %s", (durationMs, text) => {
+  ])("formats %d ms as %s", (durationMs, text) => {
     expect(formatDuration(durationMs)).toBe(text);
   });
 });
@@ -42,7 +42,7 @@ describe("formatCountdown", () => {
     [125_000, "2:05 min"],
     [3_600_000, "1 h"],
     [7_500_000, "2 h 5 min"],
-  ])("writes %d ms as %s", (remainingMs, text) => {
+  ])("formats %d ms as %s", (remainingMs, text) => {
     expect(formatCountdown(remainingMs)).toBe(text);
   });
 });
@@ -58,7 +58,7 @@ describe("formatFromNow", () => {
   });
 });
 
-it("says how wrong a clock is, and in which direction", () => {
+it("describes the size and direction of a clock error", () => {
   expect(formatClockError(7 * 60_000 - 800)).toBe("7 min behind");
   expect(formatClockError(-3 * 3_600_000)).toBe("3 h ahead");
 });
@@ -67,11 +67,11 @@ describe("formatTime", () => {
   // Without a zone in the text, these are local times, whatever the zone of the machine.
   const now = new Date("2026-11-21T12:00:00").getTime();
 
-  it("gives the time alone for today", () => {
+  it("shows only the time for today", () => {
     expect(formatTime(new Date("2026-11-21T09:05:07").getTime(), now)).toBe("09:05:07");
   });
 
-  it("gives the date too for another day", () => {
+  it("includes the date for another day", () => {
     expect(formatTime(new Date("2026-11-20T23:59:59").getTime(), now)).toBe("20 Nov 2026, 23:59:59");
   });
 });

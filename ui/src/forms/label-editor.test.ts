@@ -11,7 +11,7 @@ describe("label rows", () => {
     expect(labelsOf(addRow(rowsOf({ role: "door" })))).toEqual({ role: "door" });
   });
 
-  it("keep a value without a key, so that the server's rule can refuse it", () => {
+  it("keep a value without a key, so that the server can reject it", () => {
     expect(labelsOf([{ number: 0, key: " ", value: "x" }])).toEqual({ "": "x" });
   });
 

@@ -17,7 +17,7 @@ describe("nameProblem", () => {
     expect(nameProblem(name, rules, true)).toMatch(/at the start or end\.$/);
   });
 
-  it("objects to an unfinished name only once the user has stopped typing", () => {
+  it("reports an unfinished name only once the user has stopped typing", () => {
     expect(nameProblem("pi-", rules, true)).toBeUndefined();
     expect(nameProblem("pi-", rules, false)).toMatch(/Try pi\.$/);
   });

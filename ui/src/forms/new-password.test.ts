@@ -14,7 +14,7 @@ describe("newPasswordProblem", () => {
 
 describe("passwordAdvice", () => {
   it.each(["", "short", "elevenchars", "twelve chars", "correct horse battery staple"])(
-    "calls %j short exactly when the peer refuses it",
+    "rates %j as too short exactly when the peer rejects it",
     (password) => {
       expect(passwordAdvice(password).level !== "short").toBe(newPasswordSchema.safeParse(password).success);
     },
@@ -28,7 +28,7 @@ describe("passwordAdvice", () => {
     ["tulip bridge", "fair"],
     ["tulip bridge seven ocean", "good"],
     ["raspberry tulip bridge seven", "good"],
-  ])("calls %j %s", (password, level) => {
+  ])("rates %j as %s", (password, level) => {
     expect(passwordAdvice(password, ["home", "ann"]).level).toBe(level);
   });
 });

@@ -35,7 +35,7 @@ describe("problemsOf", () => {
 });
 
 describe("sentence", () => {
-  it("begins with a capital letter, as it stands alone below a field", () => {
+  it("capitalizes the first letter", () => {
     expect(sentence({ field: "ttlMs", message: "must be at least 500" })).toBe("Must be at least 500");
     expect(sentence(undefined)).toBeUndefined();
   });

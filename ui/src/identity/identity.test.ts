@@ -71,7 +71,7 @@ function world(initial: SessionStatus) {
 }
 
 describe("Identity", () => {
-  it("shows set-up, login or the application, as the peer says", async () => {
+  it("shows the setup page, the login page or the app, depending on the peer's status", async () => {
     for (const [status, phase] of [
       [unclaimed, "unclaimed"],
       [member, "login"],
@@ -137,7 +137,7 @@ describe("Identity", () => {
     expect(identity.ended.value).toBe("elsewhere");
   });
 
-  it("says so when the browser does not keep the session", async () => {
+  it("reports when the browser does not save the session", async () => {
     const { peer, identity, clock } = world(member);
     await clock.advance(0);
     peer.keepsCookies = false;
@@ -145,7 +145,7 @@ describe("Identity", () => {
     expect(identity.phase.value).toBe("login");
   });
 
-  it("waits through the restart after set-up, then logs in", async () => {
+  it("waits through the restart after setup, then logs in", async () => {
     const { peer, identity, clock } = world(unclaimed);
     await clock.advance(0);
     const claimed = identity.claim(setup);
@@ -161,7 +161,7 @@ describe("Identity", () => {
     expect(identity.phase.value).toBe("signed-in");
   });
 
-  it("shows the login page if the login after set-up fails", async () => {
+  it("shows the login page if the login after setup fails", async () => {
     const { peer, identity, clock } = world(unclaimed);
     await clock.advance(0);
     peer.loginWorks = false;
@@ -183,7 +183,7 @@ describe("Identity", () => {
     expect(identity.formerMesh.value).toBe("home");
   });
 
-  it("stops polling after a departure", async () => {
+  it("stops polling after the node has left the mesh", async () => {
     const { peer, identity, clock } = world({ ...member, principal: ann });
     await clock.advance(0);
     identity.recordDeparture({ kind: "revoked", nodeName: "pi-a", others: [] });

@@ -88,7 +88,7 @@ function ProgramFields({ draft, onChange }: Properties) {
           {...field("command")}
           hint={
             draft.program === "image"
-              ? "Leave it empty for the image’s own"
+              ? "Leave it empty to use the image’s default command"
               : "Such as df -h. For pipes, use a script"
           }
           code

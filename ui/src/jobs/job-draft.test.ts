@@ -22,7 +22,7 @@ it("converts units, and ignores fields that are hidden", () => {
   expect(spec({ script: "reboot", cron: "@daily", maxParallel: "2" })).toEqual(spec({}));
 });
 
-it("reads variables that are pasted from a .env file, and labels with spaces between them", () => {
+it("parses variables pasted from a .env file, and space-separated labels", () => {
   expect(spec({ env: `# Logging\nexport A = b  \nB="c #d "\nC='e'\nD=f#g`, labels: "a=b, c" })).toMatchObject(
     {
       env: { A: "b", B: "c #d ", C: "e", D: "f#g" },
@@ -38,7 +38,7 @@ it.each<[Partial<JobDraft>, string, string]>([
   [{ env: "A=1\nB" }, "env", "line 2 must be NAME=VALUE"],
   [{ env: "A=1 # one" }, "env", "line 1 has a #"],
   [{ where: "nodes" }, "placement.nodes", "choose at least one node"],
-])("refuses %j", (typed, field, message) => {
+])("rejects %j", (typed, field, message) => {
   const fields = [{ field, message: expect.stringContaining(message) }];
   expect(() => spec(typed)).toThrow(
     expect.objectContaining({ details: expect.objectContaining({ fields }) }),

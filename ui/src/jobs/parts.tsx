@@ -34,7 +34,7 @@ export function UnreachableWarning({ nodes }: { readonly nodes: Unreachable }) {
   if (nodes.length === 0) return null;
   return (
     <p class="warning">
-      No answer from {nodes.map(({ name }) => name).join(", ")}, so this may be incomplete.
+      No response from {nodes.map(({ name }) => name).join(", ")}, so this may be incomplete.
     </p>
   );
 }

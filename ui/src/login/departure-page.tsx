@@ -35,7 +35,7 @@ export function DeparturePage() {
           </>
         )}
         {kind === "left" && (
-          <Button text="Open this node’s set-up page" onClick={() => window.location.assign(ownUrl)} />
+          <Button text="Open this node’s setup page" onClick={() => window.location.assign(ownUrl)} />
         )}
       </section>
     </StartPage>

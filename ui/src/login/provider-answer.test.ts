@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { isOwnPath, providerErrorOfFragment, providerErrorText } from "./provider-answer.ts";
 
 describe("the error of an OpenID login", () => {
-  it("is read out of the fragment, and nothing else is", () => {
+  it("is read from the fragment, ignoring anything else", () => {
     expect(providerErrorOfFragment("#oidc-error=UNAVAILABLE")).toBe("UNAVAILABLE");
     expect(providerErrorOfFragment("#oidc-error=<b>x</b>")).toBeNull();
     expect(providerErrorOfFragment("#main")).toBeNull();

@@ -3,11 +3,11 @@ import type { ErrorCode } from "@pi-controller/schema";
 /** Messages for the error codes that a failed OpenID login puts in the URL's fragment. */
 const texts: Partial<Record<ErrorCode, string>> = {
   UNAVAILABLE: "This node cannot reach the provider. Log in with your password, or try again later.",
-  DEADLINE_EXCEEDED: "The provider did not answer in time. Log in with your password, or try again later.",
+  DEADLINE_EXCEEDED: "The provider did not respond in time. Log in with your password, or try again later.",
   FAILED_PRECONDITION: "The login took too long, or was started in another browser. Try again.",
   PERMISSION_DENIED:
     "Your account at the provider is not linked to a user of this mesh, or that user has no role. Ask an admin.",
-  UNAUTHENTICATED: "The provider’s answer could not be verified. Try again.",
+  UNAUTHENTICATED: "The provider’s response could not be verified. Try again.",
   RESOURCE_EXHAUSTED: "Too many attempts. Wait a few minutes, then try again.",
   UNIMPLEMENTED: "This node no longer has a login provider.",
 };

@@ -77,7 +77,7 @@ export function ForwardingSection() {
           onSubmit={() => client.call(disableForwarding, {})}
           {...callbacks}
         >
-          <p>The settings are deleted. What is logged while forwarding is off will not be sent later.</p>
+          <p>The settings are deleted. Anything logged while forwarding is off will not be sent later.</p>
         </FormDialog>
       )}
     </>
@@ -104,7 +104,7 @@ function NodeStates({ refresh }: { readonly refresh: string }) {
   return (
     <Section
       title="Nodes"
-      lead="Lost lines left a node’s journal before they could be sent. A restart resets the counts."
+      lead="Lost lines were removed from a node’s journal before they could be sent. A restart resets the counts."
     >
       <LoadedContent loaded={loaded}>
         {({ items }) => (

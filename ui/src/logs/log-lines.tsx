@@ -19,7 +19,9 @@ export function LogLines({ empty, isMerged, offline = [], view }: Properties) {
   return (
     <>
       <div class="log-notes" role="status">
-        {offline.length > 0 && <p class="problem">Offline, so no new lines: {offline.join(", ")}</p>}
+        {offline.length > 0 && (
+          <p class="problem">No new lines from nodes that are down: {offline.join(", ")}</p>
+        )}
         {problems.map(({ message, name }) => (
           <p key={name} class="problem">
             {isMerged && !message.startsWith(name) ? `${name}: ${message}` : message}

@@ -21,7 +21,7 @@ function page(timesMs: readonly number[], skipped = 0): MergedPage<AnyEntry> {
   };
 }
 
-it("puts late entries in their place, and keeps only the newest", () => {
+it("sorts late entries into place, and keeps only the newest", () => {
   const first = withPage(loadingView, page(Array.from({ length: MAX_LINES }, (_, index) => 2 * index)));
   const { lines } = withPage(first, page([3]));
   expect(lines.slice(0, 3).map(({ entry }) => entry.message)).toEqual(["2", "3", "4"]);
@@ -33,5 +33,5 @@ it("adds up lost lines, and shows a node's error for as long as it lasts", () =>
   const failed = withPage(withPage(loadingView, page([1], 5)), { entries: [], answers: [{ node, error }] });
   expect(failed.problems).toEqual([{ name: "kitchen", message: "It is off" }]);
   const back = withPage(failed, page([2], 7));
-  expect([back.problems, omissionTexts(back)]).toEqual([[], ["12 lines of kitchen were left out"]]);
+  expect([back.problems, omissionTexts(back)]).toEqual([[], ["12 lines from kitchen were skipped"]]);
 });

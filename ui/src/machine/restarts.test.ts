@@ -16,7 +16,7 @@ function progress(
 }
 
 describe("the restart of a node", () => {
-  it("is under way until the node is alive with a new start", () => {
+  it("is in progress until the node is alive with a new boot epoch", () => {
     const underWay = { underWay: true, text: "Restarting…" };
     expect(progress("alive", 0)).toEqual(underWay);
     expect(progress("left", 1)).toEqual(underWay);

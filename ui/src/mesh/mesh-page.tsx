@@ -1,5 +1,6 @@
 import "./mesh.css";
 import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
+import { stateLabels } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
@@ -59,14 +60,16 @@ function peerFacts(view: MeshView): readonly Fact[] {
 }
 
 function stateFacts(view: MeshView): readonly Fact[] {
-  const counts = membershipStateSchema.options.map((state) => `${view.counts[state]} ${state}`).join(", ");
+  const counts = membershipStateSchema.options
+    .map((state) => `${view.counts[state]} ${stateLabels[state]}`)
+    .join(", ");
   return [
-    ["Members", counts],
+    ["Nodes", counts],
     [
       "Health score",
       view.localHealth === 0
         ? "good"
-        : `${view.localHealth}: this node is slow, and waits longer before it reports others as unreachable`,
+        : `${view.localHealth}: this node is slow, and waits longer before it reports others as down`,
     ],
     ["Mesh document", formatBytes(view.document.meshBytes)],
     // The count includes the mesh document.

@@ -24,18 +24,18 @@ describe("metricsSeries", () => {
     expect(series.received).toEqual([null, 100, 100, null, null]);
   });
 
-  it("keeps what a node cannot measure empty, never zero", () => {
+  it("leaves unmeasured values empty instead of zero", () => {
     const series = metricsSeries([at(0, { cpuUsage: null, temperatureCelsius: null, memoryTotalBytes: 0 })]);
     expect([series.cpu, series.temperature, series.memory]).toEqual([[null], [null], [null]]);
   });
 
-  it("is empty when there is nothing", () => {
+  it("is empty if there are no samples", () => {
     expect(metricsSeries([]).times).toEqual([]);
   });
 });
 
 describe("mergeSamples", () => {
-  it("keeps each moment once, in order, and drops the oldest beyond the limit", () => {
+  it("keeps one sample per timestamp, in order, and drops the oldest beyond the limit", () => {
     const merged = mergeSamples([at(0), at(2), at(4)], [at(4), at(3), at(6)], 4);
     expect(merged.map((sample) => (Date.parse(sample.time) - start) / 1000)).toEqual([2, 3, 4, 6]);
   });
@@ -59,7 +59,7 @@ describe("networkRate", () => {
     expect(rate).toEqual({ received: 1000, sent: 50 });
   });
 
-  it("adds up interfaces, without loopback and without one that was not there before", () => {
+  it("sums the interfaces, except loopback and newly added ones", () => {
     const before = countersAt(0, [
       ["eth0", 0, 0],
       ["lo", 0, 0],

@@ -107,8 +107,8 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           <li>the mesh secrets it knew are replaced on all other nodes.</li>
         </ul>
         <p>
-          This cannot be undone: to use the node again, set it up from scratch. Nodes that are offline learn
-          of it when they return.
+          This cannot be undone: to use the node again, set it up from scratch. Nodes that are down learn of
+          it when they return.
         </p>
       </div>
       <Field

@@ -24,7 +24,7 @@ describe("matchesFilter", () => {
     expect(matchesFilter(node, { search, state: null })).toBe(found);
   });
 
-  it("looks at the state as well", () => {
+  it("also filters by state", () => {
     expect(matchesFilter(node, { search: "", state: "alive" })).toBe(true);
     expect(matchesFilter(node, { search: "kitchen", state: "dead" })).toBe(false);
   });
@@ -37,7 +37,7 @@ describe("countStates", () => {
 });
 
 describe("parseState", () => {
-  it("ignores what is not a state", () => {
+  it("ignores an invalid state", () => {
     expect(parseState("dead")).toBe("dead");
     expect(parseState("sleeping")).toBeNull();
     expect(parseState(null)).toBeNull();
@@ -53,7 +53,7 @@ function measuring(name: string, temperatureCelsius: number, status: "current" |
 const names = (nodes: readonly NodeView[]) => nodes.map(({ name }) => name);
 
 describe("sortNodes", () => {
-  it("counts numbers inside names", () => {
+  it("sorts numbers inside names numerically", () => {
     const nodes = ["pi-10", "pi-2", "pi-1"].map((name) => nodeOf({ name }));
     expect(names(sortNodes(nodes, { column: "name", descending: false }))).toEqual(["pi-1", "pi-2", "pi-10"]);
   });
@@ -77,7 +77,7 @@ describe("sortNodes", () => {
     ]);
   });
 
-  it("orders equal ones by name and leaves the input alone", () => {
+  it("breaks ties by name, and does not modify the input", () => {
     const nodes = [measuring("b", 50), measuring("a", 50)];
     expect(names(sortNodes(nodes, { column: "temperature", descending: true }))).toEqual(["a", "b"]);
     expect(names(nodes)).toEqual(["b", "a"]);
@@ -85,7 +85,7 @@ describe("sortNodes", () => {
 });
 
 describe("node order as text", () => {
-  it("reads back what it wrote", () => {
+  it("survives a round trip", () => {
     for (const column of nodeColumns) {
       for (const descending of [false, true]) {
         expect(parseNodeOrder(formatNodeOrder({ column, descending }))).toEqual({ column, descending });
@@ -93,7 +93,7 @@ describe("node order as text", () => {
     }
   });
 
-  it("refuses what is not a column", () => {
+  it("rejects an unknown column", () => {
     expect(parseNodeOrder("-colour")).toBeNull();
     expect(parseNodeOrder(null)).toBeNull();
   });

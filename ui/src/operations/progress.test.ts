@@ -37,7 +37,7 @@ describe("the progress of nodes", () => {
     expect(progressOfNodes({ steps }).map(({ isUndone }) => isUndone)).toEqual([true, false]);
   });
 
-  it("shows a failure before what still runs, and nothing once all is done", () => {
+  it("shows a failure in preference to running steps, and nothing once all are done", () => {
     const steps = [step("one", "a", "running"), step("two", "a", "failed"), step("three", "b", "done")];
     expect(progressOfNodes({ steps }).map(({ current }) => current?.id ?? null)).toEqual(["two", null]);
   });

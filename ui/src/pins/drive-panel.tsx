@@ -38,7 +38,7 @@ export function DrivePanel({ view, signal, isStopped }: Properties) {
     <div class="drive">
       {isOffline && !lost.value && (
         <SelectField
-          label={`${view.nodeName} is offline. Save new values for it`}
+          label={`${view.nodeName} is not responding. Save new values for it`}
           value={String(applyWithinMs)}
           onChange={(text) => setApplyWithinMs(Number(text))}
           choices={APPLY_WITHIN_CHOICES_MS.map(

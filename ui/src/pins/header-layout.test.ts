@@ -37,7 +37,7 @@ describe("neighbour", () => {
     ["ArrowLeft", 4, 3],
     ["Home", 5, 3],
     ["End", 3, 5],
-  ])("leads by %s from %i to %i", (key, from, to) => {
+  ])("moves with %s from %i to %i", (key, from, to) => {
     expect(neighbour(header, from, key)).toBe(to);
   });
 
@@ -46,8 +46,8 @@ describe("neighbour", () => {
     ["the header ends below", "ArrowDown", 5],
     ["ground is beside it", "ArrowRight", 5],
     ["there is nothing left of the left column", "ArrowLeft", 3],
-    ["the key is none of them", "Enter", 3],
-  ])("leads nowhere where %s", (_, key, from) => {
+    ["the key is not a navigation key", "Enter", 3],
+  ])("does not move if %s", (_, key, from) => {
     expect(neighbour(header, from, key)).toBeNull();
   });
 });
@@ -60,8 +60,8 @@ describe("positionState", () => {
     ["ground", headerPinOf({ kind: "ground", gpio: null }), "ground", ""],
     ["a free pin", headerPinOf({}), "free", ""],
     ["a pin of a bus that is on", headerPinOf({ bus: "i2c-1" }), "bus", "i2c-1"],
-    ["a pin for the board", headerPinOf({ reservedFor: "the ID EEPROM" }), "reserved", "board"],
-    ["one whose holder the user may not see", headerPinOf({ reservation: view.id }), "held", "reserved"],
+    ["a pin that the board uses", headerPinOf({ reservedFor: "the ID EEPROM" }), "reserved", "board"],
+    ["a pin whose holder the user may not see", headerPinOf({ reservation: view.id }), "held", "reserved"],
   ])("shows %s", (_, pin, look, note) => {
     expect(positionState(pin, null, false, null)).toMatchObject({ look, note, sign: "", spokenText: "" });
   });
@@ -86,7 +86,7 @@ describe("positionState", () => {
     });
   });
 
-  it("never shows the last level of an unreachable node as current", () => {
+  it("never shows the last level of a node that is down as current", () => {
     const signal = signalOf(view, changeOf({}), true);
     expect(positionState(headerPinOf({}), view, true, signal)).toMatchObject({
       sign: "?",

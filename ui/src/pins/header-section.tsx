@@ -131,7 +131,7 @@ function DriverNotice() {
 
 function LiveBadge({ live }: { readonly live: LiveLevels }) {
   if (live.link === "closed" && live.problem !== null) {
-    return <span class="badge badge-dead">offline: {live.problem}</span>;
+    return <span class="badge badge-dead">disconnected: {live.problem}</span>;
   }
   if (live.link !== "live") return <span class="badge badge-unknown">connecting</span>;
   if (live.interrupted !== null) return <span class="badge badge-suspect">interrupted</span>;

@@ -17,7 +17,7 @@ describe("live levels", () => {
     ]);
   });
 
-  it("stay bounded however many come, and count what was left out", () => {
+  it("stay bounded however many arrive, and count the dropped ones", () => {
     let levels = live;
     for (let round = 0; round < 20; round++) {
       levels = withChanges(

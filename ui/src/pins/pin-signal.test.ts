@@ -19,7 +19,7 @@ describe("signalOf", () => {
     expect(signalOf(viewOf({}), other, false).level).toBe("low");
   });
 
-  it("is unknown, with the last value, while the node is unreachable", () => {
+  it("is unknown, with the last value, while the node is down", () => {
     const away = viewOf({ observed: { ...observed, status: "unknown", value: null } });
     expect(signalOf(away, undefined, false)).toMatchObject({ status: "unknown", level: "low" });
     expect(signalOf(viewOf({}), changeOf({}), true)).toMatchObject({ status: "unknown", level: "high" });
@@ -35,7 +35,7 @@ describe("signalOf", () => {
 });
 
 describe("signalText", () => {
-  it("says a duty cycle with its frequency where that is known", () => {
+  it("shows a duty cycle with its frequency if that is known", () => {
     const signal = { ...signalOf(viewOf({}), undefined, false), dutyCycle: 0.42 };
     expect(signalText(signal)).toBe("42 %");
     expect(signalText({ ...signal, frequencyHz: 50 })).toBe("42 % at 50 Hz");
@@ -50,7 +50,7 @@ describe("formatFrequency", () => {
     [1000, "1 kHz"],
     [1234.5, "1.234 kHz"],
     [1_250_000, "1.25 MHz"],
-  ])("%f", (hertz, text) => {
+  ])("formats %f Hz", (hertz, text) => {
     expect(formatFrequency(hertz)).toBe(text);
   });
 });

@@ -13,7 +13,7 @@ const fieldsOf = (changes: Partial<ReservationDraft>): readonly string[] => {
   }
 };
 
-describe("the frequency that a form proposes", () => {
+describe("the default frequency", () => {
   const output = (minFrequencyHz: number, maxFrequencyHz: number) => ({
     gpio: 18,
     method: "software" as const,
@@ -23,14 +23,14 @@ describe("the frequency that a form proposes", () => {
     maxFrequencyHz,
   });
   it.each([
-    ["the highest that software makes", [output(0.1, 100)], 100],
-    ["the usual one where hardware makes it", [output(0.1, 100), output(1, 5e6)], 1_000],
-    ["the usual one where nothing is known", [], 1_000],
+    ["the highest that software PWM supports", [output(0.1, 100)], 100],
+    ["the usual one with hardware PWM", [output(0.1, 100), output(1, 5e6)], 1_000],
+    ["the usual one if the capabilities are unknown", [], 1_000],
   ])("is %s", (_, pwm, expected) => expect(frequencyFor(pwm)).toBe(expected));
 });
 
 describe("requestOf", () => {
-  it("asks for an output with a lease unless something else is chosen", () => {
+  it("requests an output with a lease by default", () => {
     expect(requestOf(emptyDraft, place)).toMatchObject({
       ...place,
       mode: { kind: "output", initial: "low" },
@@ -63,7 +63,7 @@ describe("requestOf", () => {
     expect(request.waitMs).toBe(1_500);
   });
 
-  it("asks for a device on a bus without a mode to choose", () => {
+  it("requests a bus device without a choice of mode", () => {
     const request = requestOf({ ...emptyDraft, isLease: false }, { ...place, resource: "i2c-1:0x48" });
     expect(request).toMatchObject({ mode: { kind: "i2c" }, ttlMs: null, onExpire: "input" });
   });
@@ -80,12 +80,12 @@ describe("requestOf", () => {
     [{ powerMilliwatts: "much" }, "powerMilliwatts"],
     [{ kind: "pwm", dutyPercent: "101" }, "mode.dutyCycle"],
     [{ kind: "input", debounceMs: "-1" }, "mode.debounceMs"],
-  ])("names the field that is wrong in %j", (changes, field) => {
+  ])("reports the invalid field in %j", (changes, field) => {
     expect(fieldsOf(changes)).toEqual([field]);
   });
 });
 
-describe("the safe transaction of a form", () => {
+describe("the safe transaction field", () => {
   const requestFor = (resource: string, safeBytes: string) =>
     requestOf({ ...emptyDraft, safeBytes, spiMode: "3", watchdogMs: "200" }, { ...place, resource });
 
@@ -101,7 +101,7 @@ describe("the safe transaction of a form", () => {
     });
   });
 
-  it("has the settings of an SPI bus", () => {
+  it("includes the settings of an SPI bus", () => {
     expect(requestFor("spi-0.0", "40").safeTransaction).toEqual({
       transfers: [{ bytes: [0x40] }],
       mode: 3,
@@ -113,7 +113,7 @@ describe("the safe transaction of a form", () => {
     expect(requestFor("i2c-1:0x20", " ")).not.toHaveProperty("safeTransaction");
   });
 
-  it("is refused unless it is hexadecimal", () => {
+  it("is rejected unless it is hexadecimal", () => {
     expect(() => requestFor("i2c-1:0x20", "off")).toThrow("Invalid safe transaction");
   });
 });

@@ -16,11 +16,11 @@ const nodes = [
 ];
 
 describe("chosenNode", () => {
-  it("is the one in the address bar, also before its name is known", () => {
+  it("is the node in the URL, even before its name is known", () => {
     expect(chosenNode("12D3KooWother", nodes)).toBe("12D3KooWother");
   });
 
-  it("is the peer that answers, or the first that runs one", () => {
+  it("defaults to the serving node, or else the first node that runs a peer", () => {
     expect(chosenNode(null, nodes)).toBe("12D3KooWtest0002");
     expect(
       chosenNode(

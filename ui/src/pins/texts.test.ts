@@ -21,13 +21,13 @@ describe("modeText", () => {
     ],
     [{ kind: "pwm", method: "hardware", frequencyHz: 50 }, "hardware PWM, 50 Hz"],
     [{ kind: "i2c" }, "I2C device"],
-  ])("%j", (mode, text) => {
+  ])("describes %j", (mode, text) => {
     expect(modeText(gpioModeSchema.parse(mode))).toBe(text);
   });
 });
 
 describe("onExpireText", () => {
-  it("says for an input what pulls the pin", () => {
+  it("describes the pull resistor of an input", () => {
     expect(onExpireText("input", "up")).toContain("with a pull-up");
     expect(onExpireText("input", "down")).toContain("with a pull-down");
     expect(onExpireText("input", null)).toContain("not known");
@@ -43,7 +43,7 @@ describe("formatTerm", () => {
     [60_000, "1 min"],
     [7_200_000, "2 h"],
     [86_400_000, "1 d"],
-  ])("%i", (ms, text) => {
+  ])("formats %i ms", (ms, text) => {
     expect(formatTerm(ms)).toBe(text);
   });
 });
@@ -53,7 +53,7 @@ describe("valueText", () => {
     [{ level: "high" } as const, "high"],
     [{ dutyCycle: 0.42 }, "42 %"],
     [{ dutyCycle: 0.42, frequencyHz: 50 }, "42 % at 50 Hz"],
-  ])("%j", (value, text) => {
+  ])("describes %j", (value, text) => {
     expect(valueText(value)).toBe(text);
   });
 });
@@ -72,13 +72,13 @@ describe("remainingText", () => {
     [60_000, 7_000, "Expires in 7 s unless renewed"],
     [60_000, 0, "Expired, unless renewed"],
     [60_000, null, "Until the lease expires (time unknown)"],
-  ])("of a lease of %s with %s left", (ttlMs, leftMs, text) => {
+  ])("describes a lease of %s with %s left", (ttlMs, leftMs, text) => {
     expect(remainingText({ ttlMs }, leftMs)).toBe(text);
   });
 });
 
 describe("formatKernelTime", () => {
-  it("keeps microseconds of numbers that a float would lose", () => {
+  it("keeps the microseconds that a float would lose", () => {
     expect(formatKernelTime("9007199254740993123")).toBe("9007199254.740993 s");
     expect(formatKernelTime("1500")).toBe("0.000001 s");
   });
@@ -89,7 +89,7 @@ describe("formatKernelGap", () => {
     ["1000000", "1250000", "250 µs"],
     ["0", "12345678", "12.3 ms"],
     ["9007199254740993123", "9007199258790993123", "4.05 s"],
-  ])("%s to %s", (from, to, text) => {
+  ])("formats the gap from %s to %s", (from, to, text) => {
     expect(formatKernelGap(from, to)).toBe(text);
   });
 });

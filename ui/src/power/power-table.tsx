@@ -82,7 +82,7 @@ function PowerBadge({ state }: { readonly state: PowerState }) {
   return (
     <span class={`badge badge-${badgeLooks[state]}`}>
       <Icon name={badgeLooks[state]} />
-      {state}
+      {state === "offline" ? "down" : state}
     </span>
   );
 }

@@ -121,7 +121,7 @@ function AlertFields({ action, onChange, path }: Properties) {
   return (
     <div class="field-grid">
       <Field label="Title" {...field("title", `${path}.title`)} />
-      <Field label="Text" hint="By default, the rule in words" {...field("text", `${path}.text`)} />
+      <Field label="Text" hint="By default, a description of the rule" {...field("text", `${path}.text`)} />
       <SelectField
         label="Severity"
         choices={asChoices(["info", "warning", "critical"] as const)}

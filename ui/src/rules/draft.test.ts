@@ -38,7 +38,7 @@ it("does not turn an empty threshold into zero", () => {
   expect(paths).toContain("when.above");
 });
 
-it("takes a decimal comma in the numbers of a thermostat, a trigger and an action", () => {
+it("accepts a decimal comma in the numbers of a thermostat, a trigger and an action", () => {
   const typed = { threshold: "21,5", hysteresis: "0,5" };
   expect(requestOf({ ...newDraft("thermostat"), ...typed })).toMatchObject({
     thermostat: { target: 21.5, hysteresis: 0.5 },

@@ -22,7 +22,7 @@ describe("shownSections", () => {
     expect(shownSections(principalOf(builtInRoles.admin.rules))).toEqual(securitySections);
   });
 
-  it("shows a monitor what is their own and what is public", () => {
+  it("shows a monitor only their own and the public sections", () => {
     expect(shownSections(principalOf(builtInRoles.monitor.rules))).toEqual([
       "overview",
       "sessions",

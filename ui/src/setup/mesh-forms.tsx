@@ -47,7 +47,7 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
       userName: userName.trim(),
       password: entry.password,
     };
-    await identity.claim(parseInput(setupRequestSchema, request, "set-up"));
+    await identity.claim(parseInput(setupRequestSchema, request, "setup"));
   };
   return (
     <Form

@@ -11,7 +11,7 @@ describe("readSetupCode", () => {
     " abcde–fghoi–jkmnp–qrstv\n",
     `http://192.168.1.20:8080/#setup=${code}`,
     `https://pi-a.local/#a=b&setup=${code}`,
-  ])("takes %j", (text) => {
+  ])("accepts %j", (text) => {
     expect(readSetupCode(text)).toEqual({ state: "complete", code });
   });
 
@@ -21,14 +21,14 @@ describe("readSetupCode", () => {
     expect(readSetupCode(" - ")).toEqual({ state: "empty" });
   });
 
-  it("names a character that no code has", () => {
+  it("reports an invalid character", () => {
     expect(readSetupCode("ABCDU")).toMatchObject({ problem: "Set-up codes do not contain “U”" });
     expect(readSetupCode("ABCD💥")).toMatchObject({ problem: "Set-up codes do not contain “💥”" });
   });
 });
 
 describe("codeOfFragment", () => {
-  it("finds the code in the fragment, and none in others", () => {
+  it("finds the set-up code in a fragment, and ignores other fragments", () => {
     expect(codeOfFragment(`#setup=${code}`)).toBe(code);
     expect(codeOfFragment(`#x=1&setup=${code}&y=2`)).toBe(code);
     expect(codeOfFragment("#main")).toBeNull();

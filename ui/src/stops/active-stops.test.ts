@@ -26,7 +26,7 @@ describe("activeStops", () => {
 });
 
 describe("isStopped", () => {
-  it("is true of every node while all are stopped, otherwise of those that are", () => {
+  it("is true for every node during a mesh-wide stop, and otherwise only for stopped nodes", () => {
     expect(isStopped(list, "12D3KooWtest0009")).toBe(true);
     const single = { ...list, mesh: [] };
     expect(isStopped(single, "12D3KooWtest0009")).toBe(false);

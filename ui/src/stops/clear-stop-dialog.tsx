@@ -88,7 +88,7 @@ function Consequences({
         </div>
       )}
       {unknownNodes.length > 0 && <p class="warning">{unknownNodesText(unknownNodes)}</p>}
-      {!seesAll && <p class="warning">Rules may switch on devices that you may not see.</p>}
+      {!seesAll && <p class="warning">Rules may switch on devices that you don’t have access to.</p>}
       {seesAll && resuming.length + unknownNodes.length === 0 && (
         <p>No rule or thermostat will switch an output on right away.</p>
       )}

@@ -60,8 +60,8 @@ export function StopBanner() {
         )}
         {unreachable.length > 0 && (
           <p>
-            <strong>Unreachable: {unreachable.join(", ")}.</strong> Their outputs may still be on, and stop as
-            soon as they reconnect.
+            <strong>Down or not responding: {unreachable.join(", ")}.</strong> Their outputs may still be on,
+            and stop as soon as they reconnect.
           </p>
         )}
         {list !== null && <UnprotectedDevices list={list} />}

@@ -57,7 +57,9 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
         until the stop is cleared. Nothing is shut down, and inputs keep working. Devices on I2C and SPI are
         switched off only if their reservation has a safe transaction.
       </p>
-      {node === null && <p class="muted">Unreachable nodes stop their outputs as soon as they reconnect.</p>}
+      {node === null && (
+        <p class="muted">Nodes that are down stop their outputs as soon as they reconnect.</p>
+      )}
       {lost.value && pass !== null && others.length > 0 && (
         <p class="others">
           <span>

@@ -28,7 +28,7 @@ describe("an emergency stop from a page", () => {
     expect(requested).toEqual(["https://pi-b.local:8080/api/v1/gpio-stops"]);
   });
 
-  it("goes to another node after 600 ms if its own peer is silent", async () => {
+  it("goes to another node after 600 ms if its own peer does not respond", async () => {
     const stopped = stopThrough(() => new Promise<never>(() => undefined));
     await vi.advanceTimersByTimeAsync(599);
     expect(requested).toEqual([]);

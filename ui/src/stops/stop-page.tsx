@@ -36,8 +36,8 @@ export function StopPage({ fragment }: { readonly fragment: string }) {
   return (
     <StartPage title="Outputs are stopped">
       <p role="status">
-        They stay in their safe state until the stop is cleared. Unreachable nodes stop their outputs as soon
-        as they reconnect.
+        They stay in their safe state until the stop is cleared. Nodes that are down stop their outputs as
+        soon as they reconnect.
       </p>
       <UnprotectedDevices list={outcome.stopped} />
       <p>

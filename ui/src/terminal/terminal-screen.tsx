@@ -84,7 +84,7 @@ function connect(terminal: Terminal, { client, session, setStatus }: ConnectOpti
       call: client.call,
       show: (bytes) => new Promise((resolve) => terminal.write(bytes, resolve)),
       onInterrupted: (isInterrupted) =>
-        setStatus(isInterrupted ? "The node does not answer. Reconnecting…" : CONNECTED),
+        setStatus(isInterrupted ? "The node is not responding. Reconnecting…" : CONNECTED),
     },
     session,
   );

@@ -60,7 +60,7 @@ export function NodeVersionTable({ list, sharing }: Properties) {
 function noteOn(node: NodeVersionView, list: UpgradeList): string | null {
   if (node.obstacle !== null) return node.obstacle;
   if (node.simulated) return SIMULATED_NOTE;
-  if (!node.isAlive) return "Offline";
+  if (!node.isAlive) return "Down";
   const newer = newerVersionFor(node, list);
   return newer === undefined ? null : `Can be upgraded to ${newer}`;
 }

@@ -24,7 +24,7 @@ const nodeOf = (name: string, version: string, given: Partial<NodeVersionView> =
   ...given,
 });
 
-it("puts the packages of a version together", () => {
+it("groups packages by version", () => {
   const packages = [
     packageOf("0.2.0"),
     packageOf("0.2.0", { architecture: "amd64", confirmed: false }),
@@ -49,7 +49,7 @@ it("offers to share a version that other nodes of the architecture lack and that
   ).toEqual([]);
 });
 
-it("offers a newer version to nodes that can install it now, such as after being offline", () => {
+it("offers a newer version to nodes that can install it now, such as after being down", () => {
   const list = { packages: [packageOf("0.3.0", { confirmed: false }), packageOf("0.2.0")] };
   expect(newerVersionFor(nodeOf("old", "0.1.0"), list)).toBe("0.2.0");
   for (const given of [

@@ -91,7 +91,7 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
 function noteOn({ heldPackages, isAlive, obstacle, simulated }: NodeSystemView): string | null {
   if (obstacle !== null) return obstacle;
   if (simulated) return SIMULATED_NOTE;
-  if (!isAlive) return "Offline";
+  if (!isAlive) return "Down";
   return heldPackages.length === 0 ? null : `On hold, and not upgraded: ${heldPackages.join(", ")}`;
 }
 

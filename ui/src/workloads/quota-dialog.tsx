@@ -86,7 +86,7 @@ export function QuotaDialog({ cluster, quota, ...dialog }: Properties) {
         <Field label="Storage" placeholder="20Gi" {...field("storage")} />
         <Field label="Pods" inputMode="numeric" {...field("pods")} />
       </div>
-      <p class="muted">Defaults for each container that names no amount.</p>
+      <p class="muted">Defaults for containers that do not specify their own.</p>
       <div class="field-grid">
         <Field label="Default CPU request" placeholder="50m" {...field("defaultCpu")} />
         <Field label="Default memory request" placeholder="32Mi" {...field("defaultMemory")} />

@@ -17,7 +17,7 @@ export const applyCommand: CustomCommand = {
   async run(args, { env, terminal, withMesh }) {
     const { values, words } = readArguments(args, applyFlags);
     const [path, another] = values.file === undefined ? words : [values.file, ...words];
-    if (path === undefined) throw new UsageError("Which file? Give it with -f, or -f - for standard input");
+    if (path === undefined) throw new UsageError("No file given. Use -f FILE, or -f - for standard input");
     if (another !== undefined) throw new UsageError("apply takes one file");
     const source = { name: path === "-" ? "standard input" : path, text: await readText(path, terminal) };
     const { "dry-run": dryRun = false, prune = false, yes = false } = values;

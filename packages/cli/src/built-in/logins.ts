@@ -16,10 +16,10 @@ const TOKEN_DAYS = 90;
 
 const loginFlags = {
   browser: { help: "Enter a code on the node's web page instead of a password here" },
-  user: { value: "NAME", help: "Your user name; asked for when left out" },
+  user: { value: "NAME", help: "Your user name; prompted for if omitted" },
   fingerprint: { value: "SHA-256", help: "Expected fingerprint of the mesh's root certificate, for scripts" },
   days: { value: "N", help: `How long the login lasts (default ${TOKEN_DAYS})` },
-  name: { value: "NAME", help: "What to call the mesh on this computer (default: its own name)" },
+  name: { value: "NAME", help: "Your user name; prompted for if omitted" },
 } as const;
 
 export const loginCommand: CustomCommand = {
@@ -48,7 +48,7 @@ you choose one on your network. Scripts pass the password in the environment var
 };
 
 export const logoutCommand: CustomCommand = {
-  summary: "Forget the login to a mesh",
+  summary: "Log out of a mesh on this computer",
   usage: "[NAME]",
   flags: {},
   example: "home",
@@ -57,11 +57,12 @@ export const logoutCommand: CustomCommand = {
     const file = settingsFile(env);
     const { contexts, current } = await readSettings(file);
     const name = readArguments(args, {}).words[0] ?? current;
-    if (name === null || contexts[name] === undefined) throw new UsageError("You are not logged in there");
+    if (name === null || contexts[name] === undefined)
+      throw new UsageError("You are not logged in to that mesh");
     const { [name]: _forgotten, ...others } = contexts;
     await writeSettings(file, { current: name === current ? null : current, contexts: others });
     terminal.note(
-      `Forgot the login to ${name}. Its token would stay valid until it expires: revoke it on the web page under Security.\n`,
+      `Logged out of ${name}. The API token stays valid until it expires: revoke it on the web page under Security.\n`,
     );
   },
 };
@@ -98,7 +99,7 @@ export const discoverCommand: CustomCommand = {
     readArguments(args, {}, 0);
     const { pages, problems } = await findPages();
     for (const problem of problems) terminal.note(`${plainText(problem)}\n`);
-    if (pages.length === 0) throw new MeshError("UNAVAILABLE", "No node answers on this network");
+    if (pages.length === 0) throw new MeshError("UNAVAILABLE", "No nodes found on this network");
     terminal.print(await pageTable(pages, terminal.columns));
   },
 };

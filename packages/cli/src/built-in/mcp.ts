@@ -2,7 +2,7 @@ import { type CustomCommand, contextFlag, readArguments } from "@pi-controller/c
 import { connectionOf } from "../connection/contexts.ts";
 
 const flags = {
-  "allow-changes": { help: "Let the agent make the changes that you may make, each after a confirmation" },
+  "allow-changes": { help: "Let the agent make any change that your role allows, each after a confirmation" },
   context: contextFlag,
 } as const;
 

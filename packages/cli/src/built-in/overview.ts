@@ -41,7 +41,7 @@ export const whoamiCommand: CustomCommand = {
     const { values } = readArguments(args, flags, 0);
     return withMesh(env, values.context, async (mesh) => {
       const { meshName, principal } = await (await mesh.client()).session.status();
-      if (principal === null) throw new MeshError("UNAUTHENTICATED", "Your login has ended");
+      if (principal === null) throw new MeshError("UNAUTHENTICATED", "Your login is no longer valid");
       const { roles, userName } = principal;
       await printAs(
         values.output,

@@ -15,14 +15,14 @@ If it is wired like one of them, give it that node's name and reservations: pict
 
 const flags = {
   node: { value: "ADDRESS", help: "The node that is not set up yet (default: this machine)" },
-  user: { value: "NAME", help: "An admin of the mesh; asked for when left out" },
-  forgotten: { help: "The admin's password is forgotten: the one that you enter is a new one" },
+  user: { value: "NAME", help: "An admin of the mesh; prompted for if omitted" },
+  forgotten: { help: "Set a new password for the admin, if the old one is forgotten" },
   replaces: {
     value: "NAME",
-    help: "The node of the backup whose name, labels and reservations this one gets (default: none)",
+    help: "The node in the backup whose name, labels and reservations this node takes over (default: none)",
   },
-  kit: { value: "FILE", help: "File with the key of the emergency kit; asked for when left out" },
-  "code-file": { value: "FILE", help: "File with the node's set-up code; asked for when left out" },
+  kit: { value: "FILE", help: "File with the emergency kit's key; prompted for if omitted" },
+  "code-file": { value: "FILE", help: "File with the node's set-up code; prompted for if omitted" },
 } as const;
 
 export const restoreCommand: CustomCommand = {
@@ -46,21 +46,19 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
     kit: kitFile,
     replaces,
   } = values;
-  if (path === undefined) throw new UsageError("Which backup? Type the name of its file");
+  if (path === undefined) throw new UsageError("No backup given. Specify the backup file");
   const backup = await readTextFile(path);
   const client = createClient({ baseUrl: urlOf(address ?? OWN_PEER) });
   const { nodeName, state } = await client.session.status();
   if (state !== "unclaimed")
-    throw new UsageError(`${nodeName} belongs to a mesh already: restore on a new node`);
+    throw new UsageError(`${nodeName} already belongs to a mesh: restore on a new node`);
   const code =
     codeFile === undefined
       ? await terminal.ask(`Set-up code of ${nodeName}: `)
       : await readTextFile(codeFile);
   const key =
-    kitFile === undefined
-      ? await terminal.askSecret("Key of the emergency kit: ")
-      : await readTextFile(kitFile);
-  const userName = values.user ?? (await terminal.ask("Admin of the mesh: "));
+    kitFile === undefined ? await terminal.askSecret("Emergency kit key: ") : await readTextFile(kitFile);
+  const userName = values.user ?? (await terminal.ask("Admin user name: "));
   const question = isForgotten ? "New password: " : "Password: ";
   const password = env[PASSWORD_VARIABLE] ?? (await terminal.askSecret(question));
   await client.restore({

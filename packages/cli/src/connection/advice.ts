@@ -26,7 +26,7 @@ function adviceFor(error: MeshError, { socketPath, urls, userName }: Connection)
   const { code, message } = error;
   const logInAt = (url = "ADDRESS") => `${LOG_IN} ${url} --user ${userName}`;
   if (message === UNKNOWN_TOKEN) {
-    return `A login ends when the node on which it was made is revoked. Log in again on any member: ${logInAt()}`;
+    return `Revoking a node ends the logins that were made on it. Log in again on another node: ${logInAt()}`;
   }
   if (code === "UNAUTHENTICATED") return `Log in again: ${logInAt(urls[0])}`;
   if (message === NOT_SET_UP || isSelfSignedError(error)) {
@@ -34,8 +34,8 @@ function adviceFor(error: MeshError, { socketPath, urls, userName }: Connection)
     return `The node may have been revoked, or have left the mesh. Log in on another node: ${logInAt(urls[1])}`;
   }
   if (code !== "PERMISSION_DENIED")
-    return `Is the mesh on, and this computer in its network? To use another node: ${LOG_IN} ADDRESS`;
+    return `Check that the nodes are running and that this computer is on their network. To use another node: ${LOG_IN} ADDRESS`;
   return socketPath === undefined || message.includes(LOG_IN)
     ? undefined
-    : `To do more than the Unix group may: ${LOG_IN}`;
+    : `For more rights than the Unix group has, log in: ${LOG_IN}`;
 }

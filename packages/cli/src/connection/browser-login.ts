@@ -56,7 +56,7 @@ async function stateOf(
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     if (error.code === "NOT_FOUND" || performance.now() > untilMs) {
-      throw new MeshError("DEADLINE_EXCEEDED", "Nobody has approved the login in time", { cause: error });
+      throw new MeshError("DEADLINE_EXCEEDED", "The login was not approved in time", { cause: error });
     }
     // The node is briefly unreachable.
     if (error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED") return { token: null };

@@ -38,7 +38,7 @@ it.each([
   expect(await errorAt(state, [(await nodeAnswering(status)).url])).toBe(code);
 });
 
-it("a stream reconnects to another node when its own is gone", async () => {
+it("a stream reconnects to another node when its node is unreachable", async () => {
   const [first, second] = await Promise.all([nodeAnswering(503), nodeAnswering(401)]);
   expect(await errorAt("closed", [first.url, second.url], first.stop)).toBe("UNAUTHENTICATED");
 });
@@ -46,7 +46,7 @@ it("a stream reconnects to another node when its own is gone", async () => {
 it.each([
   [false, "UNAUTHENTICATED"],
   [true, "UNAVAILABLE"],
-])("with staysOnNode %s, a read whose node is gone ends with %s", async (staysOnNode, code) => {
+])("with staysOnNode %s, a read from an unreachable node fails with %s", async (staysOnNode, code) => {
   const [first, second] = await Promise.all([nodeAnswering(503), nodeAnswering(401)]);
   const connection = { urls: [first.url, second.url], rootCertificate: null, token: "t", userName: "" };
   const client = await connectTo(connection, { staysOnNode });

@@ -14,7 +14,7 @@ const found =
   async () => ({ pages, problems: [] });
 const NOBODY = "http://127.0.0.1:1";
 
-it("somebody who names no node chooses one of the network, and none that belongs to no mesh", async () => {
+it("offers only nodes that are in a mesh when no address is given", async () => {
   const find = found(page("attic", "home"), page("porch", "home"), page("new", null));
   const choose = (answer: string) =>
     chooseAddress(NOBODY, testTerminal({ ask: async () => answer }).terminal, find);
@@ -23,7 +23,7 @@ it("somebody who names no node chooses one of the network, and none that belongs
   await expect(choose("3")).rejects.toThrow("must be a number from 1 to 2");
 });
 
-it("where nobody can choose, those that there are are named", async () => {
+it("lists the discovered nodes in the error when there is no terminal", async () => {
   const { terminal } = testTerminal({ isInteractive: false });
   await expect(chooseAddress(NOBODY, terminal, found(page("attic", "home")))).rejects.toThrow(
     "home  attic  https://attic.example:8080",
@@ -34,7 +34,7 @@ it("where nobody can choose, those that there are are named", async () => {
   await expect(chooseAddress(NOBODY, terminal, found())).rejects.toMatchObject({ code: "UNAVAILABLE" });
 });
 
-it("a node on the same machine comes first", async () => {
+it("prefers a node on the same machine", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await new Promise((resolve) => server.once("listening", resolve));

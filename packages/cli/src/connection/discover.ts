@@ -53,10 +53,10 @@ export async function chooseAddress(
       throw new UsageError(`${unclaimed.nodeName} is not set up yet: open ${unclaimed.urls[0]} in a browser`);
     }
     const advice = "If you know the address of one: pictl login ADDRESS";
-    throw new MeshError("UNAVAILABLE", `No node answers on this network.\n${advice}`);
+    throw new MeshError("UNAVAILABLE", `No nodes found on this network.\n${advice}`);
   }
   if (!terminal.isInteractive) {
-    throw new UsageError(`Name one of these nodes: pictl login ADDRESS\n${await pageTable(meshes)}`);
+    throw new UsageError(`Specify one of these nodes: pictl login ADDRESS\n${await pageTable(meshes)}`);
   }
   const numbered = [{ title: "", of: (page: Page) => meshes.indexOf(page) + 1 }, ...columns];
   terminal.note(await tableText(meshes, numbered, terminal.columns));

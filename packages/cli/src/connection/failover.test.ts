@@ -29,17 +29,20 @@ it.each([
   ["refuses", "GET", "/jobs?limit=1"],
   ["hangs", "GET", "/jobs?limit=1"],
   ["hangs", "POST", "/locks/door/renew"],
-] as const)("leaves a node that %s, repeats %s %s, and stays on the other", async (failure, method, path) => {
-  const { request, sent } = meshWith(failure, [A]);
-  const answer = request(method, path);
-  await vi.advanceTimersByTimeAsync(2_000);
-  expect(sent).toEqual([B + path, A + path]);
-  await answer;
-  await request("POST", "/jobs");
-  expect(sent.at(-1)).toBe(`${A}/jobs`);
-});
+] as const)(
+  "fails over from a node that %s, retries %s %s, and stays on the new node",
+  async (failure, method, path) => {
+    const { request, sent } = meshWith(failure, [A]);
+    const answer = request(method, path);
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(sent).toEqual([B + path, A + path]);
+    await answer;
+    await request("POST", "/jobs");
+    expect(sent.at(-1)).toBe(`${A}/jobs`);
+  },
+);
 
-it("never takes another request to another node", async () => {
+it("does not fail over for a request that is unsafe to repeat", async () => {
   const { request, sent } = meshWith("refuses", [A]);
   await expect(request("POST", "/locks/door/acquire")).rejects.toThrow("No answer");
   await expect(request("POST", "/locks/door/acquire")).rejects.toThrow("No answer");

@@ -84,7 +84,7 @@ export class Failover {
     if (others.length === 0 || (await this.#isUp(this.#current))) return;
     const probes = others.map(async (node) => {
       if (await this.#isUp(node)) return node;
-      throw new Error(`${node} is down`);
+      throw new Error(`${node} is unreachable`);
     });
     this.#current = await Promise.any(probes).catch(() => this.#current);
   }

@@ -12,6 +12,6 @@ it.each([
   expect(urlOf(address).href).toBe(url);
 });
 
-it("no password goes to another machine in the clear", () => {
-  expect(() => urlOf("http://pi-a.local:8080")).toThrow("type https://pi-a.local:8080");
+it("refuses to send a password to another machine over plain HTTP", () => {
+  expect(() => urlOf("http://pi-a.local:8080")).toThrow("use https://pi-a.local:8080");
 });

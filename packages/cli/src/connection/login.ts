@@ -118,11 +118,11 @@ export function urlOf(address: string): URL {
   const isWhole = /^https?:\/\//.test(address);
   const text = isWhole ? address : `https://${isIPv6(address) ? `[${address}]` : address}`;
   if (!URL.canParse(text))
-    throw new UsageError(`“${address}” is no address: type one such as https://pi-a.local:8080`);
+    throw new UsageError(`“${address}” is not a valid address: use one such as https://pi-a.local:8080`);
   const url = new URL(text);
   if (!isWhole && url.port === "") url.port = String(DEFAULT_PORT);
   if (url.protocol === "http:" && !LOOPBACK.test(url.hostname)) {
-    throw new UsageError(`Everybody on the way could read your password: type https://${url.host}`);
+    throw new UsageError(`Plain HTTP would expose your password: use https://${url.host}`);
   }
   return url;
 }

@@ -40,13 +40,13 @@ describe("the MCP relay", () => {
     expect(await relay.end()).toMatchObject([{ id: 1, error: { message: expect.stringContaining(text) } }]);
   });
 
-  it("outlives a broken line and a broken connection", async () => {
+  it("keeps running after a malformed line and a dropped connection", async () => {
     const relay = await startRelay((response) => response.destroy());
     relay.send("hello");
     relay.send(ping);
     expect(await relay.end()).toMatchObject([
       { id: null, error: { code: -32_700 } },
-      { id: 1, error: { message: expect.stringContaining("did not answer") } },
+      { id: 1, error: { message: expect.stringContaining("did not respond") } },
     ]);
   });
 

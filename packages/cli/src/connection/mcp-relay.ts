@@ -150,7 +150,7 @@ class Relay {
     const failure =
       error instanceof MeshError
         ? error
-        : new MeshError("UNAVAILABLE", `The node did not answer: ${reason}`, { cause: error });
+        : new MeshError("UNAVAILABLE", `The node did not respond: ${reason}`, { cause: error });
     return (isConnectionError(failure) ? addAdvice(failure, this.#connection) : failure).message;
   }
 

@@ -29,13 +29,13 @@ export async function rootCertificateOf(
   const found = root.fingerprint256;
   if (fingerprint !== undefined) {
     if (plain(fingerprint) === plain(found)) return root.toString();
-    throw new UsageError(`The root certificate of this mesh has another fingerprint: ${found}`);
+    throw new UsageError(`The root certificate of this mesh has a different fingerprint: ${found}`);
   }
   terminal.note(
     `This computer does not know the mesh at ${url.host} yet. Its root certificate has the SHA-256 fingerprint\n\n  ${found}\n\n` +
       "Compare it with the one that the web page shows under Security, Certificates.\n",
   );
-  if (!(await askYesOrNo(terminal, "Is it the same?"))) throw new UsageError("Not logged in");
+  if (!(await askYesOrNo(terminal, "Do they match?"))) throw new UsageError("Not logged in");
   return root.toString();
 }
 
@@ -58,7 +58,7 @@ function download(url: URL): Promise<Buffer> {
       const isServed = answer.statusCode === 200;
       buffer(answer).then((body) => (isServed ? resolve(body) : reject(noRootError(url, body))), reject);
     });
-    outgoing.once("timeout", () => outgoing.destroy(new Error("no answer")));
+    outgoing.once("timeout", () => outgoing.destroy(new Error("timed out")));
     outgoing.once("error", (error) =>
       reject(new MeshError("UNAVAILABLE", `Cannot reach ${url.host}: ${describeNetworkError(error)}`)),
     );
@@ -69,7 +69,7 @@ function download(url: URL): Promise<Buffer> {
 function noRootError({ host, origin }: URL, body: Buffer): Error {
   return body.includes(NOT_SET_UP)
     ? new UsageError(
-        `${host} belongs to no mesh: it is new, or was revoked. Log in on another node, or set it up at ${origin}`,
+        `${host} is not part of a mesh: it is new, or was revoked. Log in on another node, or set it up at ${origin}`,
       )
     : new MeshError("UNAVAILABLE", `${host} does not look like a Pi-Controller node`);
 }

@@ -20,8 +20,8 @@ function hintFor(field: Field): string {
   const { schema, secret, type } = field;
   if (isTimeField(field) && !schema.safeParse("10m").success)
     return "a duration such as 10m means that long ago";
-  if (secret === "asked") return "asked for on the terminal";
-  if (type.kind === "token") return "looked up when left out";
+  if (secret === "asked") return "prompted for in the terminal";
+  if (type.kind === "token") return "looked up if omitted";
   if (type.kind === "entries") return "repeat the flag for more";
   if (type.kind === "list" && type.of.kind === "object") return "one argument for each";
   return type.kind === "choice" && type.choices.length > 4 ? `one of ${type.choices.join(", ")}` : "";

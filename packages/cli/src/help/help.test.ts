@@ -15,19 +15,19 @@ import { exampleOf } from "./examples.ts";
 import { generalHelp, procedureHelp, usageOf } from "./help.ts";
 
 describe("the usage of a command", () => {
-  it("shows what is needed, and how to type it as a flag", () => {
+  it("shows the required arguments and their flag forms", () => {
     expect(usageOf(createJoinToken)).toBe(
       "Usage: pictl join-tokens create EXPIRES-IN USES [--FLAG VALUE ...]",
     );
     expect(procedureHelp(createJoinToken)).toMatch(/^ {2}USES, --uses N +How many/m);
   });
 
-  it("names the modes of a pin, and asks no value for what is said by a flag alone", () => {
+  it("lists the pin modes, and shows no value for a boolean flag", () => {
     expect(procedureHelp(reservePin)).toMatch(/MODE, --mode input\|output\|[a-z0-9|]+\[,/);
     expect(procedureHelp(releasePin)).toMatch(/--force {2}/);
   });
 
-  it("speaks of flags where the definition speaks of fields", () => {
+  it("replaces field names with flag names in descriptions", () => {
     const description = "It ends unless it is renewed within `ttlMs`, as `remainingMs` shows.";
     expect(procedureHelp({ ...reservePin, description })).toContain(
       "renewed within --ttl, as `remainingMs` shows.",
@@ -40,7 +40,7 @@ describe("the usage of a command", () => {
     expect(notes.join("")).toBe(`EXPIRES-IN is missing\n${usageOf(createJoinToken)}\n`);
   });
 
-  it("says how to answer yes or no", async () => {
+  it("shows that a boolean argument takes yes or no", async () => {
     expect(procedureHelp(protectNode)).toContain("\n  PROTECTED, --protected yes|no ");
     const { notes, terminal } = testTerminal();
     expect(await run(["nodes", "protect", "kitchen"], { terminal, env: {} })).toBe(2);
@@ -58,7 +58,7 @@ describe("the help of every command", () => {
     expect(missing).toEqual([]);
   });
 
-  it("has an example that pictl can read", async () => {
+  it("has an example that pictl can parse", async () => {
     const names: Names = {
       id: async (_kind, text) => text,
       reservation: async (id) => ({ id, token: "1.1" }),

@@ -21,7 +21,7 @@ const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">,
   watch: ["-w, --watch", "Watch for changes"],
   yes: ["-y, --yes", "Do not ask for confirmation"],
   "no-wait": ["--no-wait", "Do not wait for the work that the command starts"],
-  context: ["--context NAME", "Use another mesh than the current one"],
+  context: ["--context NAME", "Use a mesh other than the current one"],
 };
 
 type Row = readonly [string, string];

@@ -96,7 +96,7 @@ describe("apply", () => {
     expect(stored.devices.get("heater")).toMatchObject({ node: nodes[0]?.id, maxOnSeconds: 7_200 });
   });
 
-  it("shows and makes only the differences", async () => {
+  it("shows and applies only the differences", async () => {
     const { apply, writes } = createMesh();
     await apply(HOME);
     const changed = HOME.replace("target: 8", "target: 6.5")
@@ -112,11 +112,11 @@ describe("apply", () => {
     ["gpio: 17", "gpoi: 17", "line 5: device heater: gpoi: unknown field"],
     ["    gpio: 17\n", "", "line 2: device heater: gpio: is required for a switch"],
     ["node: pi-a", "node: pi-x", "line 3: device heater: node: There is no node called pi-x"],
-    ["node: pi-a", "node: pi-b", "line 3: device heater: node: pi-b is not online"],
+    ["node: pi-a", "node: pi-b", "line 3: device heater: node: pi-b is down or was shut down"],
     ["maxOn: 2h", "maxOn: 2w", "line 7: device heater: maxOnSeconds: must be at most"],
     ["maxOn: 2h", "maxOn: soon", "line 7: device heater: maxOnSeconds: must be a duration"],
     ["room: Greenhouse", "room: Bed #2", "line 6: device heater: room has characters"],
-    ["name: air", "name: heater", "line 8: device heater: name: is already used in line 2"],
+    ["name: air", "name: heater", "line 8: device heater: name: is already used on line 2"],
     [
       "chip: bme280\n    address: 0x76",
       "chip: dht22\n    gpio: 17",
@@ -175,7 +175,7 @@ describe("apply", () => {
     expect(writes).toEqual(["rules.delete frost-guard", "rules.delete report-heat"]);
   });
 
-  it("names the kept rules that a deletion breaks, before it asks", async () => {
+  it("warns about rules that a deletion would break", async () => {
     const { apply } = createMesh();
     await apply(HOME);
     const notesOf = async (text: string): Promise<string> => {
@@ -196,7 +196,7 @@ describe("apply", () => {
     await expect(apply(typo.replace("0x76\n", calibration))).rejects.toThrow("from -169 °C to 81 °C");
   });
 
-  it("moves a device to a pin that another one frees, and says what is left if that cannot work", async () => {
+  it("moves a device to a pin that another device frees, or reports the partial result", async () => {
     const { apply, writes } = createMesh();
     await apply(switches({ fan: 17, pump: 18 }));
     await apply(switches({ fan: 18, pump: 22 }));
@@ -206,7 +206,7 @@ describe("apply", () => {
     );
   });
 
-  it("takes secrets from the environment, only when it saves their job, and never exports them", async () => {
+  it("reads a job's secrets from the environment, and never exports them", async () => {
     const { apply, mesh, stored } = createMesh();
     const text = `${HOME}    secrets: [API_KEY]\n`;
     await expect(apply(text, {}, {}, { API_KEY: "other" })).rejects.toThrow("PICTL_SECRET_API_KEY");
@@ -220,7 +220,7 @@ describe("apply", () => {
 });
 
 describe("export", () => {
-  it("names nodes, and leaves out defaults", async () => {
+  it("uses node names, and omits defaults", async () => {
     const { apply, mesh } = createMesh();
     await apply(HOME);
     const text = await exportHome(mesh);
@@ -240,7 +240,7 @@ describe("export", () => {
     "\tif x; then\n\t\ty\u00a0\n\n",
     "a\r\nb\u001b[0m",
     " \n",
-  ])("gives a file in which %j stays the same", async (text) => {
+  ])("round-trips the text %j", async (text) => {
     const { apply, mesh } = createMesh();
     await apply(
       JSON.stringify({

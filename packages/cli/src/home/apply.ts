@@ -47,7 +47,7 @@ export async function applyHome(
   terminal.print(planText(plan, await mesh.names.labels("node")) || "Nothing to change.\n");
   const others = [...file.keys()].flatMap((section) => plan.of(section).others).length;
   if (others > 0)
-    terminal.note(`Kept ${count(others, "item")} that the file does not have; --prune deletes such items.\n`);
+    terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning = deviceWarningsText(plan) + (await brokenRulesText(caller, plan));
   if (warning !== "") terminal.note(warning);
   if (steps.length === 0) return exitCodes.done;
@@ -57,9 +57,8 @@ export async function applyHome(
   }
   const deletions = sections.flatMap((section) => plan.of(section).deletions).length;
   if (deletions > 0 && !yes) {
-    if (!terminal.isInteractive)
-      throw new UsageError("apply --prune needs --yes when there is no terminal to confirm on");
-    if (!(await askYesOrNo(terminal, `Delete ${count(deletions, "item")} for good?`))) {
+    if (!terminal.isInteractive) throw new UsageError("apply --prune needs --yes when not run in a terminal");
+    if (!(await askYesOrNo(terminal, `Permanently delete ${count(deletions, "item")}?`))) {
       terminal.note("Nothing was changed.\n");
       return exitCodes.failed;
     }

@@ -58,7 +58,10 @@ async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): P
   for (const save of plan.of(devices).saves) {
     const node = nodes.find(({ id }) => id === save.spec.node);
     if (node?.membership.state === "alive" || node?.membership.state === "suspect") continue;
-    problems.addField(save, { field: "node", message: `${node?.name ?? save.spec.node} is not online` });
+    problems.addField(save, {
+      field: "node",
+      message: `${node?.name ?? save.spec.node} is down or was shut down`,
+    });
   }
   return planned;
 }

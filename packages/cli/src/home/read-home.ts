@@ -53,7 +53,7 @@ export async function readHome(
         line,
         `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, sectionKeys)}`,
       );
-    } else if (file.has(section)) problems.add(line, `${section.key} is there twice; join the two lists`);
+    } else if (file.has(section)) problems.add(line, `${section.key} appears twice; merge the two lists`);
     else if (value.kind === "list") file.set(section, await readItems(section, value.items, names, problems));
     // A truncated file must not prune everything.
     else if (isEmpty(value)) problems.add(line, `${section.key} has no value; write [] for an empty list`);
@@ -92,7 +92,7 @@ async function readItems(
     if (spec === undefined) continue;
     const first = items.get(spec.name);
     if (first === undefined) items.set(spec.name, { ...place, spec });
-    else problems.addField(place, { field: "name", message: `is already used in line ${first.node.line}` });
+    else problems.addField(place, { field: "name", message: `is already used on line ${first.node.line}` });
   }
   return [...items.values()];
 }

@@ -21,7 +21,7 @@ const { positional, flags } = fieldsOf({
 const read = (text: string) => readFileFields("in.yaml", text, [...positional, ...flags]);
 
 describe("readFileFields", () => {
-  it.each(["displayName:", "displayName: # later"])("does not take %j for null", (text) => {
+  it.each(["displayName:", "displayName: # later"])("does not treat %j as null", (text) => {
     expect(() => read(text)).toThrow(/line 1: display-name has no value/);
   });
 
@@ -71,7 +71,7 @@ describe("readFileFields", () => {
     "displayName: a\ndisplay-name: b",
     "network.pod-cidr: a\nnetwork: { podCidr: b }",
     "labels: { a: x,\n  a: y }",
-  ])("refuses the repeated key in %j", (text) => {
+  ])("rejects the duplicate key in %j", (text) => {
     expect(() => read(text)).toThrow(/^in\.yaml, line 2: \S+ is set twice/);
   });
 });

@@ -45,7 +45,7 @@ async function read(...argv: readonly string[]): Promise<Record<string, unknown>
 }
 
 describe("the input of a procedure", () => {
-  it("comes from words first, then from flags", async () => {
+  it("is built from arguments and flags", async () => {
     const input = await read(
       ...["home", "pi-a,role=server", "pi-b"],
       ...["--labels", "role=door", "--labels", "floor=1,5", "--leave", "traefik,servicelb"],
@@ -70,7 +70,7 @@ describe("the input of a procedure", () => {
     [["--dry-run=off"], false],
     [["--dry-run", "no"], false],
     [["--no-dry-run"], false],
-  ])("turns a switch on and off by %j", async (flags, dryRun) => {
+  ])("sets a boolean flag with %j", async (flags, dryRun) => {
     expect(await read(...flags, "home", "pi-a")).toMatchObject({ id: "home", dryRun });
     expect(await read("home", "pi-a", ...flags)).toMatchObject({ id: "home", dryRun });
   });
@@ -80,11 +80,11 @@ describe("the input of a procedure", () => {
     [["--drain-timeout", "1.5s"], 1_500],
     [["--drain-timeout-ms", "2s"], 2_000],
     [["--drain-timeout", "0"], 0],
-  ])("takes a duration as %j", async (flags, drainTimeoutMs) => {
+  ])("parses the duration in %j", async (flags, drainTimeoutMs) => {
     expect(await read("home", "pi-a", ...flags)).toMatchObject({ drainTimeoutMs });
   });
 
-  it("may have flags for what is needed, and words for the rest", async () => {
+  it("accepts required fields as flags or as arguments", async () => {
     const fromFlags = await read("--nodes", "pi-a", "--nodes=pi-b,role=agent", "--id", "home");
     expect(fromFlags).toMatchObject({
       id: "home",
@@ -93,13 +93,13 @@ describe("the input of a procedure", () => {
     expect(await read("pi-a", "--id", "home")).toMatchObject({ id: "home", nodes: [{ node: "id-of-pi-a" }] });
   });
 
-  it("comes from a file, where flags have the last word", async () => {
+  it("is read from a file, with flags taking precedence", async () => {
     const input = await read("home", "pi-a", "--file", "-", "--network.pod-cidr", "10.2.0.0/16");
     expect(input).toMatchObject({ labels: { site: "home" }, network: { podCidr: "10.2.0.0/16" } });
   });
 
   it.each(["utf8", "utf16le", "latin1"] as const)(
-    "comes from a file in %s, with names of nodes",
+    "is read from a file in %s, with node names resolved",
     async (encoding) => {
       const directory = mkdtempSync(join(tmpdir(), "pictl-"));
       onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -120,17 +120,17 @@ describe("the input of a procedure", () => {
     [[], "ID is missing"],
     [["--id", "home", "--dry-run"], "NODE... is missing"],
     [["home", "pi-a", "--labels", "door"], "“door” must be NAME=VALUE"],
-    [["home", "pi-a,rank=1"], "“pi-a,rank=1”: there is no “rank”"],
+    [["home", "pi-a,rank=1"], "“pi-a,rank=1”: unknown field “rank”"],
     [["home", "pi-a", "--colour", "red"], "Unknown option '--colour'"],
     [["home", "pi-a", "--dry-run=maybe"], "--dry-run takes yes or no, not “maybe”"],
     [["home", "pi-a", "--file", "/nowhere.yaml"], "Cannot read /nowhere.yaml"],
-  ])("is refused for %j", async (argv, problem) => {
+  ])("is rejected for %j", async (argv, problem) => {
     const refused = await read(...argv).catch((error: unknown) => error);
     expect(refused).toBeInstanceOf(UsageError);
     expect((refused as Error).message).toContain(problem);
   });
 
-  it("takes a password from the environment, for scripts, and never from the command line", async () => {
+  it("takes a password from the environment, but never from the command line", async () => {
     const fields = fieldsOf(procedure);
     const typed = { words: ["home", "pi-a"], flags: {}, file: undefined };
     const helpers = {

@@ -80,7 +80,7 @@ async function overFile(
   const base = (await readGiven(inFile, type, names)) as Fields;
   const merged = { ...base, ...(typed as Fields) };
   if (base["kind"] === undefined || base["kind"] === merged["kind"]) return merged;
-  throw new UsageError(`The file gives another kind of ${flag} than the command line`);
+  throw new UsageError(`The file and the command line specify different kinds of ${flag}`);
 }
 
 /** Looks up names among the objects of the node that an earlier argument has named. */
@@ -102,7 +102,7 @@ function typedTexts({ positional, flags }: InputFields, typed: TypedInput): Read
     const given = typed.flags[field.flag] ?? (positional.includes(field) ? wordsFor(field, words) : []);
     if (given.length > 0) texts.set(field, given);
   }
-  if (words.length > 0) throw new ArgumentsError(`“${words[0]}” is one argument too many`);
+  if (words.length > 0) throw new ArgumentsError(`Unexpected argument “${words[0]}”`);
   return texts;
 }
 
@@ -147,7 +147,7 @@ function askFor({ flag, path }: Field, { env, terminal }: InputHelpers): string 
   if (flag === "password") return askPassword({ env, terminal });
   if (!terminal.isInteractive) {
     throw new UsageError(
-      `There is no terminal to ask for the ${flag.replaceAll("-", " ")}: put it in ${path.join(".")} of a --file`,
+      `Cannot prompt for the ${flag.replaceAll("-", " ")} without a terminal: put it in ${path.join(".")} of a --file`,
     );
   }
   return terminal.askSecret(`${capitalised(flag)}: `);

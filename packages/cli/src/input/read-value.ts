@@ -74,7 +74,7 @@ function splitObject(text: string, fields: readonly Field[]): Record<string, str
     }
     const [name, value] = split(part);
     field = fields.find((each) => [each.flag, shownFlag(each), each.path.at(-1)].includes(name));
-    if (field === undefined) throw new UsageError(`“${text}”: there is no “${name}”`);
+    if (field === undefined) throw new UsageError(`“${text}”: unknown field “${name}”`);
     if (field.type.kind === "duration" && name === field.type.flag) requireUnit(name, value);
     texts.set(field, value);
   }

@@ -13,7 +13,7 @@ const running = {
   progress: 0,
 };
 
-it("goes on following an operation when its node was away for a moment", async () => {
+it("keeps following an operation after its node was briefly unreachable", async () => {
   const answers = [
     new MeshError("UNAVAILABLE", "The peer cannot be reached"),
     { ...running, state: "done", endedAt: "2026-12-24T08:00:00.000Z" },

@@ -37,7 +37,7 @@ async function reported(line: string, output: unknown, later?: unknown, options:
   return { code, stdout: printed.join(""), stderr: notes.join("") };
 }
 
-describe("a command fails although the mesh has answered", () => {
+describe("exit code 1 for a response that reports a failure", () => {
   it.each([
     [
       "clusters create",
@@ -64,7 +64,7 @@ describe("a command fails although the mesh has answered", () => {
   });
 });
 
-it("names the devices that an emergency stop could not switch off, and still succeeds", async () => {
+it("lists the devices that an emergency stop could not turn off, and still succeeds", async () => {
   const unprotected = [
     { reservation: "", node: NODE, nodeName: "porch", resource: "i2c-1:0x20", name: "relays" },
   ];

@@ -80,7 +80,7 @@ function emptyText({ effect, name }: Command, { waits }: Reporting): string {
   const options = optionsOf(name);
   if (options.emptyText !== undefined) return options.emptyText;
   if (effect !== "read") return !waits && options.waitFor !== undefined ? "Started" : "Done";
-  return verbOf(name) === "list" ? `There are no ${nounOf(name)}` : "There is nothing";
+  return verbOf(name) === "list" ? `There are no ${nounOf(name)}` : "No results";
 }
 
 /** The operation in an answer. It may be only a plan, or have ended already. */

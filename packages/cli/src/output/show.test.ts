@@ -6,27 +6,27 @@ import { outputText } from "./show.ts";
 const list = { name: "things.list" };
 const output = { items: [{ id: "1", name: "evil\u001b[2J\u202ename", size: 12, parts: [] }] };
 
-describe("an output", () => {
-  it("without a table of its own shows what rows say in a word, and steers no terminal", async () => {
+describe("command output", () => {
+  it("defaults to a table of the scalar fields, without terminal escapes", async () => {
     expect(await outputText(list, output, { format: undefined, columns: undefined })).toBe(
       "ID  NAME           SIZE\n1   evil [2J name  12\n",
     );
   });
 
-  it("is cut to the width of the terminal", async () => {
+  it("is truncated to the width of the terminal", async () => {
     expect(await outputText(list, output, { format: undefined, columns: 10 })).toBe(
       "ID  NAME …\n1   evil …\n",
     );
   });
 
-  it("keeps its columns straight where characters are wide, or take no room", async () => {
+  it("keeps columns aligned with wide and zero-width characters", async () => {
     const items = ["台所", "cafe\u0301", "🍓", "50 °C"].map((name) => ({ name, size: 1 }));
     expect(await outputText(list, { items }, { format: undefined, columns: 11 })).toBe(
       "NAME   SIZE\n台所   1\ncafe\u0301   1\n🍓     1\n50 °C  1\n",
     );
   });
 
-  it("has names alone, or all of it, for programs", async () => {
+  it("supports the formats json, name and yaml", async () => {
     expect(await outputText(list, output, { format: "json", columns: 10 })).toBe(
       `${JSON.stringify(output, null, 2)}\n`,
     );
@@ -37,7 +37,7 @@ describe("an output", () => {
     );
   });
 
-  it("has the backups of clusters below those of the mesh, which scripts get alone", async () => {
+  it("lists cluster backups below mesh backups, and omits them with -o name", async () => {
     const saved = {
       trial: { state: "passed", problem: null },
       holders: [{}, {}],
@@ -77,7 +77,7 @@ describe("an output", () => {
     ).toContain("pi-a  restarting  ");
   });
 
-  it("says of a cluster's pins which ones wait, and why", async () => {
+  it("shows which pins of a cluster are pending, and why", async () => {
     const place = { namespace: "default", kind: "GPIOPin", since: new Date().toISOString(), pods: [] };
     const items = [
       {

@@ -6,8 +6,8 @@ import { eventually, frame, startTestBridge } from "./testing/test-bridge.ts";
 
 const HIGH = { kind: "output", initial: "high" };
 
-describe("the end of a connection", () => {
-  it("releases a program's pins and devices, and leaves those of pigs until the bridge stops", async () => {
+describe("closing a connection", () => {
+  it("releases a program's pins and devices, but keeps those of pigs until the bridge stops", async () => {
     const { bridge, node, program, pigs } = await startTestBridge();
     const { send, end } = await program();
     await send("WRITE", 17, 1);
@@ -32,7 +32,7 @@ describe("the end of a connection", () => {
     await eventually(() => expect(node.modeOf(17)).toMatchObject({ kind: "input", pull: "down" }));
   });
 
-  it("counts a client that lingers as a program, even without a notification connection", async () => {
+  it("treats a long-lived client as a program, even without a notification connection", async () => {
     const { node, clock, open, close } = await startTestBridge();
     const connection = await open();
     await connection.send("WRITE", 17, 1);
@@ -88,7 +88,7 @@ describe("an outage", () => {
     },
   );
 
-  it("ends with an output at its latest level, and no earlier one", async () => {
+  it("ends with an output at its latest level, without replaying earlier ones", async () => {
     const { node, clock, send } = await withOutputOn();
     await send("WRITE", 17, 0);
     node.crash();
@@ -98,7 +98,7 @@ describe("an outage", () => {
     expect(node.driven).toEqual(["GPIO17 high", "GPIO17 low", "GPIO17 low"]);
   });
 
-  it("holds a command back until the node returns, and fails it if that takes too long", async () => {
+  it("delays a command until the node returns, or fails it after a timeout", async () => {
     const { node, clock, send, finish, warnings } = await withOutputOn();
     node.crash();
     const written = send("WRITE", 4, 1);
@@ -118,8 +118,8 @@ describe("an outage", () => {
     expect(await send("READ", 17)).toBe(1);
   });
 
-  it.for(["before it", "during it", "during it, and learnt late"])(
-    "does not undo a stop %s",
+  it.for(["before it", "during it", "during it, reported late"])(
+    "does not undo an emergency stop %s",
     async (when) => {
       const { node, clock, send } = await withOutputOn();
       const stopAndClear = () => {
@@ -134,7 +134,7 @@ describe("an outage", () => {
       if (when === "during it") stopAndClear();
       node.isDown = false;
       await clock.advance(1_000);
-      if (when === "during it, and learnt late") stopAndClear();
+      if (when === "during it, reported late") stopAndClear();
       await clock.advance(5_000);
       await send("PFS", 17, 50);
       expect([await send("READ", 17), await send("MODEG", 17), node.highs]).toEqual([0, 1, 1]);
@@ -167,7 +167,7 @@ describe("an outage", () => {
     expect([node.modeOf(17), node.modeOf(4)]).toMatchObject([HIGH, undefined]);
   });
 
-  it("does not bring back a pin that somebody has revoked or taken", async () => {
+  it("does not restore a pin that was revoked or taken", async () => {
     const { node, clock, send } = await withOutputOn();
     node.endLeases("ABORTED");
     await clock.advance(5_000);
@@ -189,7 +189,7 @@ describe("the port", () => {
     each?.some(({ address }) => address === "::1"),
   );
 
-  it("is served on each loopback address, and refused to a second bridge", async () => {
+  it("is bound on every loopback address, so a second bridge cannot use it", async () => {
     const { open, port } = await startTestBridge();
     for (const host of hasIpv6 ? ["127.0.0.1", "::1"] : ["127.0.0.1"]) {
       expect(await (await open(host)).send("BR2")).toBe(0);
@@ -201,12 +201,12 @@ describe("the port", () => {
     ["an HTTP request", Buffer.from("POST / HTTP/1.1\r\nHost: localhost\r\n\r\n".padEnd(48))],
     ["an unknown header without a length", frame(0x54534f50)],
     ["a huge length", Buffer.from(Uint32Array.of(75, 0, 0, 0x1_0000).buffer)],
-  ] as const)("closes at %s, and runs nothing that follows", async ([, start]) => {
+  ] as const)("closes the connection on %s, and runs nothing that follows", async ([, start]) => {
     const { node, open, warnings } = await startTestBridge();
     const { socket } = await open();
     socket.write(Buffer.concat([start, frame("WRITE", 17, 1)]));
     await new Promise((resolve) => socket.once("close", resolve));
-    expect(warnings).toEqual(["Closed a connection: it does not speak pigpio's protocol"]);
+    expect(warnings).toEqual(["Closed a connection: the client is not using the pigpio protocol"]);
     expect([socket.bytesRead, node.highs]).toEqual([0, 0]);
   });
 

@@ -30,7 +30,7 @@ export function requestDecoder(onRequest: (request: Request) => void): (chunk: B
     (piece) => {
       if (header === undefined) {
         if (piece.readUInt32LE(0) > LAST_COMMAND || piece.readUInt32LE(12) > MAX_EXTENSION_BYTES) {
-          throw new Error("it does not speak pigpio's protocol");
+          throw new Error("the client is not using the pigpio protocol");
         }
         header = piece;
         return;

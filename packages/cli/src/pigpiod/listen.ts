@@ -40,7 +40,7 @@ export async function listenOnLoopback(port: number, onSocket: (socket: Socket) 
     if (port === 0 && errorCode(error) === "EADDRINUSE" && servers.length > 0)
       return listenOnLoopback(port, onSocket);
     const reason =
-      errorCode(error) === "EADDRINUSE" ? "pigpiod or another program has it" : errorMessage(error);
+      errorCode(error) === "EADDRINUSE" ? "pigpiod or another program is using it" : errorMessage(error);
     const message = `Cannot listen on port ${port}: ${reason}. Choose another one with --port`;
     throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
   }

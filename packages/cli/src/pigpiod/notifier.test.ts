@@ -22,7 +22,7 @@ it("drops the reports of a slow reader, and then sends it the current levels", a
     .toMatchObject({ sequence: 20_001, levels: 1 });
 });
 
-it("keeps the tick going forward when the node reboots", async () => {
+it("keeps the tick monotonic when the node reboots", async () => {
   const clock = new VirtualClock();
   const ticks = new Ticks(clock);
   ticks.align("9000000000000");

@@ -148,7 +148,7 @@ export class Notifier {
     socket.write(encodeReport({ sequence, flags, tick: tick >>> 0, levels: this.#levels }));
     if (socket.writableLength <= MAX_UNSENT_BYTES) return;
     subscriber.isBehind = true;
-    this.#components.warn("A program reads its notifications too slowly, and loses some");
+    this.#components.warn("Dropping notifications for a program that reads them too slowly");
     socket.once("drain", () => {
       subscriber.isBehind = false;
       this.#send(subscriber, FLAGS.level);

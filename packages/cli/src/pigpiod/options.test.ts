@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type BridgeFlags, readOptions } from "./options.ts";
 
-it("reads pins, ranges and devices", () => {
+it("parses pins, ranges and devices", () => {
   expect(readOptions({ pins: "17, GPIO22,4-6,5", devices: "i2c-1,i2c-3:0x4A,spi-0.0" })).toEqual({
     pins: [17, 22, 4, 5, 6],
     devices: ["i2c-1", "i2c-3:0x4a", "spi-0.0"],
@@ -17,6 +17,6 @@ it.for<[BridgeFlags, string]>([
   [{ pins: "1-99999999999" }, "--pins takes"],
   [{ devices: "spi-0" }, "--devices takes"],
   [{ pins: "17", port: "65536" }, "--port takes"],
-])("refuses %j", ([flags, message]) => {
+])("rejects %j", ([flags, message]) => {
   expect(() => readOptions(flags)).toThrow(message);
 });

@@ -25,7 +25,7 @@ export interface BridgeFlags {
 /** @throws UsageError that names the flag */
 export function readOptions({ pins, devices, port, keep = false }: BridgeFlags): BridgeOptions {
   if (pins === undefined && devices === undefined) {
-    throw new UsageError("Name what programs may use, with --pins 17,22,27 or --devices i2c-1,spi-0.0");
+    throw new UsageError("Specify what programs may use, with --pins 17,22,27 or --devices i2c-1,spi-0.0");
   }
   return {
     pins: [...new Set(itemsOf(pins).flatMap(readPins))],

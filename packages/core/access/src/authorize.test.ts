@@ -60,7 +60,7 @@ function naivelyAllowed(list: readonly Rule[], access: Access): boolean {
 }
 
 describe("authorize", () => {
-  it("decides as rules spelled out one by one do", () => {
+  it("matches a reference implementation that expands every rule", () => {
     fc.assert(
       fc.property(rules, fc.constantFrom(...allAccesses), (list, access) => {
         const allowed = authorize({ userName: "ada", rules: list }, access) === undefined;
@@ -70,7 +70,7 @@ describe("authorize", () => {
     );
   });
 
-  it("allows with a scope exactly what both the roles and the scope allow", () => {
+  it("allows only what both the roles and the scope allow", () => {
     fc.assert(
       fc.property(rules, rules, (granted, scope) => {
         const both = intersectRules(granted, scope);
@@ -82,7 +82,7 @@ describe("authorize", () => {
     );
   });
 
-  it("says in words what is not allowed", () => {
+  it("names the denied action in its message", () => {
     const access: Access = { verb: "delete", resource: "gpio", namespace: "plant", name: "pin-4" };
     expect(authorize({ userName: "ada", rules: [] }, access)).toBe(
       "ada has no permission to delete gpio pin-4 in namespace plant",
@@ -94,7 +94,7 @@ describe("authorize", () => {
     );
   });
 
-  it("lets nobody list who may see single things only", () => {
+  it("denies listing to a user who may only access named resources", () => {
     const list: Rule[] = [{ verbs: ["*"], resources: ["nodes"], names: ["pi-1"] }];
     expect(rulesAllow(list, { verb: "get", resource: "nodes", name: "pi-1" })).toBe(true);
     expect(rulesAllow(list, { verb: "list", resource: "nodes" })).toBe(false);
@@ -108,7 +108,7 @@ describe("effectiveRules", () => {
   ]);
   const custom = { accessModel, roles };
 
-  it("adds up the roles, and gives nothing for one that does not exist", () => {
+  it("combines the rules of all roles, and ignores unknown roles", () => {
     const mine = effectiveRules(["monitor", "gardener", "gone"], custom, null);
     expect(rulesAllow(mine, { verb: "get", resource: "metrics" })).toBe(true);
     expect(rulesAllow(mine, { verb: "update", resource: "gpio", namespace: "garden" })).toBe(true);
@@ -117,19 +117,19 @@ describe("effectiveRules", () => {
     expect(effectiveRules(["gone"], custom, null)).toEqual([]);
   });
 
-  it("keeps the built-in roles, whatever a custom one is called", () => {
+  it("does not let a custom role override a built-in one", () => {
     expect(effectiveRules(["admin"], custom, null)).toEqual(accessModel.builtInRoles.admin.rules);
     expect(effectiveRules(["constructor"], custom, null)).toEqual([]);
   });
 
-  it("never widens by a scope: an operator's token for everything is no admin's", () => {
+  it("never lets a scope grant more than the user's roles", () => {
     const all: Rule[] = [{ verbs: ["*"], resources: ["*"] }];
     const mine = effectiveRules(["operator"], custom, all);
     expect(rulesAllow(mine, { verb: "create", resource: "jobs" })).toBe(true);
     expect(rulesAllow(mine, { verb: "create", resource: "users" })).toBe(false);
   });
 
-  it("stays bounded with absurd roles and scopes", () => {
+  it("limits the result for very large roles and scopes", () => {
     const many: Rule[] = Array.from({ length: 64 }, (_, index) => ({
       verbs: ["get"],
       resources: ["*"],

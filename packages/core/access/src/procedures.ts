@@ -98,7 +98,7 @@ function local<Input extends z.ZodObject, Output extends z.ZodType>(
 ): Implementation {
   return implement(definition, (input, { requester }) => {
     if (requester instanceof LocalRequester) return run(input, requester.acting, requester);
-    throw new MeshError("PERMISSION_DENIED", "This takes a login at the node that does it");
+    throw new MeshError("PERMISSION_DENIED", "You must be logged in on the node that handles this request");
   });
 }
 

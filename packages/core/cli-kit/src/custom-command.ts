@@ -58,7 +58,7 @@ export interface CustomCommand {
 
 export const contextFlag = {
   value: "NAME",
-  help: "Use another mesh than the current one",
+  help: "Use a mesh other than the current one",
 } as const satisfies Flag;
 
 export const outputFlag = {
@@ -100,7 +100,7 @@ export function readArguments<const Given extends Flags>(
   });
   const { positionals, values } = parseWords(args, Object.fromEntries(options));
   const extra = positionals[maxWords];
-  if (extra !== undefined) throw new UsageError(`“${extra}” is one argument too many`);
+  if (extra !== undefined) throw new UsageError(`Unexpected argument “${extra}”`);
   // parseArgs takes `--no-wait` for the negation of `--wait`, even though a flag has that name.
   const entries = Object.entries(values).map(([name, value]) =>
     value === false && `no-${name}` in flags ? [`no-${name}`, true] : [name, value],

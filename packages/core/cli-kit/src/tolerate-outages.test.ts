@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { tolerateOutages } from "./tolerate-outages.ts";
 
-it("has the answer before while a node is away, and no other error to hide", async () => {
+it("returns the last result while a node is unavailable, but rethrows other errors", async () => {
   const away = new MeshError("UNAVAILABLE", "The peer cannot be reached");
   const gone = new MeshError("NOT_FOUND", "There is no such node");
   const answers: (string | MeshError)[] = [away, "one", away, "two", gone];

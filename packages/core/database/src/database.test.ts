@@ -65,14 +65,14 @@ function failure(run: () => unknown): unknown {
 }
 
 describe("a database", () => {
-  it("makes its tables once, and finds what was written", () => {
+  it("keeps its tables and data when it is reopened", () => {
     const first = open();
     write(first, "one");
     first.close();
     expect(count(open())).toBe(1);
   });
 
-  it("lets nobody but its owner read its files, whatever they were before", () => {
+  it("makes its files readable only by their owner, even if they existed before", () => {
     writeFileSync(file.path, "", { mode: 0o644 });
     write(open(), "one");
     const names = readdirSync(folder);
@@ -81,30 +81,30 @@ describe("a database", () => {
       expect([name, statSync(join(folder, name)).mode & 0o777]).toEqual([name, 0o600]);
   });
 
-  it("is kept in memory alone when it is called so", () => {
+  it("creates no files for the path :memory:", () => {
     file = { path: ":memory:", name: "notebook" };
     write(open(), "one");
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it("is refused to a second process, in words that say so", () => {
+  it("reports that it is in use when it is opened twice", () => {
     write(open(), "one");
     const error = describeFailure(failure(open), file);
     expect(error.code).toBe("FAILED_PRECONDITION");
     expect(error.message).toContain(`The notebook ${file.path} is in use by another process`);
   });
 
-  it("is left as it is when a newer version wrote it", () => {
+  it("rejects a file from a newer version without changing it", () => {
     open({ version: 3 }).close();
     const before = readFileSync(file.path);
     expect(failure(open)).toMatchObject({
       code: "FAILED_PRECONDITION",
-      message: `The notebook ${file.path} was written by a newer version (tables 3, this one knows 2)`,
+      message: `The notebook ${file.path} was written by a newer version (schema version 3, this peer supports 2)`,
     });
     expect(readFileSync(file.path)).toEqual(before);
   });
 
-  it("is free again when what it is for could not be made of it", () => {
+  it("is closed again if the callback of openDatabase throws", () => {
     const problem = new Error("no use");
     const use = () => {
       throw problem;
@@ -113,7 +113,7 @@ describe("a database", () => {
     expect(count(open())).toBe(0);
   });
 
-  it("has no tables when they could not all be made", () => {
+  it("rolls back table creation if it fails partway", () => {
     const create = (database: DatabaseSync) => {
       tables.create(database);
       throw new Error("interrupted");
@@ -122,7 +122,7 @@ describe("a database", () => {
     expect(count(open())).toBe(0);
   });
 
-  it("is full at its size, and says so", () => {
+  it("reports RESOURCE_EXHAUSTED at its size limit", () => {
     const database = open({ maxBytes: 16 * 4_096 });
     const error = failure(() => write(database, "x".repeat(2 ** 18)));
     expect([isFull(error), isDamage(error)]).toEqual([true, false]);
@@ -130,7 +130,7 @@ describe("a database", () => {
     write(database, "a short one");
   });
 
-  it("overwrites what was deleted where that is asked for", () => {
+  it("overwrites deleted data if overwriteDeleted is set", () => {
     const secret = "the secret of the notebook";
     const kept = [false, true].map((overwriteDeleted) => {
       const database = open({ overwriteDeleted });
@@ -146,7 +146,7 @@ describe("a database", () => {
 });
 
 describe("a transaction", () => {
-  it("is written whole or not at all", () => {
+  it("is rolled back if its callback throws", () => {
     const database = open();
     const interrupted = () =>
       inTransaction(database, () => {
@@ -158,7 +158,7 @@ describe("a transaction", () => {
     expect(inTransaction(database, () => count(database))).toBe(0);
   });
 
-  it("leaves room for the next one when the disk was full", () => {
+  it("succeeds after an earlier one failed on a full disk", () => {
     const database = open({ maxBytes: 16 * 4_096 });
     const tooMuch = () => inTransaction(database, () => write(database, "short", "x".repeat(2 ** 18)));
     expect(isFull(failure(tooMuch))).toBe(true);
@@ -170,7 +170,7 @@ describe("a transaction", () => {
 describe("a damaged database", () => {
   const damage = () => writeFileSync(file.path, "not a database ".repeat(500));
 
-  it("is told from others, with what can be done", () => {
+  it("is reported as DATA_LOSS, with the remedy", () => {
     damage();
     const error = failure(open);
     expect([isDamage(error), isFull(error)]).toEqual([true, false]);
@@ -180,7 +180,7 @@ describe("a damaged database", () => {
     expect(described.cause).toBe(error);
   });
 
-  it("makes way for a new one", () => {
+  it("is moved aside and replaced with a new one", () => {
     damage();
     const seen: unknown[] = [];
     const database = openOrReplace(open, (error) => {
@@ -192,13 +192,13 @@ describe("a damaged database", () => {
     expect(readdirSync(folder)).toContain("notes.db.damaged-1970-01-01T00-00-00-000Z");
   });
 
-  it("is not replaced for another failure", () => {
+  it("is replaced only for damage, not for other errors", () => {
     open();
     const replace = () => expect.unreachable();
     expect(isDamage(failure(() => openOrReplace(open, replace)))).toBe(false);
   });
 
-  it("is the only one that is kept, with its companions", () => {
+  it("replaces any earlier damaged copy when it is moved aside with its WAL and journal", () => {
     for (const nowMs of [0, 1_000]) {
       for (const suffix of ["", "-wal", "-journal"]) writeFileSync(file.path + suffix, "x");
       moveAside(file.path, nowMs);
@@ -208,15 +208,15 @@ describe("a damaged database", () => {
   });
 });
 
-describe("describing a failure", () => {
-  it("names a file that cannot be opened at all", () => {
+describe("describeFailure", () => {
+  it("names a file that cannot be opened", () => {
     file = { path: join(folder, "missing", "notes.db"), name: "notebook" };
     const error = describeFailure(failure(open), file);
     expect(error.code).toBe("UNAVAILABLE");
-    expect(error.message).toContain(`The notebook ${file.path} cannot be used: ENOENT`);
+    expect(error.message).toContain(`Cannot use the notebook ${file.path}: ENOENT`);
   });
 
-  it("leaves what is described already", () => {
+  it("passes a MeshError through unchanged", () => {
     const error = new MeshError("NOT_FOUND", "nothing there");
     const fail = () => {
       throw error;

@@ -57,7 +57,7 @@ function description(error: unknown, { path, name, remedy }: DatabaseFile): [Err
       return ["FAILED_PRECONDITION", `The ${called} is in use by another process: ${question}`];
     }
     case FULL:
-      return ["RESOURCE_EXHAUSTED", `The disk with the ${called} is full`];
+      return ["RESOURCE_EXHAUSTED", `The disk that holds the ${called} is full`];
     case CORRUPT:
     case NOT_A_DATABASE:
       return [
@@ -66,7 +66,7 @@ function description(error: unknown, { path, name, remedy }: DatabaseFile): [Err
       ];
     case undefined:
     default:
-      return ["UNAVAILABLE", `The ${called} cannot be used: ${reason}`];
+      return ["UNAVAILABLE", `Cannot use the ${called}: ${reason}`];
   }
 }
 

@@ -95,7 +95,7 @@ function prepareTables(database: DatabaseSync, { name, path }: DatabaseFile, tab
   if (version > tables.version) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `The ${name} ${path} was written by a newer version (tables ${version}, this one knows ${tables.version})`,
+      `The ${name} ${path} was written by a newer version (schema version ${version}, this peer supports ${tables.version})`,
     );
   }
   if (version !== 0) return;

@@ -6,7 +6,7 @@ const read = (before: number, limit: number) =>
   table.filter(({ sequence }) => sequence < before).slice(0, limit);
 
 describe("readPage", () => {
-  it("shows every row once, over pages that follow each other", () => {
+  it("returns every row exactly once across pages", () => {
     const pages: number[][] = [];
     let cursor: string | null | undefined;
     while (cursor !== null) {
@@ -17,12 +17,12 @@ describe("readPage", () => {
     expect(pages).toEqual([[5, 4], [3, 2], [1]]);
   });
 
-  it("has no next page when the last one is just full", () => {
+  it("returns no cursor when the last page is exactly full", () => {
     expect(readPage({ limit: 5 }, read).nextCursor).toBeNull();
     expect(readPage({ limit: 2 }, () => [])).toEqual({ rows: [], nextCursor: null });
   });
 
-  it.each(["", "x", "-1", "1.5", "1e3", "9".repeat(16)])("refuses the cursor %j", (cursor) => {
+  it.each(["", "x", "-1", "1.5", "1e3", "9".repeat(16)])("rejects the cursor %j", (cursor) => {
     expect(() => readPage({ limit: 2, cursor }, read)).toThrow(
       expect.objectContaining({
         code: "INVALID_ARGUMENT",

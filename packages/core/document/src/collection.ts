@@ -77,7 +77,7 @@ export function toRecord<T extends object>(
   if (text.length > MAX_RECORD_LENGTH) {
     throw new MeshError(
       "INVALID_ARGUMENT",
-      `Invalid ${definition.name} record: ${text.length} characters are more than ${MAX_RECORD_LENGTH}`,
+      `Invalid ${definition.name} record: ${text.length} characters exceed the limit of ${MAX_RECORD_LENGTH}`,
     );
   }
   return text;

@@ -50,7 +50,7 @@ export class DocumentSet {
     this.reader = new RecordReader((collection, id, problem) =>
       logger.warn({ collection, id, problem }, "Skipped a record that this version does not understand"),
     );
-    this.#onListenerError = (error) => logger.error({ error }, "A listener of a collection failed");
+    this.#onListenerError = (error) => logger.error({ error }, "A collection listener failed");
   }
 
   get mesh(): Replica {

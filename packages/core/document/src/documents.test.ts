@@ -13,7 +13,7 @@ import {
 } from "./testing/documents-fixture.ts";
 
 describe("a collection", () => {
-  test("shows a record once it is on the disk, frozen, and not the object that was put", async () => {
+  test("returns a frozen copy of a record only after it is stored", async () => {
     const peer = await new Fixture().add("a");
     const collection = peer.documents.mesh.collection(things);
     const value: Thing = { id: "x", n: 1 };
@@ -35,7 +35,7 @@ describe("a collection", () => {
     expect(thingsOf(peer).map(({ id }) => id)).toEqual(["a", "c"]);
   });
 
-  test("refuses what fails the schema, and says which field", async () => {
+  test("rejects a record that fails the schema, and names the field", async () => {
     const peer = await new Fixture().add("a");
     const collection = peer.documents.mesh.collection(things);
     await expect(collection.put("x", { id: "x", n: "one" } as unknown as Thing)).rejects.toMatchObject({
@@ -50,7 +50,7 @@ describe("a collection", () => {
     expect(collection.all()).toEqual([]);
   });
 
-  test("tells of changes by any peer, and not of writes that change nothing", async () => {
+  test("notifies observers of any peer's changes, but not of no-op writes", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -69,7 +69,7 @@ describe("a collection", () => {
     expect(heard).toEqual([[{ id: "x", value: { id: "x", n: 1 } }], [{ id: "x", value: undefined }]]);
   });
 
-  test("skips a record that a newer version wrote, and says so once", async () => {
+  test("skips a record from a newer version, and warns once", async () => {
     const peer = await new Fixture().add("a");
     const newer = defineCollection({
       name: "things",
@@ -90,7 +90,7 @@ describe("a collection", () => {
 });
 
 describe("a transaction", () => {
-  test("writes all or nothing, and sees its own writes", async () => {
+  test("is atomic and reads its own writes", async () => {
     const peer = await new Fixture().add("a");
     const { mesh } = peer.documents;
     const sum = await mesh.transact((transaction) => {
@@ -109,7 +109,7 @@ describe("a transaction", () => {
     expect(thingsOf(peer).map(({ id }) => id)).toEqual(["b", "c"]);
   });
 
-  test("takes turns with others: nothing that two read and write is lost", async () => {
+  test("loses no update when many run concurrently", async () => {
     const peer = await new Fixture().add("a");
     const increment = () =>
       peer.documents.own.transact((transaction) => {
@@ -124,7 +124,7 @@ describe("a transaction", () => {
 });
 
 describe("peers", () => {
-  test("show each other's writes at once, in the mesh document and in their own ones", async () => {
+  test("see each other's writes to the mesh and node documents immediately", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -136,7 +136,7 @@ describe("peers", () => {
     expect(thingsOf(one, other)).toEqual([]);
   });
 
-  test("fetch what was there before they met", async () => {
+  test("fetch data that was written before they connected", async () => {
     const fixture = new Fixture();
     const one = await fixture.add("a", {}, { isAlone: () => true });
     await put(one, "x", 1);
@@ -150,7 +150,7 @@ describe("peers", () => {
     expect(other.documents.status()).toMatchObject({ synced: true, documents: 2, refusal: null });
   });
 
-  test("put off an exchange with a peer that they need not stay connected to, once they are in step with anybody", async () => {
+  test("defer syncing with a peer that they do not need, once they have synced with another", async () => {
     const fixture = new Fixture();
     const [one, other, passing] = [await fixture.add("a"), await fixture.add("b"), await fixture.add("c")];
     await fixture.end(one);
@@ -168,7 +168,7 @@ describe("peers", () => {
     expect(thingsOf(one)).toEqual([{ id: "x", n: 1 }]);
   });
 
-  test("have equal documents after a partition in which both sides wrote", async () => {
+  test("converge after a partition in which both sides wrote", async () => {
     const fixture = new Fixture();
     const peers = [await fixture.add("a"), await fixture.add("b"), await fixture.add("c")];
     const [one, two, three] = peers as [Peer, Peer, Peer];
@@ -191,7 +191,7 @@ describe("peers", () => {
     }
   });
 
-  test("repair a lost broadcast when the next one arrives", async () => {
+  test("recover a lost broadcast when the next one arrives", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -206,7 +206,7 @@ describe("peers", () => {
     expect(thingsOf(other).map(({ id }) => id)).toEqual(["lost", "next"]);
   });
 
-  test("repair a lost broadcast, a deletion too, when no other follows", async () => {
+  test("recover a lost deletion even if no other broadcast follows", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -235,7 +235,7 @@ describe("peers", () => {
     expect(thingsOf(other).map(({ id }) => id)).toEqual(["x", "y"]);
   });
 
-  test("converge after random writes, cuts, losses and kills", async () => {
+  test("converge after random writes, link cuts, packet loss and crashes", async () => {
     const seed = Number(process.env["SEED"] ?? 1);
     try {
       await converge(seed);
@@ -244,7 +244,7 @@ describe("peers", () => {
     }
   });
 
-  test("all know when a node was forgotten, until it is back", async () => {
+  test("all drop a removed node's document until the node returns", async () => {
     const fixture = new Fixture();
     const [one, two, gone] = [await fixture.add("a"), await fixture.add("b"), await fixture.add("c")];
     await fixture.connectAll();

@@ -20,7 +20,7 @@ import { DocumentSet, type Scope } from "./document-set.ts";
 import { updateIntake } from "./intake.ts";
 import { type LoadedDocuments, loadDocuments, takeNodes } from "./load-documents.ts";
 import { announcedDocuments } from "./names.ts";
-import { NewerCopies, type NewerCopyListener } from "./newer-copies.ts";
+import { NewerCopyDetector, type NewerCopyListener } from "./newer-copy-detector.ts";
 import { OwnDocument, type ReplacementOptions } from "./own-document.ts";
 import {
   type ReadonlyDocument,
@@ -116,7 +116,7 @@ export class Documents implements Service {
   /** Replicas whose snapshot is being written. */
   readonly #compacting = new Set<Replica>();
   readonly #own: OwnDocument;
-  readonly #copies: NewerCopies;
+  readonly #copies: NewerCopyDetector;
   readonly #buckets: Buckets;
   readonly #broadcast: Broadcast;
   readonly #receive: (message: GossipMessage) => Promise<void>;
@@ -146,7 +146,7 @@ export class Documents implements Service {
     const author = new Author(network.self);
     const committer = new Committer({ store, logger, onApplied: (applied) => this.#onApplied(applied) });
     const broadcast = broadcaster(components);
-    const copies = new NewerCopies({ author, logger });
+    const copies = new NewerCopyDetector({ author, logger });
     const own = new OwnDocument({ set, committer, author, copies, broadcast, logger }, this.#options);
     const intake = updateIntake(committer, set, network.self);
     const buckets = new Buckets({ set });
@@ -189,7 +189,7 @@ export class Documents implements Service {
    */
   async forgetNode(id: NodeId): Promise<void> {
     if (id === this.#author.self) {
-      throw new MeshError("INVALID_ARGUMENT", "A node cannot forget its own document");
+      throw new MeshError("INVALID_ARGUMENT", "A node cannot remove its own document");
     }
     await this.mesh.collection(announcedDocuments).delete(id);
   }
@@ -277,7 +277,7 @@ export class Documents implements Service {
   }
 
   async stop(): Promise<void> {
-    this.#stopped.abort(new MeshError("UNAVAILABLE", "This peer is stopping"));
+    this.#stopped.abort(new MeshError("UNAVAILABLE", "This peer is shutting down"));
     this.#subscriptions.end();
     await this.#scheduler.stop();
     await this.#committer.stop();
@@ -317,7 +317,7 @@ export class Documents implements Service {
     if (isForked && !this.#forkedPeers.has(peer)) {
       this.#components.logger.error(
         { node: this.#author.self, peer },
-        "Two nodes have conflicting copies of the mesh document: stop one of them, and move its documents directory away",
+        "Two nodes have conflicting copies of the mesh document: stop one of them, and move its documents directory aside",
       );
     }
     if (isForked) this.#forkedPeers.add(peer);
@@ -392,7 +392,7 @@ export class Documents implements Service {
         return true;
       });
     } catch (error) {
-      this.#components.logger.debug({ error, log }, "Could not compact a log; it will be tried again");
+      this.#components.logger.debug({ error, log }, "Could not compact a log; will retry");
     } finally {
       this.#compacting.delete(replica);
     }
@@ -414,10 +414,7 @@ export class Documents implements Service {
 
   #announce(): void {
     this.#own.announce().catch((error: unknown) => {
-      this.#components.logger.debug(
-        { error },
-        "Could not announce this node's document; it will be tried again",
-      );
+      this.#components.logger.debug({ error }, "Could not announce this node's document; will retry");
     });
   }
 

@@ -111,7 +111,7 @@ describe("documents on a real disk", () => {
     }
   });
 
-  test("cannot be opened by two peers: the second says so, the first goes on", async () => {
+  test("reject a second peer without disturbing the first", async () => {
     const directory = await newDirectory();
     const { lines } = startChild(directory);
     expect(await nextLine(lines)).toContain("state");
@@ -126,7 +126,7 @@ describe("documents on a real disk", () => {
   });
 
   test.skipIf(!canMountDisks())(
-    "are refused by a full disk, stay readable, and go on when there is room",
+    "stay readable on a full disk, and accept writes again once there is space",
     async () => {
       const disk = mountSmallDisk(2);
       cleanups.push(async () => disk.remove());

@@ -55,7 +55,7 @@ describe("a run", () => {
     expect(structuredClone([...one.disk.logs])).toEqual(before);
   });
 
-  test("begins a new generation with its first change, which runs once", async () => {
+  test("starts a new generation on its first change, and runs that change only once", async () => {
     const { fixture, one, other, restart } = await twoPeers();
     const stored = guidOf(one);
     await restart();
@@ -112,7 +112,7 @@ describe("new generations", () => {
     expect(authorsOf(other)).toBe(authors);
   });
 
-  test("are announced exactly while the mesh has a member of an older release", async () => {
+  test("are announced only while the mesh has a member on an older release", async () => {
     const { fixture, one, other, restart } = await twoPeers();
     const isAnnouncedAfterRun = async (n: number) => {
       await restart();
@@ -135,14 +135,14 @@ describe("a peer", () => {
   const entry = { ...older, follows: true };
 
   test.each([
-    ["takes any generation if it has none", guid(2), undefined, entry, true],
-    ["takes a higher generation", guid(5), guid(4), entry, true],
-    ["refuses a lower generation, even if it is announced", guid(3), guid(4), entry, false],
+    ["accepts any generation if it has none", guid(2), undefined, entry, true],
+    ["accepts a higher generation", guid(5), guid(4), entry, true],
+    ["rejects a lower generation, even if it is announced", guid(3), guid(4), entry, false],
     ["keeps its generation if the numbers are equal", guid(4, "f".repeat(16)), guid(4), entry, false],
-    ["takes the lower generation that an older release announces", guid(3), guid(4), older, true],
-    ["refuses a generation that an older release has not announced", guid(5), guid(3), older, false],
-    ["refuses a generation that its owner could not replace", HIGHEST, guid(4), entry, false],
-    ["leaves such a generation for the announced one", guid(3), HIGHEST, entry, true],
+    ["accepts the lower generation that an older release announces", guid(3), guid(4), older, true],
+    ["rejects a generation that an older release has not announced", guid(5), guid(3), older, false],
+    ["rejects a generation that its owner could not replace", HIGHEST, guid(4), entry, false],
+    ["replaces a generation at the limit with the announced one", guid(3), HIGHEST, entry, true],
   ])("%s", (_, offered, held, announced, expected) => {
     expect(supersedes(offered, held, announced)).toBe(expected);
   });
@@ -152,7 +152,7 @@ describe("a peer", () => {
   });
 });
 
-test("unchecked writes of an older release are compared from where they began", async () => {
+test("detects a newer copy after an older release has made unchecked writes", async () => {
   const { fixture, one, other } = await twoPeers();
   await fixture.end(one);
   const held = guidOf(one) ?? "";
@@ -180,30 +180,33 @@ test("unchecked writes of an older release are compared from where they began", 
   expect(thingsOf(other, one).map(({ id }) => id)).toEqual(["a", "b"]);
 });
 
-test.each([0, 5])("a copy forged in this run's name, %i generations ahead, is replaced", async (ahead) => {
-  const { fixture, one, other } = await twoPeers();
-  const listener = vi.fn<() => Promise<void>>(async () => undefined);
-  one.documents.observeNewerCopy(listener);
-  await fixture.end(other);
-  const held = guidOf(one) ?? "";
-  const forged = guid(generationOf(held) + ahead, epochOf(held));
-  const log = `node/${one.id}/${forged}`;
-  const document = new SharedDocument();
-  document.apply(...(other.disk.logs.get(log) ?? []));
-  const write = { collection: "things", id: "x", record: JSON.stringify({ id: "x", n: 1 }) };
-  await tamper(other, [
-    ...(ahead === 0 ? [] : [{ kind: "drop", log: `node/${one.id}/${held}` } as const]),
-    { kind: "append", log, entry: encodeWrites(document, nodeClient(one.id, forged), [write]) },
-  ]);
-  await fixture.begin(other);
-  expect(thingsOf(other, one)).toContainEqual({ id: "x", n: 1 });
-  await fixture.connectAll();
-  await fixture.run(15_000);
-  for (const peer of fixture.peers) expect(thingsOf(peer, one)).toEqual([{ id: "mine", n: 1 }]);
-  expect(listener).not.toHaveBeenCalled();
-});
+test.each([0, 5])(
+  "replaces a forged copy of the node's document that is %i generations ahead",
+  async (ahead) => {
+    const { fixture, one, other } = await twoPeers();
+    const listener = vi.fn<() => Promise<void>>(async () => undefined);
+    one.documents.observeNewerCopy(listener);
+    await fixture.end(other);
+    const held = guidOf(one) ?? "";
+    const forged = guid(generationOf(held) + ahead, epochOf(held));
+    const log = `node/${one.id}/${forged}`;
+    const document = new SharedDocument();
+    document.apply(...(other.disk.logs.get(log) ?? []));
+    const write = { collection: "things", id: "x", record: JSON.stringify({ id: "x", n: 1 }) };
+    await tamper(other, [
+      ...(ahead === 0 ? [] : [{ kind: "drop", log: `node/${one.id}/${held}` } as const]),
+      { kind: "append", log, entry: encodeWrites(document, nodeClient(one.id, forged), [write]) },
+    ]);
+    await fixture.begin(other);
+    expect(thingsOf(other, one)).toContainEqual({ id: "x", n: 1 });
+    await fixture.connectAll();
+    await fixture.run(15_000);
+    for (const peer of fixture.peers) expect(thingsOf(peer, one)).toEqual([{ id: "mine", n: 1 }]);
+    expect(listener).not.toHaveBeenCalled();
+  },
+);
 
-test("a node that writes fast over a slow link takes no lagging copy for a forged or newer one", async () => {
+test("does not mistake a lagging copy on a slow link for a forged or newer one", async () => {
   const fixture = new Fixture();
   const [one, other] = [await fixture.add("a", { overheadBytes: 100 }), await fixture.add("b")];
   await fixture.connectAll();

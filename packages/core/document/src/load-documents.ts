@@ -116,15 +116,14 @@ async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
       loadChecked(mesh, () => mesh.load(entries));
     } else {
       const name = parseNodeLog(log);
-      if (name === undefined)
-        throw new MeshError("DATA_LOSS", `The store has a log that no peer wrote: ${log}`);
+      if (name === undefined) throw new MeshError("DATA_LOSS", `The store contains an unknown log: ${log}`);
       const held = nodeReplica(name.id, name.guid);
       loadChecked(held.replica, () => held.replica.loadResting(entries));
       nodes.push({ node: name.id, held });
     }
   }
   if (isEmpty) return undefined;
-  if (state === undefined) throw new MeshError("DATA_LOSS", "The store has lost its epoch");
+  if (state === undefined) throw new MeshError("DATA_LOSS", "The store's epoch is missing");
   return { ...state, origin: "existing", mesh, nodes };
 }
 
@@ -148,6 +147,6 @@ function loadChecked(replica: Replica, load: () => void): void {
     throw new MeshError("DATA_LOSS", `The document ${replica.log} cannot be read`, { cause: error });
   }
   if (!replica.document.isComplete()) {
-    throw new MeshError("DATA_LOSS", `The document ${replica.log} has lost a part`);
+    throw new MeshError("DATA_LOSS", `The document ${replica.log} is incomplete`);
   }
 }

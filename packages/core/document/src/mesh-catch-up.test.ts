@@ -31,7 +31,7 @@ function startWaiting(otherMembers: readonly string[]) {
 
 describe("catching up with the mesh", () => {
   it.each<[string, Record<string, number | null>, boolean, number]>([
-    ["at once on a node that is alone", {}, true, 0],
+    ["immediately on a lone node", {}, true, 0],
     ["when all have answered", { a: 200, b: 700 }, true, 700],
     ["a second after the first answer", { a: 200, b: 700, c: null }, true, 1_200],
     ["at the deadline despite a late answer", { a: 4_900, b: null }, true, 5_000],

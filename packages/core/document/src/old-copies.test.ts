@@ -65,7 +65,7 @@ async function oldCopy(
 
 describe.each([false, true])("a node on an old copy (lost writes in another generation: %s)", (restarts) => {
   test.each([1, 2, 20])(
-    "keeps all mesh records after %i writes beside a node that missed the lost ones",
+    "keeps all mesh records after %i writes while connected only to a lagging node",
     async (times) => {
       const { fixture, one, current, lagging } = await oldCopy(restarts);
       await fixture.begin(one);
@@ -79,7 +79,7 @@ describe.each([false, true])("a node on an old copy (lost writes in another gene
     },
   );
 
-  test("reports the newer copy once, and replaces it with what its card says", async () => {
+  test("reports the newer copy once, and replaces it with the card's content", async () => {
     const { fixture, one, current, lagging } = await oldCopy(restarts);
     const copies = await start(fixture, one);
     for (const peer of [current, lagging]) await fixture.begin(peer);
@@ -102,7 +102,7 @@ describe.each([false, true])("a node on an old copy (lost writes in another gene
     expect(copies).toEqual([[]]);
   });
 
-  test("notices the newer copy after several runs in which it wrote alone", async () => {
+  test("notices the newer copy after several restarts without a connection", async () => {
     const { fixture, one, current, lagging } = await oldCopy(restarts);
     for (let run = 0; run < 4; run++) {
       await fixture.begin(one);
@@ -140,7 +140,7 @@ describe.each([false, true])("a node on an old copy (lost writes in another gene
     expect(idsOf(thingsOf(current, one))).toEqual(["first", "new"]);
   });
 
-  test("stops while a listener is still busy", async () => {
+  test("can stop while a listener is still running", async () => {
     const { fixture, one, current } = await oldCopy(restarts);
     await fixture.begin(one);
     one.documents.observeNewerCopy(() => new Promise(() => undefined));
@@ -167,7 +167,7 @@ test("a returning node keeps a lost generation whose number was reused, until it
   expect(idsOf(thingsOf(current, one))).toEqual(["first", "new"]);
 });
 
-test("a founder's image from before it met anybody counts as an old copy, not as an empty store", async () => {
+test("a founder's image from before its first connection counts as an old copy, not an empty store", async () => {
   const fixture = new Fixture();
   const one = await fixture.add("a", {}, { isAlone: () => true });
   await putOwn(one, "first", 1);
@@ -185,7 +185,7 @@ test("a founder's image from before it met anybody counts as an old copy, not as
 
 describe("a node with an empty store", () => {
   test.each([false, true])(
-    "takes its records back, except those that it has written (restart: %s)",
+    "restores its records from others, except those written since (restart: %s)",
     async (restarts) => {
       const lostWrites = (peer: Peer) => Promise.all(["kept", "changed"].map((id) => putOwn(peer, id, 1)));
       const { fixture, one, current, lagging } = await oldCopy(true, lostWrites);
@@ -210,7 +210,7 @@ describe("a node with an empty store", () => {
     },
   );
 
-  test("moves on to a newer copy than the one that it took first", async () => {
+  test("switches to a newer copy after it has restored from a stale one", async () => {
     const { fixture, one, current, lagging } = await oldCopy(true, async (peer) => {
       await putOwn(peer, "lost", 1);
       await peer.documents.own.collection(things).delete("first");
@@ -266,11 +266,11 @@ describe("peers that are stopped and killed at random", () => {
     return reports.flat();
   }
 
-  test.each(seeds)("agree in the end although disks are rolled back (SEED=%i)", async (seed) => {
+  test.each(seeds)("converge even if disks are rolled back (SEED=%i)", async (seed) => {
     await run(seed, true);
   });
 
-  test.each(seeds)("report no newer copy if no disk loses anything (SEED=%i)", async (seed) => {
+  test.each(seeds)("report no newer copy if no disk loses data (SEED=%i)", async (seed) => {
     expect(await run(seed, false)).toEqual([]);
   });
 });

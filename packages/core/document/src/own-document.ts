@@ -9,9 +9,9 @@ import { SharedDocument } from "./content/shared-document.ts";
 import { type DocumentSet, generationChanges, type NodeReplica, nodeReplica } from "./document-set.ts";
 import { needsAnnouncement } from "./generations.ts";
 import { type StorageState, storageChange } from "./load-documents.ts";
-import { LostRecords } from "./lost-records.ts";
 import { announcedDocuments, generationOf } from "./names.ts";
-import { type NewerCopies, versionOf } from "./newer-copies.ts";
+import { type NewerCopyDetector, versionOf } from "./newer-copy-detector.ts";
+import { RecordRecovery } from "./record-recovery.ts";
 import type { Broadcast } from "./sync/broadcaster.ts";
 
 interface DocumentSize {
@@ -53,7 +53,7 @@ export interface OwnDocumentComponents {
   readonly set: DocumentSet;
   readonly committer: Committer;
   readonly author: Author;
-  readonly copies: NewerCopies;
+  readonly copies: NewerCopyDetector;
   readonly broadcast: Broadcast;
   readonly logger: Logger;
 }
@@ -71,7 +71,7 @@ export class OwnDocument {
   readonly #olderPeers = new Set<NodeId>();
   #storage: StorageState = { epoch: "", ordinal: 0 };
   /** Set for the whole run if the store began empty. */
-  #lostRecords: LostRecords | undefined;
+  #recordRecovery: RecordRecovery | undefined;
   /** Whether this run has compared the document with another node's copy. */
   #isChecked = false;
   /** Whether this run began the current generation. */
@@ -103,7 +103,7 @@ export class OwnDocument {
     const { held } = this;
     this.#storage = { epoch, ordinal, unchecked };
     this.#isChecked = isFirst;
-    if (unchecked?.wasEmpty === true) this.#lostRecords = new LostRecords();
+    if (unchecked?.wasEmpty === true) this.#recordRecovery = new RecordRecovery();
     else this.#components.copies.open(unchecked?.own ?? (held && versionOf(held)));
   }
 
@@ -165,7 +165,7 @@ export class OwnDocument {
     else this.#olderPeers.add(peer);
     const copy = copies.pending;
     if (copy === undefined && this.#isChecked) return;
-    if (copy !== undefined && this.#lostRecords === undefined) await copies.report(copy);
+    if (copy !== undefined && this.#recordRecovery === undefined) await copies.report(copy);
     await this.#commit((batch) => {
       if (!batch.isEmpty) return false;
       this.#stageCheck(batch, copy);
@@ -173,11 +173,11 @@ export class OwnDocument {
     });
     if (copy === undefined) return;
     copies.noteHandled();
-    this.#lostRecords?.noteTaken(copy.replica.document);
+    this.#recordRecovery?.noteTaken(copy.replica.document);
     logger.warn(
       { guid: copy.guid },
-      this.#lostRecords === undefined
-        ? "Another node had a newer copy of this node's document: the card is an old copy, or has lost changes"
+      this.#recordRecovery === undefined
+        ? "Another node had a newer copy of this node's document: the card was restored from an old copy, or has lost writes"
         : "Restored this node's document from another node's copy",
     );
   }
@@ -225,7 +225,7 @@ export class OwnDocument {
     const { held, isHidden } = this;
     // A hidden generation of an earlier run is replaced too. Once others had it, it would look like a lost one.
     if (copy !== undefined || (isHidden && held !== undefined && !this.#isWritable)) {
-      const changes = copy && this.#lostRecords?.changesFrom(copy.replica.document, this.#document());
+      const changes = copy && this.#recordRecovery?.changesFrom(copy.replica.document, this.#document());
       this.#stageGeneration(batch, { changes: changes ?? [], above: copy?.guid, isChecked: true });
       return;
     }
@@ -256,7 +256,7 @@ export class OwnDocument {
   /** Keeps the base on the disk while the document is hidden, so that a later run compares with it too. */
   #stageStorage(batch: Batch, isChecked: boolean): void {
     const own = this.#components.copies.base;
-    const hidden = this.#lostRecords === undefined ? { own } : { wasEmpty: true };
+    const hidden = this.#recordRecovery === undefined ? { own } : { wasEmpty: true };
     const storage = { ...this.#storage, unchecked: isChecked ? undefined : hidden };
     batch.change(isChecked && !this.isHidden ? [] : [storageChange(storage)], () => {
       this.#storage = storage;
@@ -281,7 +281,7 @@ export class OwnDocument {
   }
 
   #noteUnchecked(writes: readonly Write[]): void {
-    if (!this.#isChecked) this.#lostRecords?.noteWrites(writes);
+    if (!this.#isChecked) this.#recordRecovery?.noteWrites(writes);
   }
 
   #document(): SharedDocument {

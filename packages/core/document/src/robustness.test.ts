@@ -18,7 +18,7 @@ async function interfere(disk: SimulatedDisk, changes: readonly LogChange[]): Pr
 }
 
 describe("a full disk", () => {
-  test("refuses writes, shows nothing of them to anybody, serves reads, and goes on when there is room", async () => {
+  test("rejects writes but serves reads until there is space again", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -52,7 +52,7 @@ describe("a full disk", () => {
 });
 
 describe("restarts", () => {
-  test("keep the state, alone and all at once", async () => {
+  test("preserve all documents, even when every peer restarts at once", async () => {
     const fixture = new Fixture();
     const peers = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -105,7 +105,7 @@ describe("a log", () => {
 });
 
 describe("a lost disk", () => {
-  test("is filled again by others, the own document too, before anything is written to it", async () => {
+  test("is restored from other nodes before the first write, with --recover", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -139,7 +139,7 @@ describe("a lost disk", () => {
     expect(one.documents.wasLost).toBe(false);
   });
 
-  test("does not hold up a peer that finds nobody to ask for ever", async () => {
+  test("does not block writes forever if no other node is reachable", async () => {
     const fixture = new Fixture();
     const peer = await fixture.add("a");
     await put(peer, "x", 1);
@@ -154,7 +154,7 @@ describe("a lost disk", () => {
 });
 
 describe("a node's own document", () => {
-  test("is replaced when tombstones outweigh its content, and stays as small as what is in it", async () => {
+  test("is replaced when tombstones outweigh its content, which keeps it small", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -182,8 +182,8 @@ describe("a node's own document", () => {
   });
 });
 
-describe("messages that are not ours", () => {
-  test("are skipped: random bytes, foreign headers, other authors' updates, lists, too large ones", async () => {
+describe("invalid document messages", () => {
+  test("are skipped without changing any document", async () => {
     const fixture = new Fixture();
     const peer = await fixture.add("a");
     await put(peer, "x", 1);

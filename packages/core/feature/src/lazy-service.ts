@@ -34,7 +34,8 @@ export class LazyService<T extends Service> implements Service {
 
   /** @throws MeshError UNAVAILABLE while the peer starts or stops; the service's own error, after which the next call tries again */
   async load(): Promise<T> {
-    if (this.#running === undefined) throw new MeshError("UNAVAILABLE", "This node is starting or stopping");
+    if (this.#running === undefined)
+      throw new MeshError("UNAVAILABLE", "This node is starting up or shutting down");
     this.#loading ??= this.#startService(this.#running.signal).catch((error: unknown) => {
       this.#loading = undefined;
       throw error;

@@ -13,6 +13,7 @@ export function diskError(error: unknown): unknown {
     const message = `Cannot write to the disk (${code}): it is read-only, or belongs to another user`;
     return new MeshError("FAILED_PRECONDITION", message, { cause: error });
   }
-  if (code === "EIO") return new MeshError("DATA_LOSS", "The disk has an I/O error (EIO)", { cause: error });
+  if (code === "EIO")
+    return new MeshError("DATA_LOSS", "The disk reported an I/O error (EIO)", { cause: error });
   return error;
 }

@@ -7,7 +7,7 @@ import { anySize, chunksOf, contentOf, FilesMesh, fileOf, patiently } from "./te
 
 const MEGABYTE = 1024 * 1024;
 
-describe("the disk of a file store", () => {
+describe("a file store's disk", () => {
   let mesh: FilesMesh;
   const cleanups: (() => Promise<void>)[] = [];
   beforeEach(() => {
@@ -18,7 +18,7 @@ describe("the disk of a file store", () => {
     for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   });
 
-  test("keeps nothing of what was not whole or not right", async () => {
+  test("keeps no trace of an incomplete or mismatched upload", async () => {
     const { path, store } = await mesh.start("node-disk");
     const content = contentOf(2 * MEGABYTE);
     const add = (expected: object) => store.add(chunksOf(content), { ...anySize, ...expected }, patiently());
@@ -35,7 +35,7 @@ describe("the disk of a file store", () => {
     expect(store.list()).toEqual([]);
   });
 
-  test("is found as it was left by a process that was killed", async () => {
+  test("keeps complete files and removes temporary ones after a crash", async () => {
     const { path, store } = await mesh.start("node-disk");
     const content = contentOf(MEGABYTE);
     const file = await store.add(chunksOf(content), anySize, patiently());
@@ -48,7 +48,7 @@ describe("the disk of a file store", () => {
     expect((await readdir(path)).filter((name) => name.endsWith(".new"))).toEqual([]);
   });
 
-  test("gives up the oldest files that nobody needs, once they take too much", async () => {
+  test("evicts the oldest unneeded files when they exceed the limit", async () => {
     const { store } = await mesh.start("node-disk");
     const files: StoredFile[] = [];
     for (const seed of [1, 2, 3]) {
@@ -60,35 +60,32 @@ describe("the disk of a file store", () => {
     expect(store.list()).toEqual([files[0], files[2]]);
   });
 
-  test.skipIf(!canMountDisks())(
-    "refuses when it is full or read-only, and goes on when it is not any more",
-    async () => {
-      const disk = mountSmallDisk(8);
-      cleanups.push(async () => disk.remove());
-      const path = join(disk.path, "files");
-      await mkdir(path);
-      const { store } = await mesh.start("node-full", path);
-      const source = await mesh.start("node-source");
-      const content = contentOf(3 * MEGABYTE);
-      const file = await store.add(chunksOf(content), anySize, patiently());
-      const large = contentOf(9 * MEGABYTE);
-      const full = { code: "RESOURCE_EXHAUSTED" };
-      // Size known in advance, discovered while streaming, and fetched from another node.
-      await expect(
-        store.add(chunksOf(large), { ...anySize, bytes: large.byteLength }, patiently()),
-      ).rejects.toMatchObject(full);
-      await expect(store.add(chunksOf(large), anySize, patiently())).rejects.toMatchObject(full);
-      const there = await source.store.add(chunksOf(large), anySize, patiently());
-      await expect.poll(() => store.holders(there.sha256)).toEqual([source.id]);
-      await expect(store.fetch(there, patiently())).rejects.toMatchObject(full);
-      disk.remount("ro");
-      const small = contentOf(1_000);
-      await expect(store.add(chunksOf(small), anySize, patiently())).rejects.toMatchObject({
-        code: "FAILED_PRECONDITION",
-      });
-      expect((await readFile(await store.fetch(file, patiently()))).equals(content)).toBe(true);
-      disk.remount("rw");
-      expect(await store.add(chunksOf(small), anySize, patiently())).toEqual(fileOf(small));
-    },
-  );
+  test.skipIf(!canMountDisks())("rejects new files only while it is full or read-only", async () => {
+    const disk = mountSmallDisk(8);
+    cleanups.push(async () => disk.remove());
+    const path = join(disk.path, "files");
+    await mkdir(path);
+    const { store } = await mesh.start("node-full", path);
+    const source = await mesh.start("node-source");
+    const content = contentOf(3 * MEGABYTE);
+    const file = await store.add(chunksOf(content), anySize, patiently());
+    const large = contentOf(9 * MEGABYTE);
+    const full = { code: "RESOURCE_EXHAUSTED" };
+    // Size known in advance, discovered while streaming, and fetched from another node.
+    await expect(
+      store.add(chunksOf(large), { ...anySize, bytes: large.byteLength }, patiently()),
+    ).rejects.toMatchObject(full);
+    await expect(store.add(chunksOf(large), anySize, patiently())).rejects.toMatchObject(full);
+    const there = await source.store.add(chunksOf(large), anySize, patiently());
+    await expect.poll(() => store.holders(there.sha256)).toEqual([source.id]);
+    await expect(store.fetch(there, patiently())).rejects.toMatchObject(full);
+    disk.remount("ro");
+    const small = contentOf(1_000);
+    await expect(store.add(chunksOf(small), anySize, patiently())).rejects.toMatchObject({
+      code: "FAILED_PRECONDITION",
+    });
+    expect((await readFile(await store.fetch(file, patiently()))).equals(content)).toBe(true);
+    disk.remount("rw");
+    expect(await store.add(chunksOf(small), anySize, patiently())).toEqual(fileOf(small));
+  });
 });

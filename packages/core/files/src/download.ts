@@ -8,7 +8,7 @@ import { type MeshFileStoreComponents, type StoredFile, throwIfCancelled } from 
 import type { Holders } from "./holders.ts";
 import { PartFile } from "./part-file.ts";
 import { PieceSources, type WantedPiece } from "./piece-sources.ts";
-import { isPiece, PIECE_BYTES, type PieceList, pieceCount, SlowHash } from "./pieces.ts";
+import { isPiece, PIECE_BYTES, type PieceList, pieceCount, YieldingHash } from "./pieces.ts";
 
 export interface DownloadComponents
   extends Pick<MeshFileStoreComponents, "clock" | "logger" | "random" | "network"> {
@@ -71,7 +71,7 @@ export class Download {
         this.#partFile = undefined;
         await part.close();
       }
-      logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
+      logger.warn({ sha256, node }, "A node sent piece hashes that do not match the file");
       distrusted.add(node);
     }
   }
@@ -82,7 +82,7 @@ export class Download {
     const { bytes, sha256 } = this.#file;
     const { node, pieces } = await this.#fetchPieceHashes(new Set(), signal);
     const sources = this.#sourcesOf([]);
-    const whole = new SlowHash();
+    const whole = new YieldingHash();
     const count = pieceCount(bytes);
     for (let first = 0; first < count; first += PARALLEL) {
       const next = Array.from({ length: Math.min(PARALLEL, count - first) }, (_, index) => first + index);
@@ -98,7 +98,7 @@ export class Download {
         const content = found.get(piece) as Uint8Array;
         await whole.update(content);
         if (piece === count - 1 && whole.digest() !== sha256) {
-          logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
+          logger.warn({ sha256, node }, "A node sent piece hashes that do not match the file");
           // So that the next attempt asks another node.
           holders.forget(node, sha256);
           throw damaged(sha256);
@@ -222,7 +222,7 @@ export class Download {
       return false;
     }
     if (answer === undefined || !(await isPiece(part.pieces, piece, answer.content))) {
-      logger.warn({ sha256, piece, node }, "A node gave a damaged piece of a file");
+      logger.warn({ sha256, piece, node }, "A node sent a damaged piece of a file");
       sources.wrong(wanted, node);
       return false;
     }

@@ -22,8 +22,8 @@ import {
   type PieceList,
   pieceCount,
   readPiece,
-  SlowHash,
   writeAll,
+  YieldingHash,
 } from "./pieces.ts";
 
 const NAME = /^([0-9a-f]{64})(?:\.(pieces|part|damaged))?$/;
@@ -69,12 +69,12 @@ export class FileDirectory {
     try {
       await mkdir(this.#path, { recursive: true, mode: 0o700 });
     } catch (error) {
-      this.#logger.warn({ error, path: this.#path }, "The directory for large files cannot be made");
+      this.#logger.warn({ error, path: this.#path }, "Could not create the directory for large files");
     }
     const found: Entry[] = [];
     for (const name of await this.#names()) {
       const entry = await this.#find(name).catch((error: unknown) => {
-        this.#logger.warn({ error, file: name }, "A stored file cannot be looked at");
+        this.#logger.warn({ error, file: name }, "Could not inspect a stored file");
       });
       if (entry) found.push(entry);
     }
@@ -83,7 +83,7 @@ export class FileDirectory {
   }
 
   close(): void {
-    this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
+    this.#stopping.abort(new MeshError("CANCELLED", "This peer is shutting down"));
   }
 
   get(sha256: string): StoredFile | undefined {
@@ -111,7 +111,7 @@ export class FileDirectory {
     }
     const path = join(this.#path, `${randomUUID()}.new`);
     const progress = progressOf(this.#clock, onProgress);
-    const whole = new SlowHash();
+    const whole = new YieldingHash();
     const hashes: Buffer[] = [];
     let bytes = 0;
     try {
@@ -195,7 +195,7 @@ export class FileDirectory {
     // The file is intact, so its piece list is wrong. The next request rebuilds it.
     this.#pieceLists.delete(sha256);
     await rm(`${this.pathOf(sha256)}.pieces`, { force: true });
-    throw new MeshError("UNAVAILABLE", "The hashes of the file's pieces are made anew", {
+    throw new MeshError("UNAVAILABLE", "The file's piece hashes are being rebuilt", {
       retryAfterMs: 1_000,
     });
   }
@@ -268,7 +268,7 @@ export class FileDirectory {
       return await readdir(this.#path);
     } catch (error) {
       if (errorCode(error) !== "ENOENT")
-        this.#logger.warn({ error, path: this.#path }, "Large files cannot be listed");
+        this.#logger.warn({ error, path: this.#path }, "Could not list the large files");
       return [];
     }
   }
@@ -302,7 +302,7 @@ export class FileDirectory {
       throw missing(sha256);
     }
     await this.#savePieces(sha256, made.pieces).catch((error: unknown) => {
-      this.#logger.warn({ error, sha256 }, "The hashes of a file's pieces cannot be kept");
+      this.#logger.warn({ error, sha256 }, "Could not save a file's piece hashes");
     });
     return made.pieces;
   }
@@ -317,7 +317,7 @@ export class FileDirectory {
   async #lose(sha256: string, error?: unknown): Promise<void> {
     if (!this.#entries.delete(sha256)) return;
     this.#pieceLists.delete(sha256);
-    this.#logger.error({ sha256, error }, "A stored file is damaged and was set aside");
+    this.#logger.error({ sha256, error }, "A stored file is damaged and was moved aside");
     this.#onLost();
     const path = this.pathOf(sha256);
     try {
@@ -325,7 +325,7 @@ export class FileDirectory {
       await rm(`${path}.pieces`, { force: true });
     } catch (cause) {
       if (errorCode(cause) !== "ENOENT")
-        this.#logger.warn({ sha256, error: cause }, "A damaged file cannot be set aside");
+        this.#logger.warn({ sha256, error: cause }, "Could not move a damaged file aside");
     }
   }
 
@@ -340,7 +340,7 @@ function tooLong(maxBytes: number): MeshError {
 }
 
 function wrongSize(bytes: number): MeshError {
-  return new MeshError("INVALID_ARGUMENT", `The file does not have the ${bytes} bytes that were expected`);
+  return new MeshError("INVALID_ARGUMENT", `The file does not have the expected size of ${bytes} bytes`);
 }
 
 export function missing(sha256: string): MeshError {

@@ -60,7 +60,7 @@ const askSchema = z.array(nodeIdSchema).min(1).max(MAX_ASKED);
 /** @throws MeshError INVALID_ARGUMENT */
 export function parseQuestion<T>(schema: z.ZodType<T>, payload: Uint8Array): T {
   const question = readPayload(schema, payload, MAX_QUESTION_BYTES);
-  if (question === undefined) throw new MeshError("INVALID_ARGUMENT", "That is no question about a file");
+  if (question === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid file request");
   return question;
 }
 

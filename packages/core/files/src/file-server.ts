@@ -1,4 +1,4 @@
-import { type IncomingRequest, InFlight, type Network } from "@pi-controller/mesh";
+import { ConcurrencyLimiter, type IncomingRequest, type Network } from "@pi-controller/mesh";
 import type { Clock, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type FileDirectory, missing } from "./file-directory.ts";
@@ -49,8 +49,10 @@ export function serveFiles(components: FileServerComponents): readonly Unsubscri
   const { clock, coming, directory, network } = components;
   const takenByFile = new Map<string, Taken>();
   const refusal = () =>
-    new MeshError("RESOURCE_EXHAUSTED", "The node gives files to others", { retryAfterMs: 100 });
-  const reads = new InFlight({ perSender: MAX_READS, inAll: MAX_READS, refusal });
+    new MeshError("RESOURCE_EXHAUSTED", "This node is busy sending files to other nodes", {
+      retryAfterMs: 100,
+    });
+  const reads = new ConcurrencyLimiter({ perSender: MAX_READS, inAll: MAX_READS, refusal });
   return [
     network.handle(PIECES_METHOD, async ({ payload }) => {
       const { sha256 } = parseQuestion(piecesQuestionSchema, payload);
@@ -81,7 +83,7 @@ export function serveFiles(components: FileServerComponents): readonly Unsubscri
     if (partial === undefined) return directory.read(sha256, piece);
     const content = await partial.read(piece);
     if (content !== undefined) return content;
-    throw new MeshError("UNAVAILABLE", "This piece is not here yet", { retryAfterMs: 100 });
+    throw new MeshError("UNAVAILABLE", "This piece has not been downloaded yet", { retryAfterMs: 100 });
   }
 
   function takersOf({ sha256, piece }: ReadQuestion): Set<NodeId> {
@@ -91,7 +93,8 @@ export function serveFiles(components: FileServerComponents): readonly Unsubscri
     }
     const bytes = coming(sha256)?.pieces.bytes ?? directory.get(sha256)?.bytes;
     if (bytes === undefined) throw missing(sha256);
-    if (piece >= pieceCount(bytes)) throw new MeshError("OUT_OF_RANGE", "The file ends before this piece");
+    if (piece >= pieceCount(bytes))
+      throw new MeshError("OUT_OF_RANGE", "The piece is beyond the end of the file");
     const taken = takenByFile.get(sha256) ?? { byPiece: new Map<number, Set<NodeId>>(), usedAtMs: nowMs };
     taken.usedAtMs = nowMs;
     takenByFile.set(sha256, taken);

@@ -46,7 +46,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
   let ownRevision = bootEpoch * 1_000_000;
   const announcement = new SingleTimer(clock, () => {
     gossip.publish(HELD_TOPIC, encodeJson(ownList())).catch((error: unknown) => {
-      logger.warn({ error }, "Others could not be told which files are here");
+      logger.warn({ error }, "Could not announce this node's files");
     });
   });
   return {
@@ -102,7 +102,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
     } catch (error) {
       // The peer runs an older version, or has disconnected.
       if (!(error instanceof MeshError)) throw error;
-      logger.debug({ peer, error }, "A peer did not say which files it has");
+      logger.debug({ peer, error }, "Could not get a peer's list of files");
     }
   }
 

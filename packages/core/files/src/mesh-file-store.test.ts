@@ -21,7 +21,7 @@ describe("meshFileStore", () => {
   });
   afterEach(() => mesh.close());
 
-  it("fetches a file that another node has, and tells who has it", async () => {
+  it("fetches a file from another node, and lists its holders", async () => {
     const content = contentOf(5 * MEGABYTE + 123);
     const [a, b, c] = (await mesh.startMany(3)) as [FilesNode, FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -33,14 +33,14 @@ describe("meshFileStore", () => {
     expect(b.store.holders(file.sha256)).toEqual([b.id, a.id]);
   });
 
-  it("tells a node that comes later what the others have", async () => {
+  it("tells a node that joins later which files the others have", async () => {
     const [a] = (await mesh.startMany(1)) as [FilesNode];
     const file = await a.store.add(chunksOf(contentOf(1_000)), anySize, patiently());
     const late = await mesh.start("node-late");
     await expect.poll(() => late.store.holders(file.sha256)).toEqual([a.id]);
   });
 
-  it("goes on with another node when one dies", async () => {
+  it("continues a download from another node when one goes down", async () => {
     const content = contentOf(16 * MEGABYTE);
     const [a, b, c] = (await mesh.startMany(3)) as [FilesNode, FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -58,7 +58,7 @@ describe("meshFileStore", () => {
     expect((await readFile(path)).equals(content)).toBe(true);
   });
 
-  it("reads a file from wherever it is, without keeping it, and goes on when a node dies", async () => {
+  it("streams a remote file without storing it, even if a holder goes down", async () => {
     const content = contentOf(10 * MEGABYTE + 123);
     const [a, b, c] = (await mesh.startMany(3)) as [FilesNode, FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -74,7 +74,7 @@ describe("meshFileStore", () => {
     expect((await buffer(b.store.read(file, patiently()))).equals(content)).toBe(true);
   });
 
-  it("ends reading when nobody wants it any more, and never gives all of a damaged file", async () => {
+  it("fails a read that is cancelled or reaches a damaged piece", async () => {
     const content = contentOf(9 * MEGABYTE);
     const [a, b] = (await mesh.startMany(2)) as [FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -92,7 +92,7 @@ describe("meshFileStore", () => {
     expect(a.store.has(file.sha256)).toBe(false);
   });
 
-  it("has the first holder send a few copies, however many nodes want the file", async () => {
+  it("spreads a file to 32 nodes with fewer than four copies sent by the first holder", async () => {
     const content = contentOf(4 * MEGABYTE);
     const [first, ...others] = (await mesh.startMany(33)) as [FilesNode, ...FilesNode[]];
     const file = await first.store.add(chunksOf(content), anySize, patiently());
@@ -115,7 +115,7 @@ describe("meshFileStore", () => {
     await expect(cancelled).rejects.toMatchObject({ code: "CANCELLED" });
   });
 
-  it("keeps what it has when it is stopped, and asks only for the rest", async () => {
+  it("resumes a partial download after a restart", async () => {
     const content = contentOf(20 * MEGABYTE);
     const [a, b] = (await mesh.startMany(2)) as [FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -130,7 +130,7 @@ describe("meshFileStore", () => {
     expect(mesh.sentBytes.get(a.id)).toBeLessThan(5.1 * MEGABYTE);
   });
 
-  it("sets a damaged file aside where it is found, and gets a good one", async () => {
+  it("replaces a damaged file with a good copy from another node", async () => {
     const content = contentOf(3 * MEGABYTE);
     const [a, b, c] = (await mesh.startMany(3)) as [FilesNode, FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
@@ -144,7 +144,7 @@ describe("meshFileStore", () => {
     expect((await readFile(await a.store.fetch(file, patiently()))).equals(content)).toBe(true);
   });
 
-  it("says so when nobody has the file", async () => {
+  it("returns NOT_FOUND if no node has the file", async () => {
     const [a] = (await mesh.startMany(1)) as [FilesNode];
     const nowhere = a.store.fetch({ sha256: "0".repeat(64), bytes: 5 }, patiently());
     await expect(nowhere).rejects.toMatchObject({ code: "NOT_FOUND" });

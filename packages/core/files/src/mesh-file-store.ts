@@ -86,7 +86,7 @@ class MeshFileStore implements FileStore, Service {
     this.#subscriptions.end();
     this.#directory.close();
     const ending = [...this.#transfers.values()];
-    for (const { cancel } of ending) cancel.abort(new MeshError("CANCELLED", "The peer stops"));
+    for (const { cancel } of ending) cancel.abort(new MeshError("CANCELLED", "This peer is shutting down"));
     await Promise.allSettled(ending.map(({ done }) => done));
   }
 

@@ -43,7 +43,7 @@ export function readPiece(file: FileHandle, bytes: number, piece: number): Promi
 }
 
 /** An incremental hash that yields to the event loop between slices. */
-export class SlowHash {
+export class YieldingHash {
   readonly #hash = createHash("sha256");
 
   async update(content: Uint8Array): Promise<void> {
@@ -64,7 +64,7 @@ export async function hashFile(
   bytes: number,
   signal: AbortSignal,
 ): Promise<{ readonly sha256: string; readonly pieces: PieceList }> {
-  const whole = new SlowHash();
+  const whole = new YieldingHash();
   const hashes: Buffer[] = [];
   for (let piece = 0; piece < pieceCount(bytes); piece++) {
     throwIfCancelled(signal);

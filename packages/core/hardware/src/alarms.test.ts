@@ -17,7 +17,7 @@ function play(readings: readonly { celsius?: number | null; bits?: number | null
 }
 
 describe("nextAlarms", () => {
-  it("tells once that it got hot, and once that it is normal, well below", () => {
+  it("raises the heat alarm once, and clears it only well below the threshold", () => {
     const celsius = [79, 80, 85, 79, 80, 76, 75, 74.9, 79];
     expect(play(celsius.map((value) => ({ celsius: value })))).toEqual([
       "1 hardware.temperature.high",
@@ -25,23 +25,23 @@ describe("nextAlarms", () => {
     ]);
   });
 
-  it("says nothing of a board that starts cool and well powered", () => {
+  it("emits nothing for a board that starts cool and with good voltage", () => {
     expect(play([{ celsius: 40 }, { celsius: 41 }])).toEqual([]);
   });
 
-  it("keeps an alarm while the sensor is silent", () => {
+  it("keeps an alarm while the sensor gives no reading", () => {
     const readings = [{ celsius: 90 }, { celsius: null }, { celsius: 90 }, { celsius: null }];
     expect(play(readings)).toEqual(["0 hardware.temperature.high"]);
   });
 
-  it("tells of low voltage at once, and that it is normal after ten good seconds in a row", () => {
+  it("raises the voltage alarm at once, and clears it after ten good seconds in a row", () => {
     const low = { bits: 0x50005 };
     const good = { bits: 0x50000 };
     const readings = [low, good, good, low, ...Array.from({ length: 11 }, () => good)];
     expect(play(readings)).toEqual(["0 hardware.voltage.low", "14 hardware.voltage.normal"]);
   });
 
-  it("does not take silence for good voltage", () => {
+  it("does not treat a missing reading as good voltage", () => {
     expect(play([{ bits: 1 }, ...Array.from({ length: 30 }, () => ({ bits: null }))])).toEqual([
       "0 hardware.voltage.low",
     ]);

@@ -4,24 +4,24 @@ import { MeshError } from "@pi-controller/schema";
 /** Serializes calls to one device. @param maxWaiting queue length beyond which calls are rejected */
 export function deviceQueue(maxWaiting = 256): SerialQueue {
   const refusal = () =>
-    new MeshError("RESOURCE_EXHAUSTED", "This hardware is overloaded: try again in a moment", {
+    new MeshError("RESOURCE_EXHAUSTED", "The hardware is overloaded: try again in a moment", {
       retryAfterMs: 1_000,
     });
   return new SerialQueue({ maxWaiting, refusal });
 }
 
-export interface KeptOpenComponents<Handle> {
+export interface LazyDeviceFileComponents<Handle> {
   readonly open: () => Promise<Handle>;
   readonly close: (handle: Handle) => Promise<void>;
 }
 
 /** A device file used by one task at a time. It is opened lazily, kept open, and reopened after a close. */
-export class KeptOpen<Handle> {
-  readonly #components: KeptOpenComponents<Handle>;
+export class LazyDeviceFile<Handle> {
+  readonly #components: LazyDeviceFileComponents<Handle>;
   readonly #queue = deviceQueue();
   #handle: Handle | undefined;
 
-  constructor(components: KeptOpenComponents<Handle>) {
+  constructor(components: LazyDeviceFileComponents<Handle>) {
     this.#components = components;
   }
 

@@ -21,17 +21,17 @@ const twoDays: DiskCounters = {
 };
 
 describe("diskWear", () => {
-  it("says who writes how much a day, and how long the card may last", () => {
+  it("reports daily writes by source, and the card's estimated lifetime", () => {
     expect(diskWear({ ...twoDays, k3sBytes: 0.5 * GIGABYTE }, undefined)).toMatchObject({
       state: "good",
       summary:
-        "At 1 GB a day, the SD card of 32 GB should last: a rough estimate is 4 years to more than 20 years.",
+        "At 1 GB a day, the 32 GB SD card is not wearing out quickly: a rough estimate is 4 years to more than 20 years.",
       dailyBytes: { total: GIGABYTE, peer: 4e6, k3s: 0.25 * GIGABYTE, others: 0.746 * GIGABYTE },
       writtenBytes: 70 * GIGABYTE,
     });
   });
 
-  it("looks at the last day alone where it can, also when K3s has begun to count anew", () => {
+  it("uses only the last day's writes, even if the K3s counter was reset", () => {
     const later = {
       ...twoDays,
       uptimeSeconds: 3 * DAY_SECONDS,
@@ -47,7 +47,7 @@ describe("diskWear", () => {
     expect(wear.summary).toContain("may not last a year: a rough estimate is 5 months to 8 years");
   });
 
-  it("does not judge a day by its first hours", () => {
+  it("gives no estimate from the first hours of a day", () => {
     const started = { ...twoDays, uptimeSeconds: 2 * 3_600, peerSeconds: 60, writtenBytes: 3 * GIGABYTE };
     expect(diskWear(started, undefined)).toMatchObject({
       state: "unknown",
@@ -62,20 +62,20 @@ describe("diskWear", () => {
     [{ usedPercent: 100 }, "near-end"],
     [{ usedPercent: 110 }, "near-end"],
     [{ lacksSpares: true, uptimeSeconds: 10 }, "near-end"],
-  ])("believes the disk: %j is %s", (says, state) => {
+  ])("uses the disk's own health report: %j is %s", (says, state) => {
     const large = { ...twoDays.disk, type: "emmc", bytes: 512 * GIGABYTE } as const;
     expect(diskWear({ ...twoDays, disk: large, ...says }, undefined).state).toBe(state);
   });
 
-  it("says so where nothing is known", () => {
+  it("gives no estimate for an unknown disk or a hard disk", () => {
     expect(diskWear(null, undefined)).toMatchObject({ state: "unknown", disk: null, dailyBytes: null });
     const hardDisk = { ...twoDays, disk: { ...twoDays.disk, type: "hdd" } } as const;
-    expect(diskWear(hardDisk, undefined).summary).toBe("1 GB a day are written to the hard disk of 32 GB.");
+    expect(diskWear(hardDisk, undefined).summary).toBe("1 GB a day is written to the 32 GB hard disk.");
   });
 });
 
 describe("wearWatch", () => {
-  it("tells once of each reason to worry, and averages over the last day", async () => {
+  it("warns once for each problem, based on the last day's average", async () => {
     const clock = new VirtualClock();
     const told: CoreEvents["storage.wear.high"][] = [];
     let bytesPerHour = GIGABYTE / 24;

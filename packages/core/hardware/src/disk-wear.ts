@@ -53,7 +53,7 @@ export function wearWatch({ machine, clock, logger, emit }: WearWatchComponents)
     current: async () => diskWear(await machine.diskCounters(), dayAgo()),
     /** The first reading is taken an hour later, after the peer's startup writes. */
     async start() {
-      const onError = (error: unknown) => logger.warn({ error }, "Cannot read what was written to the disk.");
+      const onError = (error: unknown) => logger.warn({ error }, "Could not read the disk's write counters.");
       timer?.cancel();
       timer = repeat(clock, INTERVAL_MS, look, onError);
     },
@@ -80,26 +80,30 @@ const NEAR_END_PERCENT = 100;
  *   cover the time since boot and since process start
  */
 export function diskWear(now: DiskCounters | null, dayAgo: DiskCounters | undefined): DiskWear {
-  if (now === null) return { ...UNKNOWN, summary: "It is not known which disk the system is on." };
+  if (now === null) return { ...UNKNOWN, summary: "The system disk could not be identified." };
   const { disk, usedPercent } = now;
   const dailyBytes = averages(now, dayAgo);
   const isWholeDay = now.uptimeSeconds >= DAY_SECONDS;
   const used = (usedPercent ?? 0) / 100;
   const years = dailyBytes === null || !isWholeDay ? null : diskLife(disk, dailyBytes.total, used);
   const known = { disk, dailyBytes, writtenBytes: now.lifetimeBytes, usedPercent, years };
-  const name = `${diskNames[disk.type]} of ${formatDiskBytes(disk.bytes)}`;
+  const name = `${formatDiskBytes(disk.bytes)} ${diskNames[disk.type]}`;
   const ending = endOf(now);
   if (ending !== null)
     return { ...known, state: "near-end", summary: `The ${name} ${ending}. Replace it soon.` };
   if (dailyBytes === null || !isWholeDay) {
-    return { ...known, state: "unknown", summary: "Watched for less than a day: too early for an estimate." };
+    return {
+      ...known,
+      state: "unknown",
+      summary: "Monitored for less than a day: too early for an estimate.",
+    };
   }
   const rate = `${formatDiskBytes(dailyBytes.total)} a day`;
-  if (years === null) return { ...known, state: "unknown", summary: `${rate} are written to the ${name}.` };
+  if (years === null) return { ...known, state: "unknown", summary: `${rate} is written to the ${name}.` };
   const lasts = `a rough estimate is ${formatYears(years)}`;
   return years.least < 1
     ? { ...known, state: "wears-fast", summary: `At ${rate}, the ${name} may not last a year: ${lasts}.` }
-    : { ...known, state: "good", summary: `At ${rate}, the ${name} should last: ${lasts}.` };
+    : { ...known, state: "good", summary: `At ${rate}, the ${name} is not wearing out quickly: ${lasts}.` };
 }
 
 const UNKNOWN = {
@@ -112,7 +116,8 @@ const UNKNOWN = {
 } as const;
 
 function endOf({ lacksSpares, usedPercent }: DiskCounters): string | null {
-  if (usedPercent !== null && usedPercent > NEAR_END_PERCENT) return "reports that its life is over";
+  if (usedPercent !== null && usedPercent > NEAR_END_PERCENT)
+    return "reports that it has reached the end of its life";
   if (usedPercent === NEAR_END_PERCENT) return "reports that over 90 % of its life is used";
   return lacksSpares ? "reports that it has few spare blocks left" : null;
 }

@@ -32,7 +32,7 @@ function make(
 }
 
 describe("hardwareMonitor", () => {
-  it("measures at once, then at its interval, and no more after stop", async () => {
+  it("samples immediately, then at each interval until it is stopped", async () => {
     const { clock, monitor, samples, start } = make();
     await start();
     await clock.advance(0);
@@ -46,7 +46,7 @@ describe("hardwareMonitor", () => {
     expect(samples).toHaveLength(count);
   });
 
-  it("tells of heat and of a weak supply, and of their end", async () => {
+  it("emits events when overheating and under-voltage start and end", async () => {
     const { clock, board, monitor, events, start } = make();
     await start();
     board.control.overheat();
@@ -60,7 +60,7 @@ describe("hardwareMonitor", () => {
     await monitor.stop();
   });
 
-  it("tells of the end of what was wrong before a restart, once it was good for as long as it has to be", async () => {
+  it("clears alarms from before a restart once readings have been good for long enough", async () => {
     const { clock, monitor, events, start } = make(undefined, () => ["hot", "lowVoltage"]);
     await start();
     await clock.advance(5_000);
@@ -70,7 +70,7 @@ describe("hardwareMonitor", () => {
     await monitor.stop();
   });
 
-  it("never measures twice at once, however slow the machine is", async () => {
+  it("never overlaps measurements on a slow machine", async () => {
     let running = 0;
     let most = 0;
     const { clock, monitor, samples, start } = make((machine, clock) => ({
@@ -89,7 +89,7 @@ describe("hardwareMonitor", () => {
     expect(samples.length).toBeGreaterThan(3);
   });
 
-  it("goes on when the machine fails, and says so once", async () => {
+  it("keeps running when measurements fail, and logs that once", async () => {
     let broken = true;
     const { clock, monitor, samples, errors, start } = make((machine) => ({
       detect: () => machine.detect(),
@@ -104,7 +104,7 @@ describe("hardwareMonitor", () => {
     await monitor.stop();
   });
 
-  it("publishes nothing of a measurement that was under way when it stopped", async () => {
+  it("does not publish a measurement that was in progress when it stopped", async () => {
     const { clock, monitor, samples, start } = make((machine, clock) => ({
       detect: () => machine.detect(),
       async sample() {

@@ -47,19 +47,19 @@ export function hardwareMonitor(
   async function measure(run: number): Promise<void> {
     const sample = await machine.sample();
     if (run !== currentRun) return;
-    if (failing) logger.info({}, "Measurements work again.");
+    if (failing) logger.info({}, "Hardware measurements have recovered.");
     failing = false;
     const { state, events } = nextAlarms(alarms, sample, clock.monotonic());
     alarms = state;
     publish(sample);
     for (const { type, data } of events) {
-      logger.warn({ event: type, ...data }, "The state of the board has changed.");
+      logger.warn({ event: type, ...data }, "A hardware alarm was raised or cleared.");
       emit(type, data);
     }
   }
 
   function onFailure(error: unknown): void {
-    if (!failing) logger.error({ error }, "Cannot measure this machine; trying again.");
+    if (!failing) logger.error({ error }, "Failed to measure this machine; retrying.");
     failing = true;
   }
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { loadNativePart, whatBuildsIt } from "./native-part.ts";
 
-describe("a native part", () => {
-  it("that is missing is named, with what to install", () => {
+describe("native addons", () => {
+  it("the error for a missing addon names it and says what to install", () => {
     expect(() => loadNativePart("no-such-native-part", "I2C")).toThrow(
       expect.objectContaining({
         code: "FAILED_PRECONDITION",
@@ -11,7 +11,7 @@ describe("a native part", () => {
     );
   });
 
-  it("is built where the sources are, not beside a bundle", () => {
+  it("the build instructions differ for a checkout and a bundle", () => {
     expect(whatBuildsIt(true)).toContain("node scripts/build-addons.mjs");
     expect(whatBuildsIt(false)).not.toContain("build-addons");
     expect(whatBuildsIt(false)).toContain("npm run build");

@@ -21,7 +21,7 @@ export function loadNativePart(name: string, purpose: string): unknown {
   } catch (error) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${purpose} needs the native part of the npm package ${name}, which is not there for this Node: ` +
+      `${purpose} needs the native addon of the npm package ${name}, which is missing for this version of Node: ` +
         whatBuildsIt(existsSync(BUILDER)),
       { cause: error },
     );
@@ -33,7 +33,7 @@ export function whatBuildsIt(inCheckout: boolean): string {
   const compiler = "`sudo apt install build-essential python3`";
   return inCheckout
     ? `run ${compiler}, then \`node scripts/build-addons.mjs\` where the program is installed`
-    : `it was not built where this bundle was made, or for another kind of machine. Make the bundle anew on one with this processor: ${compiler}, then \`npm run build\` in a checkout`;
+    : `the bundle was built without it, or for another architecture. Rebuild the bundle on a machine with this architecture: ${compiler}, then \`npm run build\` in a checkout`;
 }
 
 /**

@@ -80,14 +80,14 @@ describe("openPinHardware", () => {
     await hardware.stop();
   });
 
-  it("tells which UARTs are on, unless the header is not that of the board", async () => {
+  it("reports the enabled UARTs, unless the header is not the board's own", async () => {
     const board = { ...(await simulated("pi-4")), simulated: false, uarts: ["uart-1"] };
     expect(open(board, { driver: "gpiod" }).uarts).toEqual(["uart-1"]);
     expect(open(board, { driver: "simulated" }).uarts).toEqual([]);
     expect(open(await simulated("pi-5")).uarts).toEqual([]);
   });
 
-  it("reads from the start what its file says of the wires", async () => {
+  it("applies the simulated pins file at start", async () => {
     writeFileSync(join(directory, "board-pins"), "GPIO4 high");
     const hardware = open(await simulated("pi-4"));
     await hardware.start(AbortSignal.timeout(60_000));
@@ -95,7 +95,7 @@ describe("openPinHardware", () => {
     await hardware.stop();
   });
 
-  it("simulates the header of a Pi 4 on another machine when asked to", async () => {
+  it("simulates a Pi 4 header on a non-Pi machine on request", async () => {
     const hardware = open(generic, { driver: "simulated" });
     await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware.kind).toBe("simulated");
@@ -104,7 +104,7 @@ describe("openPinHardware", () => {
     await hardware.stop();
   });
 
-  it("has no GPIO on another machine, and says why at each call", async () => {
+  it("fails every GPIO call with the reason on a non-Pi machine", async () => {
     const hardware = open(generic);
     await hardware.start(AbortSignal.timeout(60_000));
     expect(hardware).toMatchObject({ kind: "none", problem: expect.stringContaining("gpio-chip") });
@@ -116,7 +116,7 @@ describe("openPinHardware", () => {
     await hardware.stop();
   });
 
-  it("offers the lines of a chip that was named, as far as a header has places", () => {
+  it("offers the lines of a named chip, up to the size of a header", () => {
     const hardware = open(generic, { chip: "INT34C5" });
     expect(hardware.header.places).toHaveLength(40);
     expect(open(generic, { chip: "gpiochip1" }).header.places).toHaveLength(8);
@@ -152,7 +152,7 @@ describe("openPinHardware", () => {
       }
     }
 
-    it("takes pigpio when its daemon answers", async () => {
+    it("uses pigpio when its daemon responds", async () => {
       // Commands come back with a result, here always 0.
       const daemon = (bytes: Buffer) => Buffer.from(bytes.fill(0, 12));
       await withServer(daemon, async (pigpiodAddress) => {
@@ -163,7 +163,7 @@ describe("openPinHardware", () => {
       });
     });
 
-    it("takes the kernel's interface when something else listens there and stays silent", async () => {
+    it("falls back to gpiod when something else listens on the port and does not respond", async () => {
       const silence = () => undefined;
       await withServer(silence, async (pigpiodAddress) => {
         const hardware = open(pi4, { pigpiodAddress });
@@ -174,7 +174,7 @@ describe("openPinHardware", () => {
       });
     });
 
-    it("says what to do when pigpio was asked for and its daemon is not there, until it is", async () => {
+    it("explains how to start a requested pigpio daemon until it is running", async () => {
       const spare = createServer();
       await once(spare.listen(0, "127.0.0.1"), "listening");
       const { port } = spare.address() as AddressInfo;
@@ -198,7 +198,7 @@ describe("openPinHardware", () => {
     });
   });
 
-  it("starts a second time, and stops without a start", async () => {
+  it("can be started twice, and stopped without being started", async () => {
     const hardware = open(await simulated("pi-3"));
     await hardware.stop();
     for (let round = 0; round < 2; round++) {

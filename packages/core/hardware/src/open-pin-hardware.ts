@@ -23,7 +23,7 @@ export interface PinHardwareComponents {
   readonly store?: DescriptorStore | undefined;
 }
 
-const NOT_STARTED = "The pins of this machine are not started";
+const NOT_STARTED = "This machine's pin hardware is not started";
 /** Which header is simulated on a machine that has none itself. */
 const SIMULATED_FAMILY = "pi-4";
 /** A daemon on this machine answers at once. */
@@ -108,7 +108,7 @@ class LazyPinHardware implements PinHardware {
       if (!(error instanceof MeshError)) throw error;
       this.#problem = error.message;
       this.#adapters = absentHardware(error.message);
-      logger.info({ family: this.#board.family }, `No GPIO: ${error.message}`);
+      logger.info({ family: this.#board.family }, `GPIO is unavailable: ${error.message}`);
     }
   }
 

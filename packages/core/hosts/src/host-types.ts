@@ -48,7 +48,7 @@ export const serviceLogQuerySchema = z.strictObject({
   /** The `cursor` of an earlier answer, to get only later lines. */
   after: z
     .string()
-    .regex(/^[\w;=]{1,300}$/, "must be the cursor of an earlier answer")
+    .regex(/^[\w;=]{1,300}$/, "must be a cursor from an earlier response")
     .nullable(),
 });
 export type ServiceLogQuery = z.infer<typeof serviceLogQuerySchema>;

@@ -28,7 +28,7 @@ export const hostActions = defineRootActions({
   readLog: rootAction({
     effect: "read",
     input: serviceLogQuerySchema,
-    inputName: "request for a log",
+    inputName: "log request",
     run: readServiceLog,
   }),
   /** Enables the kernel's memory cgroup, which Raspberry Pi OS leaves off, and says whether that needs a reboot. */

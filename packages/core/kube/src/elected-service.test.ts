@@ -44,7 +44,7 @@ async function controllerAt(onConnection: (socket: Socket) => void, onLook = () 
   return { clock, controller };
 }
 
-it("looks for the way to its cluster anew when that fails, as certificates end", async () => {
+it("reloads the cluster's credentials after a connection failure", async () => {
   let looks = 0;
   const { clock, controller } = await controllerAt(
     (socket) => socket.destroy(),

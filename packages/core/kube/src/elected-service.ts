@@ -47,7 +47,7 @@ export class ElectedService<Own extends Candidate> implements Service {
   #isStopped = false;
 
   constructor(components: ElectedServiceComponents<Own>, options: ElectedServiceOptions) {
-    this.name = `election of the controller of ${options.subject}`;
+    this.name = `${options.subject} controller election`;
     this.#components = components;
     this.#options = options;
   }
@@ -70,7 +70,7 @@ export class ElectedService<Own extends Candidate> implements Service {
       .then(() => this.#settle())
       .catch((error: unknown) => {
         const { clock, logger } = this.#components;
-        logger.info({ error }, `Cannot stand for election as the controller of ${this.#options.subject} yet`);
+        logger.info({ error }, `Failed to join the leader election for ${this.#options.subject}; retrying`);
         this.#retry?.cancel();
         this.#retry = clock.setTimer(() => this.#follow(), RETRY_MS);
       });
@@ -96,10 +96,12 @@ export class ElectedService<Own extends Candidate> implements Service {
         ...this.#components,
         kube,
         onTerm: async (isLeading) => {
-          logger.info({}, `${isLeading ? "Controls" : "No longer controls"} ${subject} for Kubernetes`);
+          logger.info({}, `${isLeading ? "Became" : "No longer"} the Kubernetes controller for ${subject}`);
           await term
             ?.stop()
-            .catch((error: unknown) => logger.error({ error }, `The controller of ${subject} did not end`));
+            .catch((error: unknown) =>
+              logger.error({ error }, `Failed to stop the controller for ${subject}`),
+            );
           term = isLeading ? this.#begin(own, () => election.isLeading) : undefined;
         },
       },
@@ -137,7 +139,7 @@ export class ElectedService<Own extends Candidate> implements Service {
       } catch (error) {
         await made?.stop();
         if (ending.signal.aborted) return;
-        logger.info({ error }, `The controller of ${this.#options.subject} cannot begin yet`);
+        logger.info({ error }, `Failed to start the controller for ${this.#options.subject}; retrying`);
         retry = clock.setTimer(() => {
           starting = start();
         }, RETRY_MS);

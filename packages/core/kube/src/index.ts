@@ -1,7 +1,7 @@
 export type { ClusterAccess, KubeApi } from "./cluster-access.ts";
 export { createInNamespace } from "./create-in-namespace.ts";
 export { type Column, customResourceDefinition, type ResourceKind } from "./custom-resources.ts";
-export { DefinitionKeeper } from "./definition-keeper.ts";
+export { DefinitionReconciler } from "./definition-reconciler.ts";
 export { ElectedService } from "./elected-service.ts";
 export type { DefinedObject, Definitions } from "./install-definitions.ts";
 export {

@@ -3,7 +3,7 @@ import { definitions } from "./definitions.fixture.ts";
 import { installDefinitions } from "./install-definitions.ts";
 import { KubeError } from "./kube-client.ts";
 
-it("teaches a cluster what it can have, and the rest once Kubernetes was upgraded", async () => {
+it("installs the definitions that a cluster supports, and the rest after an upgrade", async () => {
   const objects = new Map<string, unknown>();
   let hasDevices = false;
   const reach = (path: string) => {

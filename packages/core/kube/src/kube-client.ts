@@ -158,8 +158,7 @@ export class KubeClient {
     try {
       for await (const line of lines) {
         const { type, object } = JSON.parse(line) as KubeEvent<T> | { type: "ERROR"; object: Status };
-        if (type === "ERROR")
-          throw new KubeError(object.code ?? 500, object.message ?? "The watch has failed");
+        if (type === "ERROR") throw new KubeError(object.code ?? 500, object.message ?? "The watch failed");
         onEvent({ type, object });
       }
     } catch (error) {
@@ -204,7 +203,7 @@ export class KubeClient {
 }
 
 function unreachable(error: Error): KubeError {
-  return new KubeError(0, `The Kubernetes API does not answer: ${describeNetworkError(error)}`, {
+  return new KubeError(0, `The Kubernetes API is unreachable: ${describeNetworkError(error)}`, {
     cause: error,
   });
 }
@@ -219,7 +218,7 @@ interface Status {
 function refusalOf({ statusCode = 0 }: IncomingMessage, text: string): KubeError {
   const { details, message } = parseStatus(text);
   const summary =
-    typeof message === "string" ? message.slice(0, 500) : `The Kubernetes API answered ${statusCode}`;
+    typeof message === "string" ? message.slice(0, 500) : `The Kubernetes API returned status ${statusCode}`;
   return new KubeError(statusCode, summary, { causes: details?.causes ?? [] });
 }
 
@@ -228,7 +227,7 @@ async function readText(answer: IncomingMessage): Promise<string> {
   let bytes = 0;
   for await (const part of answer as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > MAX_ANSWER_BYTES) throw new Error("its answer is too long");
+    if (bytes > MAX_ANSWER_BYTES) throw new Error("the response is too large");
     parts.push(part);
   }
   return Buffer.concat(parts).toString("utf8");

@@ -5,9 +5,9 @@ import { KubeError } from "./kube-client.ts";
 import { KubeWatch } from "./kube-watch.ts";
 
 it.each([
-  ["refuses connections", () => Promise.reject(new KubeError(0, "The Kubernetes API does not answer"))],
+  ["refuses connections", () => Promise.reject(new KubeError(0, "The Kubernetes API is unreachable"))],
   ["ends each watch at once", () => Promise.resolve()],
-])("does not press a server that has told its list and then %s", async (_what, watch) => {
+])("backs off from a server that returns its list and then %s", async (_what, watch) => {
   const clock = new VirtualClock();
   let lists = 0;
   const askedMs: number[] = [];

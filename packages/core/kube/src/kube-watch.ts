@@ -101,7 +101,7 @@ export class KubeWatch<T extends KubeObject> implements Service {
       if (wasSteady && error === undefined) continue;
       if (error instanceof KubeError && error.status === TOO_OLD) this.#version = undefined;
       else if (error !== undefined && failures === 0)
-        logger.info({ error, path: this.#options.path }, "A watch of Kubernetes has ended");
+        logger.info({ error, path: this.#options.path }, "A Kubernetes watch failed");
       if (error instanceof KubeError && REFUSED.has(error.status)) {
         this.#version = undefined;
         this.#options.onRefused?.(error);

@@ -50,7 +50,7 @@ function serverIn(text: string): KubeServer {
 function demandField(text: string, name: string, value: RegExp): string {
   const found = fieldOf(text, name, value);
   if (found !== undefined) return found;
-  throw new MeshError("FAILED_PRECONDITION", `K3s' kubeconfig on this node has no ${name} that can be used`);
+  throw new MeshError("FAILED_PRECONDITION", `The K3s kubeconfig on this node has no usable ${name}`);
 }
 
 function fieldOf(text: string, name: string, value: RegExp): string | undefined {

@@ -13,7 +13,7 @@ class FakeLease {
   /** The way of one candidate to it. */
   seenBy(isReachable: () => boolean) {
     const reach = () => {
-      if (!isReachable()) throw new KubeError(0, "The Kubernetes API does not answer");
+      if (!isReachable()) throw new KubeError(0, "The Kubernetes API is unreachable");
     };
     return {
       get: async <T>(): Promise<T> => {
@@ -90,14 +90,14 @@ describe("leader election", () => {
     }
   }
 
-  it("passes to another one within 15 s, and never belongs to two", async () => {
+  it("fails over within 15 s, and never has two leaders", async () => {
     first.isReachable = false;
     await run(15_000);
     expect([first.terms, second.terms]).toEqual([[true, false], [true]]);
   });
 
   it.each([0, 1_000, 2_000, 2_900])(
-    "never belongs to two when the lease is deleted after %i ms",
+    "never has two leaders when the lease is deleted after %i ms",
     async (delayMs) => {
       // The two candidates poll at different moments.
       await run(1_500, [second]);
@@ -108,13 +108,13 @@ describe("leader election", () => {
     },
   );
 
-  it("passes on at once when the leader stops", async () => {
+  it("hands over immediately when the leader stops", async () => {
     await first.election.stop();
     await run(3_100);
     expect([first.terms, second.terms]).toEqual([[true, false], [true]]);
   });
 
-  it("is lost by one that slept through its end", async () => {
+  it("demotes a leader that was paused past the end of its lease", async () => {
     for (let passedMs = 0; passedMs < 15_000; passedMs += 100) await second.clock.advance(100);
     expect(second.terms).toEqual([true]);
     await first.clock.advance(15_000);

@@ -79,7 +79,7 @@ export class WorkQueue {
     // `work` may add its own key, which must by then count as running.
     await Promise.resolve();
     const isUnfinished = await work(key).catch((error: unknown) => {
-      logger.info({ error, key }, "Will be tried again");
+      logger.info({ error, key }, "Failed to process a work item; retrying");
       return true;
     });
     if (!isUnfinished) {

@@ -49,7 +49,7 @@ const full = [
 const payload = new TextEncoder().encode("21 degrees");
 
 describe("directGossip", () => {
-  it("sends straight to everybody while it is connected to everybody", async () => {
+  it("sends directly while it is connected to all peers", async () => {
     const { clock, one, two, three } = await mesh(full);
     await one.direct.publish("metrics", payload);
     await clock.advance(100);
@@ -59,7 +59,7 @@ describe("directGossip", () => {
     expect(one.gossiped).toEqual([]);
   });
 
-  it("gossips when somebody who is alive is not connected, so that it arrives all the same, once", async () => {
+  it("falls back to gossip when a live peer is not connected", async () => {
     const { clock, one, two, three } = await mesh([
       [0, 1],
       [1, 2],
@@ -71,7 +71,7 @@ describe("directGossip", () => {
     expect(three.heard).toHaveLength(1);
   });
 
-  it("goes on when a peer does not answer", async () => {
+  it("keeps delivering when one peer does not respond", async () => {
     const { clock, hub, one, two } = await mesh(full);
     hub.pause(IDS[2] ?? "");
     for (let count = 0; count < 3; count++) {
@@ -81,14 +81,14 @@ describe("directGossip", () => {
     expect(two.heard).toHaveLength(3);
   });
 
-  it("refuses what is too large for gossip, whichever way it would go", async () => {
+  it("enforces the gossip size limit on direct messages too", async () => {
     const { one } = await mesh(full);
     await expect(one.direct.publish("metrics", new Uint8Array(MAX_GOSSIP_BYTES + 1))).rejects.toMatchObject({
       code: "RESOURCE_EXHAUSTED",
     });
   });
 
-  it("hears nothing more after it unsubscribed", async () => {
+  it("delivers nothing after unsubscribing", async () => {
     const { clock, one, two } = await mesh(full);
     const heard: GossipMessage[] = [];
     two.direct.subscribe("other", (message) => heard.push(message))();

@@ -42,7 +42,7 @@ export function directGossip({ network, gossip, logger, alive }: Components): Go
 
   function subscribe(topic: string, listener: (message: GossipMessage) => void): Unsubscribe {
     const heard = new Emitter<GossipMessage>((error) =>
-      logger.error({ error, topic }, "A listener of gossip failed"),
+      logger.error({ error, topic }, "A gossip listener failed"),
     );
     const subscriptions = new Subscriptions();
     subscriptions.add(

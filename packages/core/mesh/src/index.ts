@@ -1,4 +1,5 @@
 export { AddressBook } from "./address-book.ts";
+export { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 export { Connector, type MissingNeighbour } from "./connector/connector.ts";
 export {
   addressesOf,
@@ -24,10 +25,9 @@ export {
 export { pendingDiscovery } from "./discovery/pending-discovery.ts";
 export { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "./gating/ports.ts";
 export { INTRODUCTION_METHOD } from "./gating/readiness.ts";
-export { InFlight } from "./in-flight.ts";
 export { decodeJson, encodeJson, readPayload } from "./json-payload.ts";
+export { type SelfReportSigner, SIGNATURE_BYTES } from "./membership/local-member.ts";
 export { Membership, type MembershipChange, type MemberView } from "./membership/membership.ts";
-export { type SelfReportSigner, SIGNATURE_BYTES } from "./membership/self.ts";
 export {
   type ConnectionStatus,
   type Discovery,

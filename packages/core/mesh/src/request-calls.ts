@@ -4,7 +4,7 @@ import { MAX_REQUEST_BYTES, type RequestOptions } from "./network.ts";
 import { type Answer, failed } from "./request-handlers.ts";
 
 /** This peer's outstanding requests on one connection. Each settles exactly once. */
-export class RequestCalls {
+export class PendingRequests {
   readonly #clock: Clock;
   readonly #outstanding = new Map<number, (answer: Answer) => void>();
   #lastId = 0;
@@ -79,7 +79,7 @@ export function checkRequest(method: string, payload: Uint8Array, signal: AbortS
   if (payload.byteLength > MAX_REQUEST_BYTES) {
     throw new MeshError(
       "RESOURCE_EXHAUSTED",
-      `A request ${method} of ${payload.byteLength} bytes is larger than ${MAX_REQUEST_BYTES}`,
+      `The ${method} request of ${payload.byteLength} bytes exceeds the limit of ${MAX_REQUEST_BYTES} bytes`,
     );
   }
   if (signal?.aborted) throw cancelled(method);
@@ -103,11 +103,11 @@ export async function unlessCancelled<T>(
 }
 
 export function cancelled(method: string): MeshError {
-  return new MeshError("CANCELLED", `The request ${method} was cancelled`);
+  return new MeshError("CANCELLED", `The ${method} request was cancelled`);
 }
 
 export function tooLate(method: string, timeoutMs: number): MeshError {
-  return new MeshError("DEADLINE_EXCEEDED", `No answer to ${method} within ${Math.round(timeoutMs)} ms`);
+  return new MeshError("DEADLINE_EXCEEDED", `No response to ${method} within ${Math.round(timeoutMs)} ms`);
 }
 
 /** Whether a request failed before it was sent, because there was no connection to its peer. */

@@ -20,8 +20,8 @@ function begin() {
   return { clock, handlers, caller, call };
 }
 
-describe("The signal of a request", () => {
-  it("aborts at the deadline, reckoned from the arrival and not from when it was asked for", async () => {
+describe("A request's abort signal", () => {
+  it("aborts at a deadline measured from the request's arrival, not from first access", async () => {
     const { clock, handlers, call } = begin();
     let abortedAtMs: number | undefined;
     handlers.add("test.slow", (request) => {
@@ -41,17 +41,17 @@ describe("The signal of a request", () => {
     expect(abortedAtMs).toBe(1_000);
   });
 
-  it("has aborted when the caller gave up before it was asked for", async () => {
+  it("is already aborted on first access if the caller has cancelled", async () => {
     const { handlers, caller, call } = begin();
     handlers.add("test.late", async (request) => {
-      caller.abort(new MeshError("CANCELLED", "The caller gave up"));
+      caller.abort(new MeshError("CANCELLED", "The caller cancelled the request"));
       request.signal.throwIfAborted();
       return NOTHING;
     });
     expect(await handlers.answer(call("test.late"))).toMatchObject({ ok: false, code: "CANCELLED" });
   });
 
-  it("has aborted when the deadline has passed before it was asked for", async () => {
+  it("is already aborted on first access if the deadline has passed", async () => {
     const { clock, handlers, call } = begin();
     handlers.add("test.late", async (request) => {
       await sleep(clock, 1_500);
@@ -63,7 +63,7 @@ describe("The signal of a request", () => {
     expect(await answer).toMatchObject({ ok: false, code: "DEADLINE_EXCEEDED" });
   });
 
-  it("leaves no timer behind, neither of a handler that asks for it nor of one that does not", async () => {
+  it("leaves no timer behind, whether or not the handler uses it", async () => {
     const { clock, call } = begin();
     let timers = 0;
     const counting: Clock = {

@@ -58,7 +58,7 @@ class IncomingCall implements IncomingRequest {
     const deadline = new AbortController();
     const leftMs = timeoutMs - (this.#clock.monotonic() - this.#arrivedMs);
     const abort = () =>
-      deadline.abort(new MeshError("DEADLINE_EXCEEDED", `The deadline of ${method} has passed`));
+      deadline.abort(new MeshError("DEADLINE_EXCEEDED", `The deadline for ${method} has passed`));
     if (leftMs > 0) this.#timer = this.#clock.setTimer(abort, leftMs);
     else abort();
     return AbortSignal.any([signal, deadline.signal]);
@@ -79,7 +79,7 @@ export class RequestHandlers {
   /** @throws MeshError ALREADY_EXISTS when the method has a handler */
   add(method: string, handler: RequestHandler): Unsubscribe {
     if (this.#handlers.has(method)) {
-      throw new MeshError("ALREADY_EXISTS", `Requests ${method} have a handler`);
+      throw new MeshError("ALREADY_EXISTS", `A handler for ${method} already exists`);
     }
     this.#handlers.set(method, handler);
     return () => {
@@ -95,20 +95,21 @@ export class RequestHandlers {
   async answer(call: Call): Promise<Answer> {
     const handler = this.#handlers.get(call.method);
     if (handler === undefined) {
+      // Callers compare this text, including those of earlier releases, so it must not change.
       return failed(new MeshError("UNIMPLEMENTED", `This peer does not answer ${call.method}`));
     }
     const request = new IncomingCall(this.#clock, call);
     try {
       const payload = await handler(request);
       if (payload.byteLength > MAX_REQUEST_BYTES) {
-        const message = `The answer to ${call.method} is too large to send`;
+        const message = `The response to ${call.method} is too large to send`;
         return failed(new MeshError("RESOURCE_EXHAUSTED", message));
       }
       return { ok: true, payload };
     } catch (error) {
       if (error instanceof MeshError) return failed(error);
       this.#logger.error({ method: call.method, peer: call.from, error }, "A request handler failed");
-      return failed(new MeshError("INTERNAL", `The peer failed on ${call.method}`));
+      return failed(new MeshError("INTERNAL", `The peer failed to handle ${call.method}`));
     } finally {
       request.end();
     }

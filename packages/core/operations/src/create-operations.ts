@@ -4,11 +4,11 @@ import type { Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
 import { Coordinators } from "./coordinator/coordinators.ts";
-import type { OperationsOptions } from "./coordinator/drive.ts";
+import type { OperationsOptions } from "./coordinator/operation-runner.ts";
 import { MeshOperations } from "./mesh-operations.ts";
 import { OperationStore } from "./operation-store.ts";
-import { progressNews } from "./progress-news.ts";
-import { Questions } from "./questions.ts";
+import { progressGossip } from "./progress-gossip.ts";
+import { StepQueries } from "./step-queries.ts";
 import { StepRunner } from "./target/step-runner.ts";
 import type { Operations } from "./use-cases.ts";
 import {
@@ -35,9 +35,9 @@ export function createOperations(
   const { documents, events, network, nodes } = components;
   const { self } = network;
   const parts = { ...components, store: new OperationStore(documents) };
-  const questions = new Questions(parts);
-  const progress = progressNews(parts);
-  const runner = new StepRunner({ ...parts, questions, progress }, { self });
+  const queries = new StepQueries(parts);
+  const progress = progressGossip(parts);
+  const runner = new StepRunner({ ...parts, queries, progress }, { self });
   const coordinators = new Coordinators(
     {
       ...parts,
@@ -50,11 +50,11 @@ export function createOperations(
     },
     { ...options, self },
   );
-  const useCases = new MeshOperations({ ...parts, progress, questions });
+  const useCases = new MeshOperations({ ...parts, progress, queries });
   network.handle(STEP_METHOD, async ({ from, payload }) =>
     encodeJson(await runner.answer(from, parseInput(stepRequestSchema, decodeJson(payload), "step"))),
   );
-  network.handle(ASK_METHOD, (request) => questions.answer(request));
+  network.handle(ASK_METHOD, (request) => queries.answer(request));
   return { useCases, services: [runner, coordinators] };
 }
 

@@ -1,6 +1,6 @@
 export type { OperationEvents, OperationsComponents } from "./components.ts";
 export * from "./contract/index.ts";
-export type { OperationsOptions } from "./coordinator/drive.ts";
+export type { OperationsOptions } from "./coordinator/operation-runner.ts";
 export { createOperations, defaultOperationsOptions } from "./create-operations.ts";
 export { OperationStore } from "./operation-store.ts";
 export { asStepFailure, type StepAction, type StepContext, StepFailure, stepAction } from "./step-action.ts";

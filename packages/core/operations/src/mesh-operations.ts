@@ -11,17 +11,17 @@ import type { OperationsComponents } from "./components.ts";
 import type { OperationPage, OperationView } from "./contract/index.ts";
 import { hasEnded, isSameSubject, type OperationStore, type StoredOperation } from "./operation-store.ts";
 import { operationState, operationView } from "./operation-view.ts";
-import type { ProgressNews } from "./progress-news.ts";
-import type { Questions } from "./questions.ts";
+import type { ProgressGossip } from "./progress-gossip.ts";
 import { cancellationsCollection, planSchema } from "./records.ts";
 import { cancellationDigest, LIFETIME_MS, planDigest } from "./signatures.ts";
+import type { StepQueries } from "./step-queries.ts";
 import type { AskingNode, OperationPlan, Operations } from "./use-cases.ts";
 
 export interface MeshOperationsComponents
   extends Pick<OperationsComponents, "documents" | "events" | "nodes" | "action" | "now" | "random"> {
   readonly store: OperationStore;
-  readonly progress: ProgressNews;
-  readonly questions: Questions;
+  readonly progress: ProgressGossip;
+  readonly queries: StepQueries;
 }
 
 /** Starts, cancels and lists operations for users. Any peer can do that, whichever one coordinates them. */
@@ -39,8 +39,8 @@ export class MeshOperations implements Operations {
   }
 
   handle(question: string, answer: (payload: unknown, from: AskingNode) => Promise<unknown>): Unsubscribe {
-    const { questions } = this.#components;
-    return questions.handle(question, answer);
+    const { queries } = this.#components;
+    return queries.handle(question, answer);
   }
 
   preview(plan: OperationPlan, { requester }: CallContext): OperationView {
@@ -152,7 +152,7 @@ export class MeshOperations implements Operations {
     if (other === undefined) return;
     throw new MeshError(
       "ABORTED",
-      `“${other.plan.title}” is still running: wait until it has ended, or cancel it`,
+      `“${other.plan.title}” is still running: wait for it to finish, or cancel it`,
     );
   }
 
@@ -190,17 +190,17 @@ function checkPlan(plan: OperationPlan, { action, nodes }: MeshOperationsCompone
   };
   const ids = new Set<string>();
   for (const step of checked.steps) {
-    if (ids.has(step.id)) fail(step.id, "there are two of that name");
-    if (!nodes.all().includes(step.node)) fail(step.id, `${step.node} is no member of the mesh`);
+    if (ids.has(step.id)) fail(step.id, "duplicate step id");
+    if (!nodes.all().includes(step.node)) fail(step.id, `${step.node} is not a member of the mesh`);
     const known = action(step.action);
-    if (known === undefined) return fail(step.id, `there is no action ${step.action}`);
+    if (known === undefined) return fail(step.id, `unknown action ${step.action}`);
     parseInput(known.input, step.input, `plan: step ${step.id}`);
     ids.add(step.id);
   }
   const done = new Set<string>();
   for (let open = checked.steps; open.length > 0; open = open.filter(({ id }) => !done.has(id))) {
     const ready = open.filter(({ after }) => after.every((id) => done.has(id)));
-    if (ready.length === 0) fail(open[0]?.id ?? "", "it waits for a step that never ends");
+    if (ready.length === 0) fail(open[0]?.id ?? "", "it depends on a missing step, or on a cycle of steps");
     for (const { id } of ready) done.add(id);
   }
   return checked;

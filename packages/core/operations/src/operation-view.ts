@@ -107,14 +107,14 @@ function isBusy({ state }: Pick<OperationStepView, "state">): boolean {
 /** Marks a step as waiting for its node to return. */
 function awaited(view: OperationStepView): OperationStepView {
   const message = view.message === null ? "" : `${view.message}. `;
-  return { ...view, message: `${message}${view.nodeName} is offline: waiting for it`.slice(0, 1_000) };
+  return { ...view, message: `${message}${view.nodeName} is down: waiting for it`.slice(0, 1_000) };
 }
 
 /** Marks a step as skipped. */
 function withoutNode(view: OperationStepView): OperationStepView {
-  const message = `${view.nodeName} did not respond, and was left out`;
+  const message = `${view.nodeName} did not respond, and was skipped`;
   const advice = "Start again when it is back";
-  return { ...view, state: "waiting", progress: null, message: "Left out", problem: { message, advice } };
+  return { ...view, state: "waiting", progress: null, message: "Skipped", problem: { message, advice } };
 }
 
 function shareDone(steps: readonly OperationStepView[]): number {

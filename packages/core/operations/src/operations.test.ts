@@ -17,7 +17,7 @@ const wholes = (world: OperationsWorld) =>
   world.machines.map(({ things }) => [...things.values()].filter((state) => state === "whole").length);
 
 describe("an operation", () => {
-  it("does its steps in their order, and every peer shows how far it is", async () => {
+  it("runs its steps in order, and shows its progress on every node", async () => {
     const world = await new OperationsWorld(3).start();
     const [a, b, c] = world.machines.map(({ id }) => id) as [string, string, string];
     const plan = planOf([{ id: a }, { id: b, after: [0] }, { id: c, after: [0] }]);
@@ -45,7 +45,7 @@ describe("an operation", () => {
     expect(world.of(2).list({ limit: 10 })).toMatchObject({ total: 1, items: [{ id, by: "ada" }] });
   });
 
-  it("that fails is taken back, says why, and leaves room for the next", async () => {
+  it("is rolled back when a step fails, and does not block the next one", async () => {
     const world = await new OperationsWorld(3).start();
     const nodes = world.machines.map(({ id }, index) => ({ id, after: index === 2 ? [0, 1] : [] }));
     world.broken.add("thing-2");
@@ -61,7 +61,7 @@ describe("an operation", () => {
     await world.until("the next is done", () => world.of(0).get(next.id).state === "done");
   });
 
-  it("is taken back when somebody cancels it", async () => {
+  it("is rolled back when it is cancelled", async () => {
     const world = await new OperationsWorld(2).start();
     const nodes = world.machines.map(({ id }, index) => ({ id, after: index === 1 ? [0] : [] }));
     const { id } = await world.finish(world.of(0).start(planOf(nodes), contextOf()));
@@ -74,7 +74,7 @@ describe("an operation", () => {
     });
   });
 
-  it("is not resumed after a start until the peer has caught up with the mesh", async () => {
+  it("is not resumed after a restart until the peer has synced with the mesh", async () => {
     const world = await new OperationsWorld(1).start();
     const [machine = expect.unreachable()] = world.machines;
     const { id } = await world.finish(world.of(0).start(planOf([{ id: machine.id }]), contextOf()));
@@ -89,7 +89,7 @@ describe("an operation", () => {
     await world.until("it is done", () => world.of(0).get(id).state === "done");
   });
 
-  it("fails without waiting for the node of a finished irreversible step, and never undoes that step", async () => {
+  it("fails without undoing a finished irreversible step or waiting for its node", async () => {
     const world = await new OperationsWorld(2).start();
     const [first, second] = world.machines;
     if (first === undefined || second === undefined) throw new Error("Two machines are needed");
@@ -105,7 +105,7 @@ describe("an operation", () => {
     expect(world.of(1).get(id).steps).toMatchObject([{ state: "done" }, { state: "undone" }]);
   });
 
-  it("goes on within seconds when its coordinator is killed", async () => {
+  it("resumes within seconds when its coordinator is killed", async () => {
     const world = await new OperationsWorld(4).start();
     const [a, b] = world.machines;
     const plan = planOf([{ id: a?.id ?? "" }, { id: b?.id ?? "", after: [0] }]);
@@ -125,7 +125,7 @@ describe("an operation", () => {
     expect(world.violations).toEqual([]);
   });
 
-  it("names its real coordinator again after a concurrent claim with the same or a lower term has won the merge", async () => {
+  it("restores its real coordinator after a stale claim wins the merge", async () => {
     const world = await new OperationsWorld(3).start();
     world.makingMs = () => 60_000;
     const [a, b] = world.machines.map(({ id }) => id) as [string, string];
@@ -142,7 +142,7 @@ describe("an operation", () => {
     expect(world.violations).toEqual([]);
   });
 
-  it("stays ended when the claim of a coordinator that had not seen the end wins the merge", async () => {
+  it("stays finished when a stale coordinator's claim wins the merge", async () => {
     const world = await new OperationsWorld(3).start();
     const plan = planOf(world.machines.map(({ id }) => ({ id })));
     const { id } = await world.finish(world.of(0).start(plan, contextOf()));
@@ -156,7 +156,7 @@ describe("an operation", () => {
     expect([...shown]).toEqual(["done"]);
   });
 
-  it("names the node that stays away, and ends", async () => {
+  it("fails and names the node when one stays down", async () => {
     const world = await new OperationsWorld(3).start();
     const nodes = world.machines.map(({ id }) => ({ id }));
     const { id } = await world.finish(world.of(0).start(planOf(nodes), contextOf()));
@@ -177,14 +177,14 @@ describe("an operation", () => {
     await world.until("nothing is left", () => gone.things.size === 0);
   });
 
-  describe("that may leave nodes out", () => {
+  describe("that may skip nodes", () => {
     const chain = (world: OperationsWorld) =>
       planOf(
         world.machines.map(({ id }, index) => ({ id, after: index === 0 ? [] : [index - 1] })),
         { onAway: "leave-out" },
       );
 
-    it("goes on without one that stays away, says so, and can be started again for it", async () => {
+    it("skips a node that stays down, and can be run again for it", async () => {
       const world = await new OperationsWorld(4).start();
       const [, , gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
@@ -193,7 +193,7 @@ describe("an operation", () => {
       world.kill(gone);
       await world.until(
         "it says which node it waits for",
-        () => world.of(0).get(id).steps[2]?.message === "node-c is offline: waiting for it",
+        () => world.of(0).get(id).steps[2]?.message === "node-c is down: waiting for it",
       );
       expect(world.of(0).get(id).steps[3]?.message).toBeNull();
       await world.until("it is done", () => world.of(0).get(id).state === "done", 120_000);
@@ -201,7 +201,7 @@ describe("an operation", () => {
       expect(world.of(1).get(id)).toMatchObject({ problem: null, progress: 1 });
       expect(world.of(1).get(id).steps[2]).toMatchObject({
         state: "waiting",
-        problem: { message: "node-c did not respond, and was left out" },
+        problem: { message: "node-c did not respond, and was skipped" },
       });
       await world.finish(world.begin(gone));
       await world.clock.advance(60_000);
@@ -211,7 +211,7 @@ describe("an operation", () => {
       expect(wholes(world)).toEqual([1, 1, 1, 1]);
     });
 
-    it("goes on as soon without one that has only prepared itself", async () => {
+    it("skips a node just as quickly if it has only run its preparation step", async () => {
       const world = await new OperationsWorld(4).start();
       const [, , gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
@@ -232,7 +232,7 @@ describe("an operation", () => {
       expect(wholes(world)).toEqual([2, 2, 1, 2]);
     });
 
-    it("takes all back when a step fails after that, without waiting for the one that is away", async () => {
+    it("rolls back after a later failure without waiting for the skipped node", async () => {
       const world = await new OperationsWorld(4).start();
       const [, gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
@@ -247,7 +247,7 @@ describe("an operation", () => {
       expect(wholes(world)).toEqual([0, 0, 0, 0]);
     });
 
-    it("fails all the same when one stays away in the middle of its step", async () => {
+    it("still fails if a node goes down in the middle of its step", async () => {
       const world = await new OperationsWorld(4).start();
       const [, gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
@@ -258,7 +258,7 @@ describe("an operation", () => {
       expect(world.of(0).get(id).problem?.message).toBe("node-b did not respond for 2 minutes");
     });
 
-    it("goes on without one that is lost in the middle of what others have done well", async () => {
+    it("skips a node that goes down during a step that the others have completed", async () => {
       const world = await new OperationsWorld(4).start();
       const [, gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
@@ -280,7 +280,7 @@ describe("an operation", () => {
       if (own === undefined || outcome === undefined) throw new Error("It had begun");
       await world.finish(own.put(key, { ...outcome, state: "failed" }));
       await world.until("it is done", () => world.of(0).get(id).state === "done");
-      expect(world.of(0).get(id).steps[1]?.problem?.message).toBe("node-b did not respond, and was left out");
+      expect(world.of(0).get(id).steps[1]?.problem?.message).toBe("node-b did not respond, and was skipped");
       await world.clock.advance(60_000);
       expect(wholes(world)).toEqual([1, 0, 1, 1]);
       // Simulates what an earlier version writes when it is elected, before another peer takes over.
@@ -295,7 +295,7 @@ describe("an operation", () => {
       expect(wholes(world)).toEqual([1, 0, 1, 1]);
     });
 
-    it("does not end at a peer that is cut off from most others", async () => {
+    it("is not ended by a peer in a minority partition", async () => {
       const world = await new OperationsWorld(5).start();
       const [alone, ...others] = world.machines.map(({ id }) => id) as [string, ...string[]];
       const { id } = await world.finish(world.of(0).start(chain(world), contextOf()));
@@ -311,7 +311,7 @@ describe("an operation", () => {
     });
   });
 
-  it("lets a step that is undone after its end ask other nodes", async () => {
+  it("lets a step that is undone after the operation ended query other nodes", async () => {
     const world = await new OperationsWorld(3).start();
     const [a, , gone] = world.machines;
     if (a === undefined || gone === undefined) throw new Error("There are three");
@@ -330,7 +330,7 @@ describe("an operation", () => {
     expect(released).toEqual([{ payload: { name: "thing-0" }, isUndoing: true, node: gone.id }]);
   });
 
-  it("is started once for an idempotency key, which no other request may use for ten minutes", async () => {
+  it("starts only once per idempotency key, which is reserved for ten minutes", async () => {
     const world = await new OperationsWorld(2).start();
     const [a = { id: "" }] = world.machines;
     const context = { ...contextOf(), idempotencyKey: "the-same-again" };
@@ -353,7 +353,7 @@ describe("an operation", () => {
     expect((await start({})).id).not.toBe(id);
   });
 
-  it("that two nodes start at the same time runs once", async () => {
+  it("runs only once when two nodes start it at the same time", async () => {
     const world = await new OperationsWorld(3).start();
     const [a, b] = world.machines as [(typeof world.machines)[0], (typeof world.machines)[0]];
     const rivals = await world.finish(
@@ -375,7 +375,7 @@ describe("an operation", () => {
     ).toEqual(["done", "failed"]);
   });
 
-  it("does nothing that nobody has signed", async () => {
+  it("runs no steps if its signature is invalid", async () => {
     const world = await new OperationsWorld(2).start();
     const nodes = world.machines.map(({ id }) => ({ id }));
     const forging = { ...contextOf(), signIntent: async () => "ada/0000" };
@@ -386,8 +386,8 @@ describe("an operation", () => {
   });
 });
 
-describe("an operation, among peers that do not help", () => {
-  it("is coordinated by those that can, also when another one would be elected", async () => {
+describe("an operation among old or hostile peers", () => {
+  it("is coordinated only by peers that support operations", async () => {
     const world = new OperationsWorld(4);
     const [a, b, c, d] = world.machines.map(({ id }) => id) as [string, string, string, string];
     for (const id of [b, c, d]) world.old.add(id);
@@ -398,7 +398,7 @@ describe("an operation, among peers that do not help", () => {
     }
   });
 
-  it("is coordinated by those that see it, where others are of the version before", async () => {
+  it("is not assigned to a coordinator whose version cannot read it", async () => {
     const world = new OperationsWorld(4);
     const [a, b, c, d] = world.machines.map(({ id }) => id) as [string, string, string, string];
     for (const id of [b, c, d]) world.earlier.add(id);
@@ -410,7 +410,7 @@ describe("an operation, among peers that do not help", () => {
     }
   });
 
-  it("of a later version is seen, and so coordinated", async () => {
+  it("is coordinated even if it requires a right from a later version", async () => {
     const access = { verb: "create", resource: "things-of-tomorrow" } as unknown as OperationPlan["access"];
     const world = await new OperationsWorld(1).start();
     const [a] = world.machines.map(({ id }) => id) as [string];
@@ -418,7 +418,7 @@ describe("an operation, among peers that do not help", () => {
     await world.until("it is done", () => world.of(0).get(id).state === "done");
   });
 
-  it("ends though a member claims the highest term", async () => {
+  it("finishes even if a member claims the highest possible term", async () => {
     const world = await new OperationsWorld(3).start();
     const [a, b, c] = world.machines.map(({ id }) => id) as [string, string, string];
     const { id } = await world.finish(
@@ -434,7 +434,7 @@ describe("an operation, among peers that do not help", () => {
     await world.until("it is done", () => world.of(0).get(id).state === "done");
   });
 
-  it("stays done though a member writes that it has failed", async () => {
+  it("stays done even if a member writes that it failed", async () => {
     const world = await new OperationsWorld(3).start();
     const [a, b, c] = world.machines.map(({ id }) => id) as [string, string, string];
     const { id } = await world.finish(world.of(0).start(planOf([{ id: a }, { id: b }]), contextOf()));
@@ -458,7 +458,7 @@ function processOf(world: OperationsWorld, index: number) {
   return process;
 }
 
-it("shows as done what all have done but a node that was left out, though an earlier version writes that it has failed", () => {
+it("shows an operation with a skipped node as done, even if an older version marks it failed", () => {
   const at = "2026-01-01T00:00:00.000Z";
   const common = { operation: "1", term: 1, coordinator: "a", problem: null, startedAt: at, endedAt: at };
   const outcomes = new Map<string, StepOutcome>([
@@ -483,8 +483,8 @@ it("shows as done what all have done but a node that was left out, though an ear
   expect(viewOf([])).toMatchObject({ state: "failed", problem });
 });
 
-describe("the coordinator", () => {
-  it("is the same for all who know the same members, and stays when another one goes", () => {
+describe("coordinator election", () => {
+  it("gives the same result on every node, and is stable when another member leaves", () => {
     const members = ["a", "b", "c", "d", "e"];
     const operations = Array.from({ length: 100 }, (_, index) => `operation-${index}`);
     for (const operation of operations) {

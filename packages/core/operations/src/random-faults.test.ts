@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import { contextOf, OperationsWorld, planOf } from "./testing/operations.fixture.ts";
 import type { OperationPlan } from "./use-cases.ts";
 
-describe("random lives of a mesh", () => {
+describe("operations under random faults", () => {
   const seeds = Array.from({ length: 12 }, (_, index) => index + 1);
-  it.each(seeds)("end every operation, and do nothing twice at once (seed %i)", (seed) => live(seed));
-  it.each(seeds.slice(0, 6))("do so when nodes may be left out, too (seed %i)", (seed) =>
+  it.each(seeds)("always finish, and never run a step twice concurrently (seed %i)", (seed) => live(seed));
+  it.each(seeds.slice(0, 6))("always finish when nodes may be skipped (seed %i)", (seed) =>
     live(seed, { onAway: "leave-out" }),
   );
 

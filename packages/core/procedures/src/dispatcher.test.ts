@@ -132,7 +132,7 @@ async function twoNodes({
 }
 
 describe("a call", () => {
-  it("is done at the node that it is for, on behalf of the caller", async () => {
+  it("runs on its target node on behalf of the caller", async () => {
     const { dispatcher, finish, painted, records } = await twoNodes();
     const own = await finish(dispatcher.call(paint, { node: HERE, colour: "red" }, contextOf("ada")));
     expect(own).toEqual({ colour: "red", by: "ada", node: HERE });
@@ -147,7 +147,7 @@ describe("a call", () => {
     ]);
   });
 
-  it("is refused before its input is looked at, here and there", async () => {
+  it("is authorized before its input is validated, both locally and remotely", async () => {
     const { dispatcher, finish, network, painted, records, there } = await twoNodes();
     const refused = { code: "PERMISSION_DENIED", message: `bob may not paint ${THERE}` };
     const bad = { node: THERE, colour: "green" } as unknown as { node: string; colour: "red" };
@@ -180,7 +180,7 @@ describe("a call", () => {
     expect(records.map(({ outcome }) => outcome)).toEqual(["denied", "denied", "failed", "failed", "failed"]);
   });
 
-  it("that is repeated with its key is done once, wherever that is", async () => {
+  it("runs only once when repeated with the same idempotency key, on any node", async () => {
     const { dispatcher, finish, painted } = await twoNodes();
     for (const node of [HERE, THERE]) {
       const context = contextOf("ada", { idempotencyKey: "key-00001" });
@@ -191,7 +191,7 @@ describe("a call", () => {
     expect(painted.map(({ node }) => node)).toEqual([HERE, THERE]);
   });
 
-  it("with a key may make others, each of which is done once", async () => {
+  it("runs each of its nested calls only once per idempotency key", async () => {
     const { dispatcher, finish, painted } = await twoNodes();
     dispatcher.add([
       implement(paintBoth, async (_, context) => {
@@ -208,7 +208,7 @@ describe("a call", () => {
     expect(painted.map(({ node }) => node)).toEqual([HERE, THERE, HERE]);
   });
 
-  it("takes the right to what it asks for: by force, or of everybody", async () => {
+  it("requires extra rights when its input asks for force or for all users", async () => {
     const { dispatcher, finish } = await twoNodes();
     const scrape = procedure({
       name: "walls.scrape",
@@ -230,7 +230,7 @@ describe("a call", () => {
     await expect(finish(refused)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
-  it("tells its edge what the output does not, and nothing of the calls that it makes", async () => {
+  it("reports its own metadata to the edge, but not that of nested calls", async () => {
     const { dispatcher, finish } = await twoNodes();
     const inner = procedure({ ...paintBoth, name: "walls.sand" });
     const seen: unknown[] = [];
@@ -251,7 +251,7 @@ describe("a call", () => {
     expect(told).toEqual([{ revision: "2" }]);
   });
 
-  it("ends when its time is over, or the node goes away", async () => {
+  it("fails when it times out or the target node goes down", async () => {
     const { believe, dispatcher, finish, onPaint } = await twoNodes();
     onPaint(() => new Promise(() => {}));
     for (const node of [HERE, THERE]) {
@@ -271,7 +271,7 @@ describe("a call", () => {
     await outcome;
   });
 
-  it("comes no more often and no larger than a node can bear", async () => {
+  it("is rejected when too many calls to one node are in flight", async () => {
     const { dispatcher, finish, onPaint } = await twoNodes();
     onPaint(() => new Promise(() => {}));
     const calls = Array.from({ length: 134 }, () =>
@@ -288,7 +288,7 @@ describe("a call", () => {
 describe("a part of a call", () => {
   const stroke = procedure({ ...paint, name: "walls.stroke", isPart: true });
 
-  it("has the key of the whole, and is in the audit log with it alone", async () => {
+  it("inherits the call's idempotency key, and is not audited separately", async () => {
     const { dispatcher, finish, records, there } = await twoNodes();
     const keys: unknown[] = [];
     const paintIt = implement(stroke, async ({ colour, node }, { idempotencyKey }) => {
@@ -309,7 +309,7 @@ describe("a part of a call", () => {
   });
 });
 
-describe("a node of an earlier release", () => {
+describe("a node that runs an earlier release", () => {
   const earlier: EarlierMethod = {
     name: "wall.colour",
     callOf: ({ colour, ...call }, node) => ({ ...call, procedure: paint.name, input: { node, colour } }),
@@ -318,7 +318,7 @@ describe("a node of an earlier release", () => {
     outputOf: (answer, node) => ({ colour: String(answer), by: "hand", node }),
   };
 
-  it("is asked in its own way, once that is known at once", async () => {
+  it("is called through its legacy method, which is remembered for later calls", async () => {
     const { dispatcher, finish, there } = await twoNodes({ earlier: [earlier], isServed: false });
     const asked: string[] = [];
     const answering = (method: string, answer: () => unknown) =>
@@ -341,7 +341,7 @@ describe("a node of an earlier release", () => {
     expect(asked.at(-1)).toBe(CALL_METHOD);
   });
 
-  it("asks in its own way, and is checked as any other", async () => {
+  it("has its legacy requests authenticated and authorized like any other", async () => {
     const { finish, network, painted } = await twoNodes({ earlier: [earlier] });
     const call = { colour: "red", correlationId: "", idempotencyKey: null, timeoutMs: 1_000 };
     const ask = (evidence: string) =>
@@ -354,7 +354,7 @@ describe("a node of an earlier release", () => {
   });
 });
 
-describe("a procedure that yields", () => {
+describe("a streaming procedure", () => {
   const changes = procedure({
     name: "walls.changes",
     summary: "Follow the colours of a wall",
@@ -365,7 +365,7 @@ describe("a procedure that yields", () => {
     yields: true,
   });
 
-  it("is followed here and there, each poll on behalf of the reader", async () => {
+  it("can be followed locally and remotely, polling on behalf of the reader", async () => {
     const { dispatcher, finish, there } = await twoNodes();
     const polls: CallContext[] = [];
     const yielding = implement(changes, async ({ cursor = "0" }, context) => {
@@ -392,7 +392,7 @@ describe("a procedure that yields", () => {
     expect(polls.every(({ requester, signal }) => requester.userName === "ada" && signal)).toBe(true);
   });
 
-  it("is refused at once to who may not, for what is wrong, and at no node of the mesh", async () => {
+  it("is rejected immediately for a missing right, invalid input or an unknown node", async () => {
     const { dispatcher } = await twoNodes();
     const reader = { tell: () => true, ready: () => () => {} };
     const refused = (input: z.input<typeof changes.input>, user = "ada") => {
@@ -418,9 +418,9 @@ describe("a procedure that yields", () => {
   });
 });
 
-describe("a definition", () => {
+describe("a procedure definition", () => {
   const given = { ...paint, http: { method: "PUT", path: "/api/v1/walls/{node}" } } as const;
-  it("that contradicts itself is refused as soon as it is loaded", () => {
+  it("throws on load if it is inconsistent", () => {
     expect(() => procedure(given)).not.toThrow();
     expect(() => procedure({ ...given, name: "paint" })).toThrow("a name such as");
     expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v1/walls/{id}" } })).toThrow("id");

@@ -72,7 +72,7 @@ export class Dispatcher implements Procedures {
   add(implementations: readonly Implementation[]): void {
     for (const implementation of implementations) {
       const { name } = implementation.definition;
-      if (this.#implementations.has(name)) throw new Error(`There are two procedures ${name}`);
+      if (this.#implementations.has(name)) throw new Error(`Duplicate procedure ${name}`);
       this.#implementations.set(name, implementation);
     }
   }
@@ -164,7 +164,7 @@ export class Dispatcher implements Procedures {
   /** Enforces the deadline, even if a disk, hardware or another node hangs. */
   #inTime<T>(definition: ProcedureDefinition, { timeoutMs }: CallContext, work: Promise<T>): Promise<T> {
     if (definition.isUntimed === true) return work;
-    const what = "What was asked may be done later: it";
+    const what = "The request may still take effect: it";
     return within(this.#components.clock, Math.ceil(timeoutMs), what, work, "DEADLINE_EXCEEDED");
   }
 }

@@ -110,7 +110,7 @@ async function fixture() {
 }
 
 describe("Follower", () => {
-  it("asks a node at once that is there again, and soon again while it does not answer yet", async () => {
+  it("polls immediately when a node comes back, and retries quickly", async () => {
     const { clock, state, kinds, following } = await fixture();
     state.failure = new MeshError("UNAVAILABLE", "It is away");
     await clock.advance(120_000);
@@ -127,7 +127,7 @@ describe("Follower", () => {
     following.close();
   });
 
-  it("says hello, and tells the first change at once", async () => {
+  it("sends hello, and then the first change without delay", async () => {
     const { clock, state, kinds } = await fixture();
     await clock.advance(1_000);
     expect(kinds()).toEqual(["hello"]);
@@ -136,7 +136,7 @@ describe("Follower", () => {
     expect(kinds()).toEqual(["hello", "changes"]);
   });
 
-  it("loses and counts none of 1,000 changes a second, in few messages", async () => {
+  it("delivers 1,000 changes a second in a few batches, without loss", async () => {
     const { clock, state, sum } = await fixture();
     for (let count = 0; count < 3_000; count++) {
       state.feed.add();
@@ -147,7 +147,7 @@ describe("Follower", () => {
     expect(state.messages.length).toBeLessThan(200);
   });
 
-  it("counts what a slow reader does not get", async () => {
+  it("counts the changes that a slow reader misses", async () => {
     const { clock, state, sum } = await fixture();
     state.takesMore = false;
     state.feed.add();
@@ -165,7 +165,7 @@ describe("Follower", () => {
     expect(coalesced).toBeGreaterThan(15_000);
   });
 
-  it("says that the node is out of reach, once, and goes on where it was when it answers", async () => {
+  it("reports an interruption once, and resumes from its cursor", async () => {
     const { clock, state, kinds, sum } = await fixture();
     state.feed.add();
     await clock.advance(10);
@@ -187,7 +187,7 @@ describe("Follower", () => {
     expect(sum()).toEqual({ changes: 51, coalesced: 0 });
   });
 
-  it("follows a node anew that has started again", async () => {
+  it("starts over when the node has restarted", async () => {
     const { clock, state, sum } = await fixture();
     state.feed.add();
     await clock.advance(10);
@@ -203,7 +203,7 @@ describe("Follower", () => {
     expect(sum()).toEqual({ changes: 2, coalesced: 0 });
   });
 
-  it("does not wear itself out asking a node that answers at once with nothing", async () => {
+  it("throttles polling of a node that returns empty responses immediately", async () => {
     const { clock, state } = await fixture();
     await clock.advance(10);
     state.isHostile = true;
@@ -214,7 +214,7 @@ describe("Follower", () => {
     expect(state.polls - polls).toBeLessThanOrEqual(101);
   });
 
-  it("ends for good when it is closed, whatever it was doing", async () => {
+  it("stops polling and sending when it is closed", async () => {
     for (const blocked of [false, true]) {
       const { clock, state, following } = await fixture();
       state.takesMore = !blocked;
@@ -232,7 +232,7 @@ describe("Follower", () => {
     }
   });
 
-  it("ends while it waits to ask again", async () => {
+  it("stops when it is closed during a retry delay", async () => {
     const { clock, state, following } = await fixture();
     state.failure = new MeshError("UNAVAILABLE", "No connection");
     await clock.advance(20_000);

@@ -78,7 +78,7 @@ export class Follower<Change> {
     const { logger, reader } = this.#components;
     this.#unsubscribe = reader.ready(() => this.#unblock());
     this.#run().catch((error: unknown) => {
-      if (!this.#signal.aborted) logger.error({ error, node: this.#node }, "Following changes failed.");
+      if (!this.#signal.aborted) logger.error({ error, node: this.#node }, "Failed to stream changes");
     });
   }
 
@@ -139,9 +139,9 @@ export class Follower<Change> {
     this.#failures++;
     this.#attempts++;
     if (!(error instanceof MeshError))
-      logger.error({ error, node: this.#node }, "Asking for changes failed.");
+      logger.error({ error, node: this.#node }, "Failed to poll for changes");
     if (this.#failures === 1) {
-      const reason = error instanceof MeshError ? error.message : "This node failed";
+      const reason = error instanceof MeshError ? error.message : "Internal error on this node";
       this.#greet();
       this.#send({ kind: "interrupted", interrupted: true, reason });
     }

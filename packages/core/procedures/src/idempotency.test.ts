@@ -16,7 +16,7 @@ describe("repeated requests", () => {
     return { clock, run, idempotency: new Idempotency({ clock }) };
   };
 
-  it("are done once for one user and key, each time without a key", async () => {
+  it("run once per user and key, and every time without a key", async () => {
     const { idempotency, run } = make();
     const results = [
       idempotency.once(contextOf("ada", "key-00001"), { a: 1, b: 2 }, run),
@@ -28,13 +28,13 @@ describe("repeated requests", () => {
     expect(await Promise.all(results)).toEqual([1, 1, 2, 3, 4]);
   });
 
-  it("are another request when they ask for something else: an error", async () => {
+  it("are rejected if the key is reused with different input", async () => {
     const { idempotency, run } = make();
     await idempotency.once(contextOf("ada", "key-00001"), { a: 1 }, run);
     expect(() => idempotency.once(contextOf("ada", "key-00001"), { a: 2 }, run)).toThrow("Idempotency-Key");
   });
 
-  it("are done again when their result says that nothing was done", async () => {
+  it("run again if the result says that nothing was done", async () => {
     const { idempotency, run } = make();
     const once = () => idempotency.once(contextOf("ada", "key-00001"), {}, run, (count) => count > 1);
     // At the same time they are one all the same.
@@ -42,7 +42,7 @@ describe("repeated requests", () => {
     expect([await once(), await once()]).toEqual([2, 2]);
   });
 
-  it("are done again when they failed, or ten minutes later", async () => {
+  it("run again after a failure, or after ten minutes", async () => {
     const { idempotency, run, clock } = make();
     const fail = () => Promise.reject(new Error("no"));
     await expect(idempotency.once(contextOf("ada", "key-00001"), {}, fail)).rejects.toThrow("no");

@@ -181,7 +181,7 @@ export function procedure<Input extends z.ZodObject, Output extends z.ZodType>({
 }: Specification<Input, Output>): ProcedureDefinition<Input, Output> {
   const { http, input, name, right } = definition;
   const fail = (problem: string) => {
-    throw new Error(`The procedure ${name} is defined wrongly: ${problem}`);
+    throw new Error(`Invalid definition of procedure ${name}: ${problem}`);
   };
   if (!NAME.test(name)) fail("must be a name such as clusters.create");
   const inPath = http === undefined ? [] : pathFields(http.path);

@@ -14,6 +14,6 @@ export function within<T>(
   code: ErrorCode = "UNAVAILABLE",
 ): Promise<T> {
   return unlessLate(clock, timeoutMs, work, async () => {
-    throw new MeshError(code, `${what} did not end within ${timeoutMs} ms`);
+    throw new MeshError(code, `${what} timed out after ${timeoutMs} ms`);
   });
 }

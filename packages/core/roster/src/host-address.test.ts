@@ -16,17 +16,17 @@ describe("hostOf", () => {
 });
 
 describe("addressesForOthers", () => {
-  it("leaves out what nobody else can dial", () => {
+  it("omits loopback and link-local addresses", () => {
     const usable = ["/ip4/192.168.1.20/tcp/4101", "/ip6/fd00::1/tcp/4101"];
     const addresses = ["/ip4/127.0.0.1/tcp/4101", "/ip6/::1/tcp/4101", "/ip6/fe80::1/tcp/4101", ...usable];
     expect(addressesForOthers(addresses)).toEqual(usable);
   });
 
-  it("keeps loopback addresses where there are no others: all peers are on one machine then", () => {
+  it("keeps loopback addresses if there are no others", () => {
     expect(addressesForOthers(["/ip4/127.0.0.1/tcp/4101"])).toEqual(["/ip4/127.0.0.1/tcp/4101"]);
   });
 
-  it("gives no more than an announcement may hold", () => {
+  it("returns no more addresses than an announcement can hold", () => {
     const addresses = Array.from({ length: 100 }, (_, index) => `/ip4/10.0.0.${index}/tcp/4101`);
     expect(addressesForOthers(addresses)).toEqual(addresses.slice(0, 32));
   });

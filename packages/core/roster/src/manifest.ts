@@ -1,7 +1,15 @@
-import { defineManifest, eventText, localEvent, meshEvent } from "@pi-controller/schema";
+import {
+  defineManifest,
+  eventText,
+  localEvent,
+  membershipStateLabels,
+  meshEvent,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 const { good, info, warning, bad } = eventText;
+/** An event's previous state is any text, so that it can hold the states of newer peers. */
+const stateLabels = new Map<string, string>(Object.entries(membershipStateLabels));
 
 export const manifest = defineManifest({
   name: "roster",
@@ -22,15 +30,15 @@ export const manifest = defineManifest({
     ),
     "cluster.node.alive": localEvent(
       { previous: z.string(), bootEpoch: z.int(), incarnation: z.int() },
-      ({ previous }) => good(`is alive (was ${previous})`),
+      ({ previous }) => good(`is alive (was ${stateLabels.get(previous) ?? previous})`),
     ),
     "cluster.node.suspected": localEvent({ previous: z.string(), reason: z.string() }, ({ reason }) =>
-      warning(`may be down: ${reason}`),
+      warning(`is not responding: ${reason}`),
     ),
     "cluster.node.failed": localEvent({ previous: z.string(), reason: z.string() }, ({ reason }) =>
       bad(`is down: ${reason}`),
     ),
-    "cluster.node.left": localEvent({ previous: z.string() }, () => info("left the mesh")),
+    "cluster.node.left": localEvent({ previous: z.string() }, () => info("was shut down")),
     "mesh.partition.suspected": localEvent(
       { reachable: z.int(), unreachable: z.array(z.string()) },
       ({ reachable, unreachable }, format) => {

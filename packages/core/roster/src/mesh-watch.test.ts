@@ -7,8 +7,8 @@ import { Fixture, type FixturePeer } from "./testing/nodes.fixture.ts";
 
 const IDS = ["peer-aaaa1", "peer-bbbb2", "peer-cccc3", "peer-dddd4"] as const;
 
-describe("a peer that starts again", () => {
-  it("takes those that were dead before for no partition, and does not tell of their deaths again", async () => {
+describe("a restarted peer", () => {
+  it("reports neither a partition nor failures for nodes that were already down", async () => {
     const fixture = new Fixture();
     for (const id of IDS) await fixture.add(id);
     await fixture.connectAll();
@@ -33,8 +33,8 @@ describe("a peer that starts again", () => {
   });
 });
 
-describe("a peer of a large mesh", () => {
-  it("looks at those alone that it lost when something happens to a member", async () => {
+describe("a peer in a large mesh", () => {
+  it("examines only the lost members when a member's state changes", async () => {
     const clock = new VirtualClock();
     const members = new Map<string, MemberView>();
     const looked = { atAll: 0, atOne: 0 };
@@ -95,28 +95,28 @@ const dead = (id: string, sinceMs: number): MemberState => ({ id, state: "dead",
 const alive = (id: string): MemberState => ({ id, state: "alive", sinceMs: 0 });
 
 describe("detectPartition", () => {
-  it("sees none while members die one by one", () => {
+  it("reports no partition when members fail one by one", () => {
     expect(detectPartition([alive("a"), dead("b", 1_000), dead("c", 60_000)], undefined)).toBeUndefined();
   });
 
-  it("sees one when several are lost together", () => {
+  it("reports a partition when several members fail together", () => {
     const members = [dead("c", 3_000), alive("a"), dead("b", 1_000), dead("old", -100_000)];
     expect(detectPartition(members, undefined)).toEqual({ sinceMs: 1_000, unreachable: ["b", "c"] });
   });
 
-  it("stands until the last of them is back", () => {
+  it("keeps a partition until the last lost member returns", () => {
     const partition = detectPartition([dead("b", 1_000), dead("c", 1_000)], undefined);
     const half = detectPartition([alive("b"), dead("c", 1_000)], partition);
     expect(half).toEqual({ sinceMs: 1_000, unreachable: ["c"] });
     expect(detectPartition([alive("b"), alive("c")], half)).toBeUndefined();
   });
 
-  it("ends when those that were lost have been removed", () => {
+  it("ends a partition when the lost members are removed", () => {
     const partition = detectPartition([dead("b", 1_000), dead("c", 1_000)], undefined);
     expect(detectPartition([alive("a")], partition)).toBeUndefined();
   });
 
-  it("does not count those that left", () => {
+  it("does not count members that were shut down", () => {
     const left: MemberState = { id: "b", state: "left", sinceMs: 1_000 };
     expect(detectPartition([left, dead("c", 1_000)], undefined)).toBeUndefined();
   });

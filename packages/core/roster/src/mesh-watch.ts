@@ -1,7 +1,7 @@
 import type { Documents } from "@pi-controller/document";
 import type { Membership, MembershipChange } from "@pi-controller/mesh";
 import { backgroundService, type Clock, type Logger, type Service } from "@pi-controller/runtime";
-import type { MembershipState, NodeId } from "@pi-controller/schema";
+import { type MembershipState, membershipStateLabels, type NodeId } from "@pi-controller/schema";
 import { nodesCollection } from "./collections.ts";
 import type { EventsPort } from "./ports.ts";
 
@@ -88,7 +88,7 @@ export function createMeshWatch(
   function report({ id, previous, member, reason }: MembershipChange): void {
     logger.info(
       { node: id, previous, state: member.state, reason },
-      `${nameOf?.(id) ?? id} is ${member.state}`,
+      `${nameOf?.(id) ?? id} is ${membershipStateLabels[member.state]}`,
     );
     const { bootEpoch, incarnation } = member;
     // A previously unknown member was discovered in this state, rather than changing to it.

@@ -71,7 +71,7 @@ describe("listNodes", () => {
     expect(ids(nodes, { label: "constructor" })).toEqual([]);
   });
 
-  it("finds a node by its name, and not others that contain it", () => {
+  it("prefers an exact name match to partial matches", () => {
     const pis = [node("a", { name: "pi-10" }), node("b", { name: "pi-1" }), node("c", { name: "door" })];
     expect(ids(pis, { name: "pi-1" })).toEqual(["b"]);
     expect(ids(pis, { name: "pi-1", state: "dead" })).toEqual([]);
@@ -80,12 +80,12 @@ describe("listNodes", () => {
     expect(ids(pis, { search: "window" })).toEqual([]);
   });
 
-  it("sorts what is not known last, in either direction", () => {
+  it("sorts unknown values last in either direction", () => {
     expect(ids(nodes, { sort: "temperature" })).toEqual(["a", "c", "b"]);
     expect(ids(nodes, { sort: "-temperature" })).toEqual(["c", "a", "b"]);
   });
 
-  it("pages without losing or repeating a node, also when one before the page goes away", () => {
+  it("pages without skipping or repeating a node, even if earlier ones are removed", () => {
     const many = Array.from({ length: 25 }, (_, index) => node(`n${String(index).padStart(2, "0")}`));
     const first = listNodes(many, query({ limit: "10" }));
     expect(first.total).toBe(25);
@@ -97,11 +97,11 @@ describe("listNodes", () => {
     expect(third.nextCursor).toBeNull();
   });
 
-  it.each(["", "x", "bnVsbA", "WzFd"])("names the cursor when it is not one: %j", (cursor) => {
+  it.each(["", "x", "bnVsbA", "WzFd"])("rejects the invalid cursor %j", (cursor) => {
     expect(() => listNodes(nodes, query({ cursor }))).toThrow("cursor: must be the nextCursor");
   });
 
-  it("names the label selector when it cannot be read", () => {
+  it("rejects an invalid label selector", () => {
     for (const label of ["a=b=c", "", "a,", "a!=b", "a b=c"]) {
       expect(() => listNodes(nodes, query({ label }))).toThrow("label: must be key=value");
     }

@@ -127,7 +127,7 @@ function parseCursor(cursor: string | undefined): Position | undefined {
   try {
     return positionSchema.parse(JSON.parse(Buffer.from(cursor, "base64url").toString()));
   } catch {
-    throw invalid("cursor", "must be the nextCursor of an earlier answer");
+    throw invalid("cursor", "must be the nextCursor of an earlier page");
   }
 }
 

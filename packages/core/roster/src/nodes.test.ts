@@ -19,7 +19,7 @@ async function mesh(count: number) {
 }
 
 describe("a node", () => {
-  it("keeps announcing its last addresses while its cable is out", async () => {
+  it("keeps announcing its last addresses while its cable is unplugged", async () => {
     const { fixture, one, two } = await mesh(2);
     const status = one.network.status();
     const shownWith = async (...hosts: readonly string[]) => {
@@ -34,7 +34,7 @@ describe("a node", () => {
     expect(await shownWith("192.168.1.8", "127.0.0.1")).toEqual(["/ip4/192.168.1.8/tcp/4101"]);
   });
 
-  it("writes its announcement again when another value has won", async () => {
+  it("rewrites its announcement after another value overwrites it", async () => {
     const { fixture, one, two } = await mesh(2);
     const announcements = two.documents.mesh.collection(announcementsCollection);
     const current = announcements.get(one.id);
@@ -45,7 +45,7 @@ describe("a node", () => {
     expect(announcements.get(one.id)).toEqual(current);
   });
 
-  it("enters itself in the roster, with its board and where it answers", async () => {
+  it("adds itself to the roster, with its board and API URLs", async () => {
     const { one, two } = await mesh(2);
     for (const peer of [one, two]) {
       expect(peer.names()).toEqual(["pi-0", "pi-1"]);
@@ -71,7 +71,7 @@ describe("a node", () => {
     expect(listedWith).toEqual([["http://127.0.0.1:8080"]]);
   });
 
-  it("tells the first of its addresses where a machine with containers has hundreds", async () => {
+  it("announces only the first 32 API URLs", async () => {
     const fixture = new Fixture();
     const apiUrls = Array.from({ length: 100 }, (_, index) => `https://172.18.${index}.1:8080`);
     const one = await fixture.add(IDS[0], { apiUrls });
@@ -79,7 +79,7 @@ describe("a node", () => {
     expect(one.nodes.get(IDS[0]).value.apiUrls).toEqual(apiUrls.slice(0, 32));
   });
 
-  it("takes another name when it finds the wanted one in use", async () => {
+  it("picks another name if its own is taken", async () => {
     const fixture = new Fixture();
     const one = await fixture.add(IDS[0]);
     await fixture.run(ALONE_MS);
@@ -89,7 +89,7 @@ describe("a node", () => {
     expect(two.names()).toEqual(one.names());
   });
 
-  it("gives way, the later one, when two sides gave one name twice", async () => {
+  it("is renamed if an older node has the same name when two sides merge", async () => {
     const fixture = new Fixture();
     // Alone for longer than they wait for a roster.
     const one = await fixture.add(IDS[1]);
@@ -105,7 +105,7 @@ describe("a node", () => {
     expect(two.names()).toEqual(one.names());
   });
 
-  it("keeps its name when one whose clock was never set comes with it", async () => {
+  it("keeps its name in a conflict with a node whose clock was never set", async () => {
     const fixture = new Fixture();
     const one = await fixture.add(IDS[0]);
     await fixture.run(ALONE_MS);
@@ -118,7 +118,7 @@ describe("a node", () => {
     expect(one.nodes.get(IDS[1]).value.name).toBe("raspberrypi-bbbb2");
   });
 
-  it("stops at once, also while it still waits for others before its first write", async () => {
+  it("stops immediately, even while its first write is waiting for other nodes", async () => {
     const { fixture, two } = await mesh(2);
     const disk = two.disk;
     fixture.hub.kill(IDS[0]);
@@ -133,7 +133,7 @@ describe("a node", () => {
     expect(isStopped).toBe(true);
   });
 
-  it("enters itself again when its entry was taken out while it lives", async () => {
+  it("adds itself again if its entry is removed while it runs", async () => {
     const { fixture, one, two } = await mesh(2);
     fixture.hub.partition([[IDS[0]], [IDS[1]]]);
     await fixture.run(60_000);
@@ -148,7 +148,7 @@ describe("a node", () => {
     expect(one.nodes.get(IDS[1]).value.board).not.toBeNull();
   });
 
-  it("enters itself again when its entry was taken out while it was off, and forgets nothing of itself", async () => {
+  it("adds itself again if its entry was removed while it was down", async () => {
     const { fixture, one, two } = await mesh(2);
     fixture.hub.kill(IDS[1]);
     await fixture.run(10_000);
@@ -162,7 +162,7 @@ describe("a node", () => {
   });
 });
 
-describe("registering by hand", () => {
+describe("registering a node manually", () => {
   it("records a machine without a peer once, however often it is registered", async () => {
     const { fixture, one, two } = await mesh(2);
     const registration = { address: "192.168.1.50", macAddress: "dc:a6:32:01:02:03" };
@@ -181,7 +181,7 @@ describe("registering by hand", () => {
     ).toHaveLength(1);
   });
 
-  it("is for members, too: names the one that answers at the address", async () => {
+  it("applies the name and labels to a member that responds at the address", async () => {
     const fixture = new Fixture();
     const one = await fixture.add(IDS[0], { name: "pi-0" });
     await fixture.add(IDS[1], { name: "pi-1" });
@@ -194,7 +194,7 @@ describe("registering by hand", () => {
     });
   });
 
-  it("is refused for a peer that has to be approved", async () => {
+  it("is rejected for a peer that needs approval", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
     const refused = fixture.finish(one.nodes.register({ address: PENDING_ADDRESS }, context));
@@ -205,7 +205,7 @@ describe("registering by hand", () => {
     expect(one.names()).toEqual(["pi-0"]);
   });
 
-  it("refuses a name that is taken, and writes nothing", async () => {
+  it("rejects a name that is taken, and writes nothing", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
     const refused = fixture.finish(one.nodes.register({ address: "192.168.1.50", name: "pi-0" }, context));
@@ -217,7 +217,7 @@ describe("registering by hand", () => {
   });
 });
 
-describe("a machine that was registered by hand and gets a peer", () => {
+describe("a manually registered machine that starts running a peer", () => {
   const PEER = IDS[1];
   const shown = { kind: "peer", name: "shed", displayName: "Garden shed", labels: { room: "shed" } };
 
@@ -235,7 +235,7 @@ describe("a machine that was registered by hand and gets a peer", () => {
     return { fixture, one, machine: value.id };
   }
 
-  it("is one node with it, under the names and labels that it was given, when it enters itself", async () => {
+  it("is merged with the peer when it adds itself, keeping its names and labels", async () => {
     const { fixture, one } = await withMachine();
     await fixture.add(PEER, { name: "raspberrypi" });
     await fixture.connectAll();
@@ -243,7 +243,7 @@ describe("a machine that was registered by hand and gets a peer", () => {
     expect(one.nodes.get(PEER).value).toMatchObject(shown);
   });
 
-  it("is one node with it when it is admitted, unless somebody wants another name", async () => {
+  it("is merged with the peer on admission, under the name that the admin chose", async () => {
     const { fixture, one } = await withMachine("192.168.1.50");
     fixture.members.admit(PEER);
     const wish = { ownName: "raspberrypi", addresses: ["/ip4/192.168.1.50/tcp/4101"] };
@@ -252,7 +252,7 @@ describe("a machine that was registered by hand and gets a peer", () => {
     expect(one.nodes.get(PEER).value).toMatchObject({ ...shown, name: "cellar" });
   });
 
-  it("is one node with it when somebody knows that it is the same", async () => {
+  it("can be merged with the peer explicitly", async () => {
     const { fixture, one, machine } = await withMachine("shed.example");
     fixture.members.admit(PEER);
     expect(await fixture.finish(one.nodes.merge(machine, PEER, context))).toBe(false);
@@ -286,7 +286,7 @@ describe("a new member that adds itself before it gets the roster", () => {
 });
 
 describe("changing a node", () => {
-  it("lets one of two writers with the same revision through", async () => {
+  it("accepts only one of two updates with the same revision", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
     const { revision } = one.nodes.get(IDS[0]);
@@ -317,7 +317,7 @@ describe("changing a node", () => {
     });
   });
 
-  it("keeps what people call it beside the name, in their own writing", async () => {
+  it("stores a display name in any script alongside the name", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
     const { revision } = one.nodes.get(IDS[0]);
@@ -331,7 +331,7 @@ describe("changing a node", () => {
     expect(one.nodes.get(IDS[0]).value).not.toHaveProperty("displayName");
   });
 
-  it("keeps labels as they were typed beside their form in Kubernetes, also when that is sent back", async () => {
+  it("keeps labels as typed alongside their Kubernetes form, across updates", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
     const update = (labels: Record<string, string>) =>
@@ -347,7 +347,7 @@ describe("changing a node", () => {
     expect(one.nodes.get(IDS[0]).value).not.toHaveProperty("labelTexts");
   });
 
-  it("changes nothing, and tells nothing, when all is as it was", async () => {
+  it("keeps the revision and emits no event if nothing changes", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
     const { revision } = one.nodes.get(IDS[0]);
@@ -356,15 +356,15 @@ describe("changing a node", () => {
     expect(one.events().map(({ type }) => type)).not.toContain("cluster.node.updated");
   });
 
-  it("says which node it does not know", async () => {
+  it("names an unknown node in the error", async () => {
     const { one } = await mesh(1);
     expect(() => one.nodes.get("peer-unknown")).toThrow("Node peer-unknown not found");
     expect(() => one.nodes.metrics("peer-unknown", { limit: 1 })).toThrow("not found");
   });
 });
 
-describe("an entry of a peer that was not admitted", () => {
-  it("is not shown, no matter who wrote it, until it is", async () => {
+describe("a roster entry for a peer that was not admitted", () => {
+  it("is hidden until the peer is admitted", async () => {
     const { fixture, one, two } = await mesh(2);
     const record = { ...one.nodes.get(IDS[1]).value, id: "stranger-1", name: "stranger" };
     const { kind, labels, createdAt, updatedAt } = record;
@@ -379,7 +379,7 @@ describe("an entry of a peer that was not admitted", () => {
 });
 
 describe("removing a node", () => {
-  it("is refused while it belongs to the mesh", async () => {
+  it("is rejected while the node is a member", async () => {
     const { fixture, one } = await mesh(2);
     for (const id of [IDS[0], IDS[1]]) {
       await expect(fixture.finish(one.nodes.remove(id, undefined, context))).rejects.toMatchObject({
@@ -389,7 +389,7 @@ describe("removing a node", () => {
     expect(one.names()).toEqual(["pi-0", "pi-1"]);
   });
 
-  it("leaves nothing of a revoked one on any peer", async () => {
+  it("removes all data of a revoked node from every peer", async () => {
     const { fixture, one, two } = await mesh(3);
     fixture.hub.kill(IDS[2]);
     await fixture.run(10_000);
@@ -407,8 +407,8 @@ describe("removing a node", () => {
   });
 });
 
-describe("what a peer sees of the others", () => {
-  it("is told in its own log, and looks like a partition when several are lost at once", async () => {
+describe("a suspected partition", () => {
+  it("is reported and logged by a peer that loses several nodes at once", async () => {
     const { fixture, one, two } = await mesh(3);
     fixture.hub.partition([[IDS[0]], [IDS[1], IDS[2]]]);
     await fixture.run(60_000);
@@ -425,7 +425,7 @@ describe("what a peer sees of the others", () => {
     ]);
   });
 
-  it("is no partition any more once those that were lost have been removed", async () => {
+  it("ends when the lost nodes are removed", async () => {
     const { fixture, one } = await mesh(3);
     for (const id of [IDS[1], IDS[2]]) fixture.hub.kill(id);
     await fixture.run(10_000);
@@ -439,7 +439,7 @@ describe("what a peer sees of the others", () => {
     expect(one.events().map(({ type }) => type)).toContain("mesh.partition.healed");
   });
 
-  it("lasts as long as it lasted when the wall clock is set meanwhile", async () => {
+  it("has the correct duration even if the wall clock jumps", async () => {
     const { fixture, one } = await mesh(3);
     fixture.hub.partition([[IDS[0]], [IDS[1], IDS[2]]]);
     await fixture.run(60_000);

@@ -154,7 +154,7 @@ class SelfRegistration implements Service {
       const { id, name } = change.record;
       logger.warn(
         { nodeName: name, previous: change.previous },
-        "This name is already taken: this node has a new one",
+        "Renamed this node because its name was already taken",
       );
       events.emit("cluster.node.updated", { node: id, data: { name, changed: ["name"] } });
     }

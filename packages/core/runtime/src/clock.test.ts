@@ -9,7 +9,7 @@ function handClock() {
 }
 
 describe("sleepUntilWoken", () => {
-  it.each(["woken", "over", "aborted"])("leaves no timer or listener when it is %s", async (how) => {
+  it.each(["woken", "timed out", "aborted"])("leaves no timer or listener when it is %s", async (how) => {
     const { clock, timer } = handClock();
     const abort = new AbortController();
     const unsubscribe = vi.fn();
@@ -18,7 +18,7 @@ describe("sleepUntilWoken", () => {
       return unsubscribe;
     };
     const sleeping = sleepUntilWoken(clock, 100, observe, abort.signal);
-    if (how === "over") timer.fire();
+    if (how === "timed out") timer.fire();
     if (how === "aborted") abort.abort("stopped");
     expect(await sleeping.catch((error: unknown) => error)).toBe(how === "aborted" ? "stopped" : undefined);
     expect(timer.cancel).toHaveBeenCalledOnce();
@@ -27,13 +27,13 @@ describe("sleepUntilWoken", () => {
 });
 
 describe("unlessLate", () => {
-  it("gives the result of work that ends in time, and cancels its timer", async () => {
+  it("returns the result of work that finishes in time, and cancels its timer", async () => {
     const { clock, timer } = handClock();
     expect(await unlessLate(clock, 100, Promise.resolve("done"), async () => "late")).toBe("done");
     expect(timer.cancel).toHaveBeenCalledOnce();
   });
 
-  it("ends as `late` does when the time is over", async () => {
+  it("returns the outcome of the fallback after the timeout", async () => {
     const { clock, timer } = handClock();
     const waiting = unlessLate(clock, 100, new Promise(() => {}), () => Promise.reject(new Error("late")));
     timer.fire();

@@ -8,7 +8,7 @@ const begin = () => {
 };
 
 describe("Emitter", () => {
-  it("calls a listener that was given twice twice, and once less for each unsubscription", () => {
+  it("calls a listener once for each of its subscriptions", () => {
     const { heard, emitter } = begin();
     const listener = (value: string) => heard.push(value);
     const stops = [emitter.on(listener), emitter.on(listener)];
@@ -32,7 +32,7 @@ describe("Emitter", () => {
     expect([heard, errors]).toEqual([["a"], [error]]);
   });
 
-  it("tells everybody who listened when it began, even if listeners come and go meanwhile", () => {
+  it("notifies exactly the listeners that were subscribed when the emit began", () => {
     const { heard, emitter } = begin();
     const first = emitter.on((value) => {
       heard.push(`first ${value}`);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { makeDirectory } from "./files.ts";
 
-it("makes all that is missing, for its owner alone, and leaves what is there", () => {
+it("makeDirectory creates missing parents, and leaves existing directories unchanged", () => {
   const folder = mkdtempSync(join(tmpdir(), "make-directory-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, "one", "two");
@@ -17,6 +17,6 @@ it("makes all that is missing, for its owner alone, and leaves what is there", (
   expect(() => makeDirectory(join(folder, "file", "below"), 0o700)).toThrow("ENOTDIR");
 });
 
-it("says at once that nothing can be made below /proc", () => {
+it("makeDirectory fails immediately under /proc", () => {
   expect(() => makeDirectory("/proc/nothing/below", 0o700)).toThrow("ENOENT");
 });

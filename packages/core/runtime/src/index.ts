@@ -17,9 +17,9 @@ export {
   isLoopback,
   lastingInterfaces,
   normalIp,
-  passingAddresses,
   plainAddress,
   senderOf,
+  transientAddresses,
   urlHost,
 } from "./network-addresses.ts";
 export type { NodeClock, NodeClockStatus, TimeBasis } from "./node-clock.ts";

@@ -3,7 +3,7 @@ import { LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 import { VirtualClock } from "./testing/virtual-clock.ts";
 
 describe("LogLimiter", () => {
-  it("lets one message of a kind through per period, with how many were left out", async () => {
+  it("logs one message of each kind per period, with the number suppressed", async () => {
     const clock = new VirtualClock();
     const limiter = new LogLimiter(clock, 60_000);
     const logged: string[] = [];
@@ -17,7 +17,7 @@ describe("LogLimiter", () => {
 });
 
 describe("limitedLogger", () => {
-  it("writes each message once per period, and then how often it was left out", async () => {
+  it("logs each message once per period, with the number suppressed", async () => {
     const clock = new VirtualClock();
     const written: unknown[] = [];
     const logger = {

@@ -68,10 +68,10 @@ const PASSING_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
  * This machine's addresses that should not be advertised: temporary, deprecated and tentative IPv6 addresses, and virtual
  * addresses, which can move to another machine at any time.
  */
-export function passingAddresses(interfaces = networkInterfaces()): ReadonlySet<string> {
+export function transientAddresses(interfaces = networkInterfaces()): ReadonlySet<string> {
   const virtual = virtualAddressesIn(interfaces);
   try {
-    return new Set([...virtual, ...passingAddressesIn(readFileSync(IPV6_ADDRESSES, "latin1"))]);
+    return new Set([...virtual, ...transientAddressesIn(readFileSync(IPV6_ADDRESSES, "latin1"))]);
   } catch {
     // Not Linux, or IPv6 is disabled.
     return new Set(virtual);
@@ -88,7 +88,7 @@ export function virtualAddressesIn(interfaces: NodeJS.Dict<NetworkInterfaceInfo[
 }
 
 /** Finds the short-lived IPv6 addresses in Linux's list, and formats them as in RFC 5952. */
-export function passingAddressesIn(list: string): ReadonlySet<string> {
+export function transientAddressesIn(list: string): ReadonlySet<string> {
   const addresses = list.split("\n").flatMap((line) => {
     const [digits = "", , , , flags = ""] = line.trim().split(/\s+/);
     if ((Number.parseInt(flags, 16) & PASSING_FLAGS) === 0) return [];
@@ -98,12 +98,12 @@ export function passingAddressesIn(list: string): ReadonlySet<string> {
   return new Set(addresses);
 }
 
-/** The result of `os.networkInterfaces`, without `passingAddresses`. */
+/** The result of `os.networkInterfaces`, without `transientAddresses`. */
 export function lastingInterfaces(): NodeJS.Dict<NetworkInterfaceInfo[]> {
   const interfaces = networkInterfaces();
-  const passing = passingAddresses(interfaces);
+  const transient = transientAddresses(interfaces);
   const all = Object.entries(interfaces);
   return Object.fromEntries(
-    all.map(([name, infos]) => [name, infos?.filter(({ address }) => !passing.has(address))]),
+    all.map(([name, infos]) => [name, infos?.filter(({ address }) => !transient.has(address))]),
   );
 }

@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-it("puts a file for its owner alone in the place of an older one, or changes nothing", async () => {
+it("writePrivateFile atomically replaces a file with one that only its owner can read", async () => {
   const path = join(folder, "secret");
   writeFileSync(path, "old", { mode: 0o644 });
   await writePrivateFile(path, "new");

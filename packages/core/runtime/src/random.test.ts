@@ -3,7 +3,7 @@ import { backoffMs } from "./backoff.ts";
 import { pick, seededRandom, shuffle } from "./random.ts";
 
 describe("seededRandom", () => {
-  it("repeats itself for the same seed and differs for another", () => {
+  it("is deterministic, and differs between seeds", () => {
     const numbers = (seed: number) => {
       const random = seededRandom(seed);
       return [random.next(), random.next(), random.next()];

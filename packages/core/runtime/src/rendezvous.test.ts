@@ -4,7 +4,7 @@ import { rendezvousOrder } from "./rendezvous.ts";
 const members = Array.from({ length: 20 }, (_, index) => `member-${index}`);
 
 describe("rendezvousOrder", () => {
-  it("is the same in whatever order the members are known, and with fewer of them", () => {
+  it("is stable when members are reordered or removed", () => {
     const order = rendezvousOrder("a ", members);
     expect(rendezvousOrder("a ", members.toReversed())).toEqual(order);
     const [first = ""] = order;
@@ -16,7 +16,7 @@ describe("rendezvousOrder", () => {
     ).toEqual(order.slice(1));
   });
 
-  it("begins with another member for other keys", () => {
+  it("puts different members first for different keys", () => {
     const firsts = new Set(Array.from({ length: 100 }, (_, key) => rendezvousOrder(`${key} `, members)[0]));
     expect(firsts.size).toBeGreaterThan(15);
   });

@@ -64,7 +64,7 @@ export class RetriedTask {
       await work();
       this.#failures = 0;
     } catch (error) {
-      if (this.#failures === 0) logger.info({ error }, `${what} has to wait`);
+      if (this.#failures === 0) logger.info({ error }, `${what} failed; will retry`);
       this.#failures++;
       this.#isDue = true;
       delayMs = backoffMs(this.#failures, RETRY, random);

@@ -5,7 +5,7 @@ const queueOf = (maxWaiting: number) =>
   new SerialQueue({ maxWaiting, refusal: () => new Error(`${maxWaiting} wait already`) });
 
 describe("a serial queue", () => {
-  it("runs one after the other in the order in which they came", async () => {
+  it("runs tasks one at a time, in order", async () => {
     const queue = new SerialQueue();
     const steps: string[] = [];
     const task = (name: string) => async () => {
@@ -17,7 +17,7 @@ describe("a serial queue", () => {
     expect(steps).toEqual(["a begins", "a ends", "b begins", "b ends"]);
   });
 
-  it("goes on after one that failed, and tells who asked of it", async () => {
+  it("rejects a failed task's promise, and runs the next task", async () => {
     const queue = new SerialQueue();
     const failing = queue.run(async () => {
       throw new Error("broken");
@@ -27,7 +27,7 @@ describe("a serial queue", () => {
     expect(await next).toBe("well");
   });
 
-  it("refuses what would have to wait behind too many, and takes more when they are done", async () => {
+  it("rejects new tasks only while the queue is full", async () => {
     const queue = queueOf(1);
     const first = queue.run(async () => 1);
     const second = queue.run(async () => 2);

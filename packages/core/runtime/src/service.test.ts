@@ -22,14 +22,14 @@ describe("startAll", () => {
     expect(log).toEqual(["start a", "start b"]);
   });
 
-  it("stops what it started, in reverse, when one fails", async () => {
+  it("stops the started services in reverse order when one fails", async () => {
     const log: string[] = [];
     const services = [recorded("a", log), recorded("b", log, { start: true }), recorded("c", log)];
     await expect(startAll(services, new AbortController().signal)).rejects.toThrow("b cannot start");
     expect(log).toEqual(["start a", "start b", "stop b", "stop a"]);
   });
 
-  it("starts nothing more once aborted", async () => {
+  it("starts nothing once it is aborted", async () => {
     const log: string[] = [];
     await expect(startAll([recorded("a", log)], AbortSignal.abort())).rejects.toThrow("aborted");
     expect(log).toEqual([]);
@@ -46,7 +46,7 @@ describe("stopAll", () => {
     ];
     const stopped = stopAll(services);
     await expect(stopped).rejects.toBeInstanceOf(AggregateError);
-    await expect(stopped).rejects.toThrow("c did not stop; a did not stop");
+    await expect(stopped).rejects.toThrow("c failed to stop; a failed to stop");
     expect(log).toEqual(["stop c", "stop b", "stop a"]);
   });
 });

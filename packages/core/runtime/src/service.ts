@@ -33,7 +33,7 @@ export async function startAll(services: readonly Service[], signal: AbortSignal
       } catch (stopError) {
         throw new AggregateError(
           [error, stopError],
-          `${service.name} did not start, nor did all others stop`,
+          `${service.name} failed to start, and some services then failed to stop`,
         );
       }
       throw error;
@@ -52,7 +52,7 @@ export async function stopAll(services: readonly Service[]): Promise<void> {
     try {
       await service.stop();
     } catch (error) {
-      errors.push(new Error(`${service.name} did not stop`, { cause: error }));
+      errors.push(new Error(`${service.name} failed to stop`, { cause: error }));
     }
   }
   if (errors.length > 0) {

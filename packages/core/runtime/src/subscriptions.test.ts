@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { backgroundService, SingleTimer, Subscriptions } from "./subscriptions.ts";
 import { VirtualClock } from "./testing/virtual-clock.ts";
 
-it("subscriptions and timers end once, in their order", () => {
+it("Subscriptions ends listeners and timers once, in order", () => {
   const ended: string[] = [];
   const subscriptions = new Subscriptions();
   subscriptions.add(() => ended.push("listener"), { cancel: () => ended.push("timer") });
@@ -12,7 +12,7 @@ it("subscriptions and timers end once, in their order", () => {
   expect(ended).toEqual(["listener", "timer", "later"]);
 });
 
-it("a background service ends what it had begun before its start failed", async () => {
+it("a background service cleans up on stop after a failed start", async () => {
   let isOpen = true;
   const service = backgroundService("watch", (subscriptions) => {
     subscriptions.add(() => {
@@ -26,7 +26,7 @@ it("a background service ends what it had begun before its start failed", async 
   expect(isOpen).toBe(false);
 });
 
-it("a single timer is put off by set and not by ensure, and can be set by its own call", async () => {
+it("SingleTimer is rescheduled by set but not by ensure, and can be set from its callback", async () => {
   const clock = new VirtualClock();
   const startMs = clock.monotonic();
   const calls: number[] = [];

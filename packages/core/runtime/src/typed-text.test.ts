@@ -17,7 +17,7 @@ describe("decodeTyped", () => {
     expect(decodeTyped(bytes)).toBe(TEXT);
   });
 
-  it("reads what is empty or a single character", () => {
+  it("reads empty and one-byte input", () => {
     expect([[], [0x61], [0xff], [0]].map((bytes) => decodeTyped(Uint8Array.from(bytes)))).toEqual([
       "",
       "a",
@@ -42,7 +42,7 @@ describe("typedValue", () => {
 });
 
 describe("withoutQuotes", () => {
-  it("leaves quotes inside, and a single one", () => {
+  it("removes only surrounding pairs of quotes", () => {
     expect(['a"b', '"', " 'a b' ", "it's"].map(withoutQuotes)).toEqual(['a"b', '"', "a b", "it's"]);
   });
 });

@@ -59,10 +59,10 @@ export interface TypedYaml {
   readonly problems: readonly YamlProblem[];
 }
 
-export const USE_QUOTES = "put it into single quotes: 'like this'";
+export const USE_QUOTES = "put it in single quotes: 'like this'";
 
 const SYNTAX_ERROR =
-  "cannot be understood. Expected `name: value`, indented like the lines it belongs with; if the value has special characters, put it into single quotes";
+  "cannot be parsed. Expected `name: value`, indented like the lines it belongs with; if the value has special characters, put it in single quotes";
 const SYNTAX_ERRORS: Partial<Record<ErrorCode, string>> = {
   MULTIPLE_DOCS: "starts a second document: remove the line with ---",
 };

@@ -4,7 +4,7 @@ import { VirtualClock } from "./testing/virtual-clock.ts";
 import { ulidFactory } from "./ulid.ts";
 
 describe("ulidFactory", () => {
-  it("makes ids that grow, within a millisecond and when the clock steps back a little", () => {
+  it("creates increasing ids, even within a millisecond or when the clock steps back a little", () => {
     const clock = new VirtualClock();
     const next = ulidFactory({ clock, random: seededRandom(1) });
     const ids = Array.from({ length: 1_000 }, next);
@@ -17,7 +17,7 @@ describe("ulidFactory", () => {
     for (const id of ids) expect(id).toMatch(/^[0-7][0-9A-HJKMNP-TV-Z]{25}$/);
   });
 
-  it("puts the time in front as the specification's example does", () => {
+  it("encodes the time prefix as in the specification's example", () => {
     const clock = new VirtualClock(1_469_918_176_385);
     expect(ulidFactory({ clock, random: seededRandom(1) })().slice(0, 10)).toBe("01ARYZ6S41");
   });
@@ -30,7 +30,7 @@ describe("ulidFactory", () => {
     expect(next() < before).toBe(true);
   });
 
-  it("counts on into the next millisecond when the random part overflows", () => {
+  it("carries into the next millisecond when the random part overflows", () => {
     const clock = new VirtualClock();
     const next = ulidFactory({ clock, random: { next: () => 1 - Number.EPSILON } });
     const [first, second] = [next(), next()];

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { VirtualClock } from "./testing/virtual-clock.ts";
 import { VerificationBackoff } from "./verification-backoff.ts";
 
-it("has what proves nothing checked again, ever less often, and then never", async () => {
+it("retries a failed verification with growing delays, and eventually gives up", async () => {
   const clock = new VirtualClock();
   const items = [{ name: "early" }, { name: "late" }];
   const checkedAt: string[] = [];

@@ -21,6 +21,6 @@ export const passwordSchema = z
 
 /** A set-up code as typed. Case, spaces and dashes are ignored, and I, L and O are read as 1, 1 and 0. */
 export const setupCodeSchema = z
-  .string("enter the set-up code of the node")
-  .min(1, "enter the set-up code of the node")
+  .string("enter the node's set-up code")
+  .min(1, "enter the node's set-up code")
   .max(200);

@@ -4,7 +4,7 @@ import { diskLife, formatDiskBytes, formatYears } from "./disk-life.ts";
 const GIGABYTE = 1e9;
 
 describe("diskLife", () => {
-  it("is shorter for smaller cards, more writes, and a life that is partly used", () => {
+  it("is shorter for more writes and for a worn card", () => {
     const card = { type: "sd-card", bytes: 32 * GIGABYTE } as const;
     const life = diskLife(card, GIGABYTE);
     expect(life?.least).toBeCloseTo((50 * 32) / 365);
@@ -14,19 +14,19 @@ describe("diskLife", () => {
     expect(diskLife(card, GIGABYTE, 1.1)?.most).toBe(0);
   });
 
-  it("is not known of a hard disk, nor where nothing is written", () => {
+  it("is unknown for a hard disk, or if nothing is written", () => {
     expect(diskLife({ type: "hdd", bytes: GIGABYTE }, GIGABYTE)).toBeNull();
     expect(diskLife({ type: "sd-card", bytes: GIGABYTE }, 0)).toBeNull();
   });
 });
 
-describe("what people read", () => {
+describe("formatting disk figures", () => {
   it.each([
     [0.01, 0.1, "less than a month to a month"],
     [0.5, 3.9, "6 months to 3 years"],
     [4, 90, "4 years to more than 20 years"],
     [21, 90, "more than 20 years"],
-  ])("%s to %s years", (least, most, text) => {
+  ])("formats a range of %s to %s years", (least, most, text) => {
     expect(formatYears({ least, most })).toBe(text);
   });
 
@@ -36,7 +36,7 @@ describe("what people read", () => {
     [1_234_000_000, "1.2 GB"],
     [63_864_569_856, "64 GB"],
     [5e15, "5000 TB"],
-  ])("%s bytes", (bytes, text) => {
+  ])("formats %s bytes", (bytes, text) => {
     expect(formatDiskBytes(bytes)).toBe(text);
   });
 });

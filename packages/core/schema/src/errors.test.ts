@@ -14,7 +14,7 @@ function failure(run: () => unknown): MeshError {
 }
 
 describe("parseInput", () => {
-  it("names every wrong field and what to write there", () => {
+  it("names every invalid field and what it expects", () => {
     const error = failure(() =>
       parseInput(nodeUpdateSchema, { name: "Not OK", labels: { role: "a\nb" } }, "node"),
     );
@@ -23,7 +23,7 @@ describe("parseInput", () => {
     expect(error.message).toContain("name: must be 1 to 63 lower-case letters");
   });
 
-  it("says one thing of each field, however much is wrong with it", () => {
+  it("reports only one problem per field", () => {
     const port = z
       .string()
       .regex(/^\d+$/, "must be a port")
@@ -33,13 +33,13 @@ describe("parseInput", () => {
     expect(error.message).toBe("Invalid firewall: ports[0]: must be a port; ports[1]: must be a port");
   });
 
-  it("tells what a key must be", () => {
+  it("explains an invalid record key", () => {
     const error = failure(() => parseInput(nodeUpdateSchema, { labels: { "a b": "x" } }, "node"));
     expect(error.details.fields?.[0]?.field).toBe("labels.a b");
     expect(error.message).toContain("must be a Kubernetes label key");
   });
 
-  it("names a field that it does not know", () => {
+  it("names an unknown field", () => {
     const error = failure(() => parseInput(nodeUpdateSchema, { nmae: "pi" }, "node"));
     expect(error.details.fields).toContainEqual({ field: "nmae", message: "unknown field" });
   });

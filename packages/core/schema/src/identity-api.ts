@@ -2,9 +2,7 @@ import * as z from "zod";
 import { nodeIdSchema, timestampSchema } from "./primitives.ts";
 
 /** Identifies one run of a peer's process: 16 random bytes in hexadecimal. */
-export const runIdSchema = z
-  .string()
-  .regex(/^[0-9a-f]{32}$/, "must be the id of a machine's run: 32 hexadecimal digits");
+export const runIdSchema = z.string().regex(/^[0-9a-f]{32}$/, "must be a run id: 32 hexadecimal digits");
 
 /** One of several machines that share a node's identity, with details that tell them apart. */
 export const nodeMachineSchema = z.object({

@@ -82,7 +82,7 @@ export function issueMessage(issue: RawIssue): string {
 }
 
 function typeProblem(expected: string, input: unknown): string {
-  if (expected === "never") return "must be left out";
+  if (expected === "never") return "must be omitted";
   if (expected === "nonoptional") return "required";
   const text = mustBe(typeNames[expected] ?? expected, input);
   // A number of the wrong kind, such as 1.5 or NaN, needs no "not a number".

@@ -5,7 +5,7 @@ const systemError = (code: string, hostname?: string): Error =>
   Object.assign(new Error(code), { code, hostname });
 
 describe("a network error", () => {
-  it("tells an unknown name from a DNS server that does not answer", () => {
+  it("distinguishes an unknown host name from a DNS failure", () => {
     expect(describeNetworkError(systemError("ENOTFOUND", "nas"))).toBe("the host name nas was not found");
     expect(describeNetworkError(systemError("EAI_AGAIN", "nas"))).toBe(
       "the host name nas could not be looked up because the DNS server failed or did not answer",
@@ -13,7 +13,7 @@ describe("a network error", () => {
     expect(describeNetworkError(systemError("ENOTFOUND", "nas.local"))).toContain("need mDNS");
   });
 
-  it("is found inside fetch's error, and among the errors for several addresses", () => {
+  it("is unwrapped from a fetch error and an AggregateError", () => {
     const cause = new AggregateError([systemError("ENETUNREACH"), systemError("ECONNREFUSED")], "");
     expect(describeNetworkError(new TypeError("fetch failed", { cause }))).toBe("the connection was refused");
   });
@@ -24,7 +24,7 @@ describe("a network error", () => {
     expect(describeNetworkError(error)).toBe("unexpected redirect");
   });
 
-  it("may be its own cause", () => {
+  it("is described even if it is its own cause", () => {
     const error = new Error("again");
     error.cause = error;
     expect(describeNetworkError(error)).toBe("again");

@@ -4,20 +4,20 @@ import { toLabelValue, toNodeName } from "./node-name.ts";
 import { labelsSchema, nodeNameSchema } from "./primitives.ts";
 
 describe("toNodeName", () => {
-  it("keeps what is valid and replaces the rest", () => {
+  it("keeps valid characters and replaces the rest", () => {
     expect(toNodeName("Kitchen Pi.local")).toBe("kitchen-pi-local");
     expect(toNodeName("Küche oben")).toBe("kuche-oben");
     expect(toNodeName("192.168.1.20")).toBe("192-168-1-20");
     expect(toNodeName("___")).toBe("node");
   });
 
-  it("gives a valid name for any text", () => {
+  it("returns a valid name for any text", () => {
     fc.assert(fc.property(fc.string(), (text) => nodeNameSchema.safeParse(toNodeName(text)).success));
   });
 });
 
 describe("toLabelValue", () => {
-  it("keeps capitals and what else Kubernetes takes, and gives a valid value for any text", () => {
+  it("returns a valid Kubernetes label value for any text, keeping capitals", () => {
     expect(toLabelValue("Küche oben (links)")).toBe("Kuche-oben-links");
     fc.assert(fc.property(fc.string(), (text) => labelsSchema.safeParse({ a: toLabelValue(text) }).success));
   });

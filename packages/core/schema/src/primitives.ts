@@ -72,7 +72,9 @@ export const dnsLabelSchema = z
 
 export const nodeNameSchema = dnsLabelSchema;
 
-export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, "must be a SHA-256: 64 hexadecimal digits");
+export const sha256Schema = z
+  .string()
+  .regex(/^[0-9a-f]{64}$/, "must be a SHA-256 hash: 64 hexadecimal digits");
 
 /**
  * A positive integer with a single error message.

@@ -130,7 +130,7 @@ export const loginRequestSchema = z.strictObject({
   remember: z
     .boolean()
     .optional()
-    .describe("Stay logged in, also after the browser closes (by default for 30 days)"),
+    .describe("Stay logged in, even after the browser closes (by default for 30 days)"),
 });
 export type LoginRequest = z.infer<typeof loginRequestSchema>;
 

@@ -7,9 +7,7 @@ import { countSchema, timestampSchema } from "./primitives.ts";
 /** Body of `POST /api/v1/terminal-logins`. The secret half of the key never leaves the terminal. */
 export const terminalLoginRequestSchema = z.strictObject({
   name: z.string().min(1).max(100),
-  publicKey: z
-    .string()
-    .regex(/^[A-Za-z0-9_-]{43}$/, "must be the public half of an Ed25519 key, in base64url"),
+  publicKey: z.string().regex(/^[A-Za-z0-9_-]{43}$/, "must be an Ed25519 public key in base64url"),
   expiresInDays: countSchema(365, " of days"),
 });
 export type TerminalLoginRequest = z.infer<typeof terminalLoginRequestSchema>;

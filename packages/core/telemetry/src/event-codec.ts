@@ -46,11 +46,11 @@ export function decodeEvents(payload: Uint8Array, from: NodeId, types: EventType
   const json =
     payload.byteLength > 2 * MAX_BATCH_BYTES ? undefined : parseJson(new TextDecoder().decode(payload));
   const message = messageSchema.safeParse(json);
-  if (!message.success) return { events: [], refused: ["it is no message with events"] };
+  if (!message.success) return { events: [], refused: ["the message is malformed"] };
   const refused: string[] = [];
   const events = message.data.events.flatMap((item) => {
     const parsed = eventSchema.safeParse(item);
-    const reason = parsed.success ? refusal(parsed.data, from, types) : "an event does not fit the schema";
+    const reason = parsed.success ? refusal(parsed.data, from, types) : "an event does not match the schema";
     if (parsed.success && reason === undefined) return [parsed.data];
     refused.push(reason ?? "");
     return [];
@@ -59,12 +59,14 @@ export function decodeEvents(payload: Uint8Array, from: NodeId, types: EventType
 }
 
 function refusal(event: MeshEvent, from: NodeId, types: EventTypes): string | undefined {
-  if (event.source !== from) return "an event names another peer as its source than the one that sent it";
+  if (event.source !== from) return "an event's source is not the peer that sent it";
   if (JSON.stringify(event).length > MAX_EVENT_BYTES) return "an event is too large";
   const definition = types.get(event.type);
   // An unknown type comes from a newer peer.
   if (definition === undefined) return undefined;
   const { isLocal, data } = definition;
-  if (isLocal) return `events of the type ${event.type} stay with the peer that observed`;
-  return data.safeParse(event.data).success ? undefined : `the data of an event does not fit ${event.type}`;
+  if (isLocal) return `events of type ${event.type} are local and must not be broadcast`;
+  return data.safeParse(event.data).success
+    ? undefined
+    : `an event's data does not match the schema of ${event.type}`;
 }

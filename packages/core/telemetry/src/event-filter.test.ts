@@ -28,7 +28,7 @@ const filters: fc.Arbitrary<EventFilter> = fc.record(
 );
 
 describe("an event filter", () => {
-  it("chooses the same events in memory as in the database", async () => {
+  it("selects the same events in memory as in the database", async () => {
     const clock = new VirtualClock();
     const random = seededRandom(1);
     const nextId = ulidFactory({ clock, random });
@@ -58,7 +58,7 @@ describe("an event filter", () => {
     );
   });
 
-  it("is read from the query of the API", () => {
+  it("is parsed from the API's query", () => {
     expect(eventFilter({ type: "a.b, c.*,", since: "2026-01-01T00:00:00Z" })).toEqual({
       types: ["a.b", "c.*"],
       sinceMs: Date.UTC(2026, 0, 1),

@@ -80,7 +80,7 @@ async function failure(run: () => unknown): Promise<MeshError> {
 }
 
 describe("EventLog", () => {
-  it("gives pages, newest first, until the last one", async () => {
+  it("returns all events in pages, newest first", async () => {
     const { log, add } = make();
     await log.start();
     const events = add(25);
@@ -94,7 +94,7 @@ describe("EventLog", () => {
     expect(seen).toEqual(events.toReversed());
   });
 
-  it("filters by type, prefix, node, correlation and time, together", async () => {
+  it("filters by type, prefix, node, correlation id and time", async () => {
     const { clock, log, add, event } = make();
     await log.start();
     add(1);
@@ -121,7 +121,7 @@ describe("EventLog", () => {
     expect(types({ types: ["%", "'; DROP TABLE events; --", "_*"] })).toEqual([]);
   });
 
-  it("refuses a cursor that it did not give", async () => {
+  it("rejects an invalid cursor", async () => {
     const { log } = make();
     await log.start();
     const error = await failure(() => log.query({}, { limit: 1, cursor: "next please" }));
@@ -129,7 +129,7 @@ describe("EventLog", () => {
     expect(error.details.fields?.[0]?.field).toBe("cursor");
   });
 
-  it("keeps an event once, however often it arrives, without a gap in the numbers", async () => {
+  it("stores a repeated event once, without a gap in the sequence numbers", async () => {
     const { clock, log, event } = make();
     const told: LoggedEvent[] = [];
     log.observe((logged) => void told.push(logged));
@@ -157,7 +157,7 @@ describe("EventLog", () => {
     expect(log.after(0, { types: ["hardware.*"] }, 100)).toEqual([{ sequence: 6, event: wanted }]);
   });
 
-  it("tells every listener in the order of the log, though one of them reads and adds", async () => {
+  it("notifies listeners in log order, even if one of them queries and appends", async () => {
     const { clock, log, event } = make();
     await log.start();
     const orders: number[][] = [[], []];
@@ -176,7 +176,7 @@ describe("EventLog", () => {
     ]);
   });
 
-  it("is there after a restart with the same id, its numbers going on", async () => {
+  it("keeps its id, events and sequence numbers across a restart", async () => {
     const before = make();
     await before.log.start();
     const events = before.add(3);
@@ -190,7 +190,7 @@ describe("EventLog", () => {
     expect(log.after(0, {}, 3).map(({ event }) => event)).toEqual(events);
   });
 
-  it("keeps the newest by count, and never gives a number twice", async () => {
+  it("keeps only the newest maxEvents events", async () => {
     const { clock, log, add } = make({ maxEvents: 10 });
     await log.start();
     add(25);
@@ -199,7 +199,7 @@ describe("EventLog", () => {
     expect(log.query({}, { limit: 100 }).items).toHaveLength(10);
   });
 
-  it("deletes by age, down to nothing, and still knows the last number", async () => {
+  it("continues its sequence numbers after all events have expired", async () => {
     const { clock, log, add } = make({ maxAgeMs: 3_600_000 });
     await log.start();
     add(3);
@@ -209,7 +209,7 @@ describe("EventLog", () => {
     expect([log.oldestSequence, log.latestSequence]).toEqual([4, 4]);
   });
 
-  it("keeps the newest events whatever the clock says", async () => {
+  it("keeps the newest minEvents events even if the clock jumps ahead", async () => {
     const { clock, log, add } = make({ minEvents: 2 });
     await log.start();
     add(5);
@@ -240,14 +240,14 @@ describe("EventLog", () => {
     expect(readdirSync(folder)).toEqual(["events.db"]);
   });
 
-  it("says so when its folder is missing", async () => {
+  it("names its file if the folder is missing", async () => {
     const file = join(folder, "missing", "events.db");
     const error = await failure(() => make({ file }).log.start());
     expect(error.code).toBe("UNAVAILABLE");
     expect(error.message).toContain(file);
   });
 
-  it("moves a file aside that is no database, and begins anew", async () => {
+  it("moves a corrupt file aside, and starts a new log", async () => {
     writeFileSync(join(folder, "events.db"), "not a database ".repeat(500));
     const { log, messages, add } = make();
     await log.start();
@@ -255,12 +255,12 @@ describe("EventLog", () => {
     expect(log.latestSequence).toBe(1);
     expect(readdirSync(folder).filter((name) => name.includes("damaged"))).toHaveLength(1);
     expect(messages).toEqual([
-      "The event log is damaged; a new one is begun.",
-      "The damaged event log was moved aside.",
+      "The event log is damaged; starting a new one",
+      "Moved the damaged event log aside",
     ]);
   });
 
-  it("keeps only the last damaged file, so that a failing card is not filled", async () => {
+  it("keeps only the latest damaged file", async () => {
     for (let start = 0; start < 3; start++) {
       writeFileSync(join(folder, "events.db"), `not a database, ${start} `.repeat(500));
       const { clock, log } = make();
@@ -272,7 +272,7 @@ describe("EventLog", () => {
     expect(damaged).toEqual(["events.db.damaged-2026-01-01T00-00-02-000Z"]);
   });
 
-  it("survives damage that it meets while running, and is a new log after the next start", async () => {
+  it("survives damage found while running, and starts a new log after a restart", async () => {
     const first = make();
     await first.log.start();
     first.add(600);
@@ -295,19 +295,19 @@ describe("EventLog", () => {
     expect(third.log.logId).not.toBe(logId);
   });
 
-  it("stays within its size by giving up the older half, and goes on taking events", async () => {
+  it("deletes its older half when it reaches its size limit", async () => {
     const { log, messages, add } = make({ maxEvents: 100_000, maxBytes: 2 ** 20 });
     await log.start();
     for (let round = 0; round < 100; round++) add(100);
     const last = add(1);
     expect(log.query({}, { limit: 1 }).items).toEqual(last);
     expect(log.latestSequence - (log.oldestSequence ?? 0)).toBeGreaterThan(100);
-    expect(messages).toEqual(["No room for events; the older half of the log was deleted."]);
+    expect(messages).toEqual(["The event log was full; deleted its older half"]);
     await log.stop();
     expect(statSync(join(folder, "events.db")).size).toBeLessThanOrEqual(2 ** 20);
   });
 
-  it("refuses events with a message, and goes on, when there is no room at all", async () => {
+  it("logs an error and keeps working when a batch does not fit", async () => {
     const { clock, log, messages, add } = make({ maxBytes: 10 * 4096 });
     await log.start();
     add(10);
@@ -316,7 +316,7 @@ describe("EventLog", () => {
       add(400);
       await clock.advance(100);
     }
-    expect(messages).toContain("The event log refused events.");
+    expect(messages).toContain("Could not write events to the event log");
     expect(messages).toHaveLength(2);
     const kept = add(1);
     expect(log.query({}, { limit: 1 }).items).toEqual(kept);
@@ -332,10 +332,10 @@ describe("EventLog", () => {
     database.close();
     await log.start();
     expect(log.after(0, {}, 10).map(({ sequence }) => sequence)).toEqual([1, 3]);
-    expect(messages).toEqual(["Skipped a logged event that cannot be read."]);
+    expect(messages).toEqual(["Skipped a logged event that cannot be read"]);
   });
 
-  it("is fast enough for a burst: 10,000 events with all of them read back", async () => {
+  it("stores and queries a burst of 10,000 events within the CPU budget", async () => {
     const { log, add } = make({ maxEvents: 20_000 });
     await log.start();
     const spentMs = await cpuTimeMs(() => {

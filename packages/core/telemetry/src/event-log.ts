@@ -88,9 +88,7 @@ export class EventLog implements Service {
     this.#file = { path: options.file, name: "event log" };
     this.#writeTimer = new SingleTimer(components.clock, () => this.#flush());
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#listeners = new Emitter((error) =>
-      components.logger.error({ error }, "A listener for events has failed."),
-    );
+    this.#listeners = new Emitter((error) => components.logger.error({ error }, "An event listener failed"));
   }
 
   /**
@@ -104,7 +102,7 @@ export class EventLog implements Service {
       this.#components.clock,
       RETENTION_INTERVAL_MS,
       () => this.#retain(),
-      (error) => this.#refused(error, "Old events could not be deleted."),
+      (error) => this.#refused(error, "Could not delete old events"),
     );
   }
 
@@ -188,7 +186,7 @@ export class EventLog implements Service {
     const newLogId = ulidFactory(this.#components)();
     const open = () => EventStore.open(this.#file, maxBytes, newLogId);
     const replace = (error: unknown) => {
-      this.#components.logger.warn({ file, error }, "The event log is damaged; a new one is begun.");
+      this.#components.logger.warn({ file, error }, "The event log is damaged; starting a new one");
       this.#moveAside();
     };
     return describingFailures(this.#file, () => openOrReplace(open, replace));
@@ -197,7 +195,7 @@ export class EventLog implements Service {
   #moveAside(): void {
     const { clock, logger } = this.#components;
     const movedTo = moveAside(this.#options.file, clock.now());
-    logger.warn({ movedTo }, "The damaged event log was moved aside.");
+    logger.warn({ movedTo }, "Moved the damaged event log aside");
   }
 
   /** Writes all pending events in one transaction and notifies the listeners. A failure is logged. */
@@ -209,7 +207,7 @@ export class EventLog implements Service {
     try {
       this.#untold.push(...this.#addOrMakeRoom(events));
     } catch (error) {
-      this.#refused(error, "The event log refused events.", { lost: events.length });
+      this.#refused(error, "Could not write events to the event log", { lost: events.length });
     }
     this.#tell();
   }
@@ -223,7 +221,7 @@ export class EventLog implements Service {
       if (!isFull(error)) throw error;
       const present = store.newest() - (store.oldest() ?? store.newest());
       store.retain(Math.floor(present / 2), this.#options.minEvents, nowMs - this.#options.maxAgeMs);
-      this.#limitedLogger.warn({}, "No room for events; the older half of the log was deleted.");
+      this.#limitedLogger.warn({}, "The event log was full; deleted its older half");
       return store.add(events, nowMs);
     }
   }
@@ -243,7 +241,7 @@ export class EventLog implements Service {
     try {
       this.#opened().retain(maxEvents, minEvents, this.#components.clock.now() - maxAgeMs);
     } catch (error) {
-      this.#refused(error, "Old events could not be deleted.");
+      this.#refused(error, "Could not delete old events");
     }
   }
 
@@ -266,7 +264,7 @@ export class EventLog implements Service {
   #readable(stored: readonly StoredEvent[]): LoggedEvent[] {
     return stored.flatMap(({ sequence, event }) => {
       if (event !== undefined) return [{ sequence, event }];
-      this.#limitedLogger.warn({ sequence }, "Skipped a logged event that cannot be read.");
+      this.#limitedLogger.warn({ sequence }, "Skipped a logged event that cannot be read");
       return [];
     });
   }

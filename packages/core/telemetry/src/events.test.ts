@@ -80,7 +80,7 @@ describe("Events", () => {
     expect(names).toEqual(["pi"]);
   });
 
-  it("has an event in every log within a moment, the same one", async () => {
+  it("delivers an event to every peer's log within 250 ms", async () => {
     const { clock, one, two, three } = await make();
     const event = emitRemoved(one, { ...removed, correlationId: "request-7" });
     await clock.advance(250);
@@ -88,7 +88,7 @@ describe("Events", () => {
     for (const { log } of [one, two, three]) expect(log.query({}, { limit: 10 }).items).toEqual([event]);
   });
 
-  it("keeps what it observed to itself", async () => {
+  it("does not broadcast local events", async () => {
     const { clock, one, two } = await make();
     one.bus.emit("cluster.node.left", { node: "peer-bbbb", data: { previous: "alive" } });
     await clock.advance(1_000);
@@ -96,7 +96,7 @@ describe("Events", () => {
     expect(two.types()).toEqual([]);
   });
 
-  it("sends events of one moment in one message", async () => {
+  it("batches simultaneous events into one message", async () => {
     const { clock, one, two } = await make();
     for (let count = 0; count < 150; count++) one.bus.emit("cluster.node.removed", removed);
     await clock.advance(250);
@@ -107,7 +107,7 @@ describe("Events", () => {
     );
   });
 
-  it("waits for the first connection, so that others hear of a start", async () => {
+  it("holds events until the first connection, so that others learn of its start", async () => {
     const { clock, connectAll, one, two } = await make({ connected: false });
     one.bus.emit("cluster.node.started", {
       node: "peer-aaaa",
@@ -119,7 +119,7 @@ describe("Events", () => {
     expect(two.types()).toEqual(["cluster.node.started"]);
   });
 
-  it("does not wait for ever, and tells later events at once when somebody is there", async () => {
+  it("stops waiting for a connection after a timeout, and sends later events immediately", async () => {
     const { clock, connectAll, one, two } = await make({ connected: false });
     one.bus.emit("cluster.node.removed", removed);
     await clock.advance(70_000);
@@ -130,7 +130,7 @@ describe("Events", () => {
     expect(two.types()).toHaveLength(1);
   });
 
-  it("tells what is waiting when it is told to, and when it stops", async () => {
+  it("sends queued events on flush and on stop", async () => {
     const { clock, one, two } = await make();
     one.bus.emit("cluster.node.removed", removed);
     await one.events.flush();
@@ -141,16 +141,16 @@ describe("Events", () => {
     expect(two.types()).toEqual(["cluster.node.stopping", "cluster.node.removed"]);
   });
 
-  it("leaves the oldest out, with a message, when more happens than can be told", async () => {
+  it("drops the oldest events and warns when the broadcast queue overflows", async () => {
     const { clock, one, two } = await make();
     for (let count = 0; count < 1_500; count++) one.bus.emit("cluster.node.removed", removed);
     await clock.advance(1_000);
-    expect(one.messages).toEqual(["More events than can be told; the oldest is left out."]);
+    expect(one.messages).toEqual(["The event broadcast queue is full; dropped the oldest event"]);
     expect(two.log.latestSequence).toBe(1_000);
     expect(one.log.latestSequence).toBe(1_500);
   });
 
-  it("skips lies and garbage with one message, and takes the rest", async () => {
+  it("skips forged and malformed events with one warning, and keeps valid ones", async () => {
     const { clock, one, two } = await make();
     const good = emitRemoved(one, removed);
     await clock.advance(100);
@@ -166,10 +166,10 @@ describe("Events", () => {
     for (const payload of encodeEvents([forged, newer])) await one.gossip.publish("events", payload);
     await clock.advance(1_000);
     expect(two.types()).toEqual(["kubernetes.pod.evicted", "cluster.node.removed"]);
-    expect(two.messages).toEqual(["Skipped events of a peer."]);
+    expect(two.messages).toEqual(["Skipped invalid events from a peer"]);
   });
 
-  it("does not log an event twice that comes twice", async () => {
+  it("logs an event only once if it arrives twice", async () => {
     const { clock, one, two } = await make();
     const event = emitRemoved(one, removed);
     for (const payload of encodeEvents([event])) await one.gossip.publish("events", payload);
@@ -192,16 +192,16 @@ describe("decodeEvents", () => {
     decodeEvents(Buffer.from(JSON.stringify({ version: 1, events })), "peer-aaaa", eventTypes);
 
   it.each([
-    ["another source", { ...event, source: "peer-bbbb" }, "names another peer"],
+    ["a forged source", { ...event, source: "peer-bbbb" }, "source is not the peer"],
     [
-      "data of another form",
+      "invalid data",
       { ...event, data: { celsius: "hot" } },
-      "does not fit hardware.temperature.high",
+      "does not match the schema of hardware.temperature.high",
     ],
     ["too much data", { ...event, type: "x.y", data: { text: "x".repeat(9_000) } }, "too large"],
-    ["no id", { ...event, id: "1" }, "does not fit the schema"],
-    ["nothing", null, "does not fit the schema"],
-  ])("refuses %s, and only that", (_what, wrong, reason) => {
+    ["an invalid id", { ...event, id: "1" }, "an event does not match the schema"],
+    ["no content", null, "an event does not match the schema"],
+  ])("rejects only the event with %s", (_what, wrong, reason) => {
     const { events, refused } = decode(event, wrong);
     expect(events).toEqual([event]);
     expect(refused).toEqual([expect.stringContaining(reason)]);
@@ -211,26 +211,26 @@ describe("decodeEvents", () => {
     ["cluster.node.alive", { previous: "dead", bootEpoch: 2, incarnation: 1 }],
     ["cluster.node.failed", { previous: "suspect", reason: "no answer" }],
     ["mesh.partition.healed", { durationMs: 70_000 }],
-  ] as const)("refuses %s, which its observer keeps to itself", (type, data) => {
+  ] as const)("rejects the local event %s", (type, data) => {
     expect(manifest.events[type].data.safeParse(data).success).toBe(true);
     expect(decode({ ...event, type, data })).toEqual({
       events: [],
-      refused: [`events of the type ${type} stay with the peer that observed`],
+      refused: [`events of type ${type} are local and must not be broadcast`],
     });
   });
 
-  it("keeps what a newer peer added to the data of a known type", () => {
+  it("keeps extra fields that a newer peer added to a known type", () => {
     const more = { ...event, data: { celsius: 81, fanSpeed: 3 } };
     expect(decode(more).events).toEqual([more]);
   });
 
-  it("refuses a message with too many events", () => {
+  it("rejects a message with too many events", () => {
     expect(decode(...Array.from({ length: MAX_EVENTS + 1 }, () => event)).events).toEqual([]);
   });
 });
 
 describe("encodeEvents", () => {
-  it("splits by number and by size, and loses none", () => {
+  it("splits events into messages by count and size", () => {
     const event = (size: number): MeshEvent => ({
       id: "01ARZ3NDEKTSV4RRFFQ69G5FAV",
       type: "x.y",

@@ -132,7 +132,7 @@ export class Events implements Service {
     this.#queue.push(event);
     if (this.#queue.length > MAX_QUEUE) {
       this.#queue.shift();
-      this.#limitedLogger.warn({}, "More events than can be told; the oldest is left out.");
+      this.#limitedLogger.warn({}, "The event broadcast queue is full; dropped the oldest event");
     }
     this.#sendTimer.ensure(BATCH_DELAY_MS);
   }
@@ -166,7 +166,7 @@ export class Events implements Service {
       try {
         await gossip.publish(EVENTS_TOPIC, payload);
       } catch (error) {
-        this.#limitedLogger.warn({ error }, "Events were not told to the mesh; they are in this peer's log.");
+        this.#limitedLogger.warn({ error }, "Could not broadcast events; they are only in this peer's log");
       }
     }
   }
@@ -175,13 +175,13 @@ export class Events implements Service {
     if (from === this.#self) return;
     const { log, clock } = this.#components;
     if (this.#senders.take(from, clock.monotonic()) > 0) {
-      this.#limitedLogger.warn({ from }, "A peer sends more events than it should; skipped.");
+      this.#limitedLogger.warn({ from }, "Skipped events from a peer that exceeded its rate limit");
       return;
     }
     const { events, refused } = decodeEvents(payload, from, this.#types);
     for (const event of events) log.append(event);
     const [reason] = refused;
     if (reason === undefined) return;
-    this.#limitedLogger.warn({ from, reason, skipped: refused.length }, "Skipped events of a peer.");
+    this.#limitedLogger.warn({ from, reason, skipped: refused.length }, "Skipped invalid events from a peer");
   }
 }

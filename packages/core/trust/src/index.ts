@@ -67,7 +67,7 @@ export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
 export { Trust } from "./statements/trust.ts";
-export { TrustCarrier, trustCollection } from "./statements/trust-carrier.ts";
 export { createTrustNews, type TrustNews } from "./statements/trust-news.ts";
+export { TrustReplicator, trustCollection } from "./statements/trust-replicator.ts";
 export { TrustStore } from "./statements/trust-store.ts";
 export type { TrustView } from "./statements/view.ts";

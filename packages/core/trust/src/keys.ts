@@ -57,7 +57,8 @@ export function unsealedAuthority(user: UserKey, seed: Uint8Array, rootKey: Uint
     seed,
     rootKey,
     sign(bytes) {
-      if (wiped) throw new MeshError("FAILED_PRECONDITION", "The authority is sealed again");
+      if (wiped)
+        throw new MeshError("FAILED_PRECONDITION", "The authority key has already been wiped from memory");
       return signingKey({ kind: "authority" }, seed).sign(bytes);
     },
     wipe() {
@@ -77,7 +78,7 @@ export function packAuthority({ seed, rootKey }: Pick<AuthorityKey, "seed" | "ro
 export function unpackAuthority(bytes: Uint8Array, publicKey: Uint8Array, user: UserKey): AuthorityKey {
   const seed = bytes.slice(0, SEED_BYTES);
   const genuine = seed.byteLength === SEED_BYTES && Buffer.compare(publicKeyOfSeed(seed), publicKey) === 0;
-  if (!genuine) throw new MeshError("DATA_LOSS", "What was sealed is not the authority of this mesh");
+  if (!genuine) throw new MeshError("DATA_LOSS", "The unsealed key is not this mesh's authority key");
   return unsealedAuthority(user, seed, bytes.slice(SEED_BYTES));
 }
 

@@ -81,7 +81,7 @@ function stall({ port }: TestEdge, headers: Readonly<Record<string, string>>) {
 }
 
 describe("the shared port", () => {
-  it("gives HTTP/1.1 to clients that offer it, and loads gRPC once, for the first that does not", async () => {
+  it("prefers HTTP/1.1, and loads gRPC once for the first HTTP/2-only client", async () => {
     const edge = await startEdge();
     expect((await handshake(edge, ["h2", "http/1.1"])).alpnProtocol).toBe("http/1.1");
     expect(edge.state.loads).toBe(0);
@@ -124,7 +124,7 @@ describe("the shared port", () => {
     await vi.waitFor(() => handshake(edge, ["h2"]), PATIENT);
   });
 
-  it("closes a connection on which nobody logs in", async () => {
+  it("closes a connection that never authenticates", async () => {
     const portClock = new VirtualClock();
     const edge = await startEdge([], { portClock });
     const [stranger, user] = [stall(edge, {}), stall(edge, { authorization: "Bearer token-ada" })];
@@ -146,7 +146,7 @@ describe("the shared port", () => {
     await edge.connect("ada").call(check, {});
   });
 
-  it("applies the allowed networks to the client that a trusted proxy names", async () => {
+  it("applies the allowed networks to the client address from a trusted proxy", async () => {
     const edge = await startEdge([], { allowedNetworks: ["192.0.2.0/24"], trustedProxies: ["127.0.0.1"] });
     const from = (address: string) =>
       edge.connect("ada").call(check, {}, { metadata: { "x-forwarded-for": address } });
@@ -155,7 +155,7 @@ describe("the shared port", () => {
     expect(edge.security.records).toMatchObject([{ address: "198.51.100.7", outcome: "denied" }]);
   });
 
-  it("refuses a forwarded call whose client's address is not valid metadata, and prints nothing", async () => {
+  it("silently rejects a forwarded call whose client address is not valid metadata", async () => {
     const printed = vi.spyOn(console, "error");
     const edge = await startEdge([], { trustedProxies: ["127.0.0.1"] });
     const forwarded = { "x-forwarded-proto": "https", "x-forwarded-for": "é, 198.51.100.7" };
@@ -175,7 +175,7 @@ describe("the shared port", () => {
     await Promise.all([answer, stopped]);
   });
 
-  it("does not wait for ever for a stalled call when the peer stops", async () => {
+  it("does not wait forever for a stalled call when the peer stops", async () => {
     const edge = await startEdge([], { limits: { stopTimeoutMs: 1 } });
     const { code, session, stream } = stall(edge, { authorization: "Bearer token-ada" });
     code.catch(() => {});
@@ -187,14 +187,14 @@ describe("the shared port", () => {
 });
 
 describe("admission", () => {
-  it("refuses a stranger without waiting for the message, and closes the stream", async () => {
+  it("rejects an unauthenticated call without waiting for its message", async () => {
     const { code, session, stream } = stall(await startEdge(), {});
     expect(await code).toBe(status.UNAUTHENTICATED);
     await vi.waitFor(() => expect(stream.closed).toBe(true), PATIENT);
     expect([stream.rstCode, session.destroyed]).toEqual([0, false]);
   });
 
-  it("takes a client certificate of this connection only, and prefers a token", async () => {
+  it("uses a client certificate only for its own connection, and prefers a token", async () => {
     const edge = await startThings((_input, { requester }) => requester.userName);
     const certificate = await selfSigned();
     await edge.connect(undefined, { certificate }).call(call, request);
@@ -207,7 +207,7 @@ describe("admission", () => {
     await expect(refused).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
   });
 
-  it("charges each call to the user once, and an emergency stop never", async () => {
+  it("counts each call once against the rate limit, except emergency stops", async () => {
     const client = (await startThings(undefined, { limits: { requestBurstOfUser: 2 } })).connect("ada");
     await client.call(check, {});
     await client.call(call, request);
@@ -217,7 +217,7 @@ describe("admission", () => {
     await client.call(call, { procedure: halt.name });
   });
 
-  it("frees the place in flight of a request whose message never arrives", async () => {
+  it("frees the slot of a request whose message never arrives", async () => {
     const edge = await startEdge([], { limits: { maxRequestsInFlight: 1 } });
     const stalled = stall(edge, { authorization: "Bearer token-ada" });
     await vi.waitFor(() => expect(edge.security.presented).toHaveLength(1), PATIENT);

@@ -44,12 +44,12 @@ async function expectResults(
   expect(results).toEqual(Object.fromEntries(walked.map((each) => [each.name, expected(each)])));
 }
 
-it("refuses a stranger, and audits that once", async () => {
+it("rejects an unauthenticated call, and audits it once", async () => {
   const refused = { code: status.UNAUTHENTICATED, handled: [], audited: ["anonymous denied"] };
   await expectResults(undefined, definitions, () => refused);
 });
 
-it("refuses a user without the right, and audits that once", async () => {
+it("rejects a user without the right, and audits it once", async () => {
   const restricted = definitions.filter(({ right }) => right !== "authenticated");
   const refused = { code: status.PERMISSION_DENIED, handled: [], audited: ["nemo denied"] };
   await expectResults("nemo", restricted, () => refused);

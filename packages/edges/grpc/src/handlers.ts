@@ -35,7 +35,7 @@ export function registerService(server: Server, { descriptor, handlers }: Servic
 }
 
 function forClientsOnly(): never {
-  throw new Error("A server neither sends requests nor receives responses");
+  throw new Error("A gRPC server cannot send requests or receive responses");
 }
 
 function adapt({ methodKind }: DescMethod, handler: unknown, callOf: CallOf) {

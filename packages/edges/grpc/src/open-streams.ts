@@ -34,8 +34,10 @@ export class OpenStreams {
     const isFull = this.#streams.size >= maxStreams;
     const ofAddress = [...this.#streams].filter(({ address }) => address === stream.address);
     if (isFull || ofAddress.length >= maxStreamsPerAddress) {
-      const bound = isFull ? `${maxStreams}` : `${maxStreamsPerAddress} from ${stream.address}`;
-      throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} streams at once`);
+      const bound = isFull
+        ? `${maxStreams} streams`
+        : `${maxStreamsPerAddress} streams from ${stream.address}`;
+      throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} at once`);
     }
     if (this.#streams.size === 0) this.#timer.set(streamHeartbeatMs);
     this.#streams.add(stream);

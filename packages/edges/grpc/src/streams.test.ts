@@ -42,14 +42,14 @@ it("filters events, and resumes after a sequence number", async () => {
   expect((await stream.next())?.kind.value).toMatchObject({ sequence: 4n, data: { attempt: 2 } });
 });
 
-it("refuses events to a user without the right, and audits that", async () => {
+it("denies events to a user without the right, and audits it", async () => {
   const edge = await startEdge();
   const refused = edge.connect("nemo").stream(watchEvents, {}).next();
   await expect(refused).rejects.toMatchObject({ code: status.PERMISSION_DENIED });
   expect(edge.security.records).toMatchObject([{ actor: "nemo", action: "watch events", outcome: "denied" }]);
 });
 
-it("ends a stream as soon as its right is taken away", async () => {
+it("ends a stream as soon as the user loses the right", async () => {
   const edge = await startEdge();
   const stream = await openStream(edge);
   vi.spyOn(edge.security, "authorize").mockReturnValue("mona may not watch events");
@@ -72,11 +72,11 @@ it("ends streams when the peer stops", async () => {
   await Promise.all([ended, edge.api.stop()]);
 });
 
-it("limits streams apart from requests in flight, and frees the place of a cancelled one", async () => {
+it("limits streams separately from requests, and frees the slot of a cancelled stream", async () => {
   const edge = await startEdge([], { limits: { maxStreamsPerAddress: 2, maxRequestsInFlight: 1 } });
   const first = await openStream(edge);
   await openStream(edge);
-  await expect(openStream(edge)).rejects.toThrow("at most 2 from 127.0.0.1 streams");
+  await expect(openStream(edge)).rejects.toThrow("at most 2 streams from 127.0.0.1");
   first.cancel();
   await vi.waitFor(() => openStream(edge), PATIENT);
 });

@@ -15,7 +15,7 @@ async function started(options: Partial<ClientOptions> = {}) {
   return { gpio, client: createClient({ baseUrl: url, credentials, ...options }) };
 }
 
-describe("the client of pins", () => {
+describe("the GPIO client", () => {
   it("has a call for every route", async () => {
     const asked = new Set<string>();
     const findRoute = createRouter(memberRoutes());
@@ -64,7 +64,7 @@ describe("the client of pins", () => {
     expect([...asked, twin].sort()).toEqual(ofPins.map(nameOf).sort());
   });
 
-  it("throws what the owner said", async () => {
+  it("throws the error of the pin's owner", async () => {
     const { client } = await started();
     const stale = client.gpio.write(reservationId(0), { token: STALE_TOKEN, value: { level: "high" } });
     await expect(stale).rejects.toMatchObject({ code: "ABORTED" });
@@ -74,7 +74,7 @@ describe("the client of pins", () => {
     await expect(client.gpio.node(nodeId(9))).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("hands a key over for what may have to be sent twice", async () => {
+  it("passes on the idempotency key", async () => {
     const { client, gpio } = await started();
     await client.gpio.reserve(terms, { idempotencyKey: "my-key-01" });
     expect(gpio.changes.at(-1)?.context.idempotencyKey).toBe("my-key-01");

@@ -92,7 +92,7 @@ function held(options: Setting = {}) {
 const count = ({ calls }: OnePin, name: string) => calls.filter((call) => call === name).length;
 
 describe("a held reservation", () => {
-  it("is renewed three times a term for as long as it is wanted, then given back", async () => {
+  it("is renewed three times per lease until it is released", async () => {
     const { clock, pin, lost, holding } = held();
     const reservation = await holding;
     await clock.advance(30_000);
@@ -106,7 +106,7 @@ describe("a held reservation", () => {
     await expect(reservation.write({ level: "low" })).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("lives through a link that is away for less than its term", async () => {
+  it("survives an outage that is shorter than its lease", async () => {
     const { clock, pin, lost, holding } = held();
     const reservation = await holding;
     pin.failure = "UNAVAILABLE";
@@ -116,7 +116,7 @@ describe("a held reservation", () => {
     expect([reservation.isHeld, lost]).toEqual([true, []]);
   });
 
-  it("is lost, once, no later than its owner ends it when the link stays away", async () => {
+  it("is reported lost once, when its lease expires during an outage", async () => {
     const { clock, pin, lost, holding } = held();
     const reservation = await holding;
     pin.failure = "UNAVAILABLE";
@@ -130,7 +130,7 @@ describe("a held reservation", () => {
   });
 
   it.each(["ABORTED", "NOT_FOUND", "PERMISSION_DENIED", "UNAUTHENTICATED"] as const)(
-    "is lost at once when a renewal is answered %s",
+    "is lost immediately when a renewal fails with %s",
     async (code) => {
       const { clock, pin, lost, holding } = held();
       await holding;
@@ -140,7 +140,7 @@ describe("a held reservation", () => {
     },
   );
 
-  it("is lost when a write says that somebody else has it", async () => {
+  it("is lost when a write fails with ABORTED", async () => {
     const { pin, lost, holding } = held();
     const reservation = await holding;
     pin.failure = "ABORTED";
@@ -156,14 +156,14 @@ describe("a held reservation", () => {
     expect([reservation.isHeld, lost]).toEqual([true, []]);
   });
 
-  it("needs no renewal when it has no term", async () => {
+  it("is not renewed if it has no lease", async () => {
     const { clock, pin, lost, holding } = held({ ttlMs: null });
     const reservation = await holding;
     await clock.advance(86_400_000);
     expect([reservation.isHeld, pin.calls, lost]).toEqual([true, ["reserve"], []]);
   });
 
-  it("waits for its turn, and counts its term from there", async () => {
+  it("waits in the queue, and starts its lease when granted", async () => {
     const { clock, pin, lost, holding } = held({ waiting: true });
     await clock.advance(60_000);
     expect(count(pin, "renew")).toBe(0);
@@ -175,7 +175,7 @@ describe("a held reservation", () => {
     expect([reservation.isHeld, lost]).toEqual([true, []]);
   });
 
-  it("leaves the line when nobody waits any more", async () => {
+  it("leaves the queue when its signal aborts", async () => {
     const controller = new AbortController();
     const { clock, pin, holding } = held({ waiting: true, signal: controller.signal });
     await clock.advance(5_000);
@@ -184,7 +184,7 @@ describe("a held reservation", () => {
     expect(pin.calls.at(-1)).toBe("release without a token");
   });
 
-  it("says so when its turn did not come", async () => {
+  it("fails with DEADLINE_EXCEEDED if it times out in the queue", async () => {
     const { clock, pin, holding } = held({ waiting: true });
     await clock.advance(5_000);
     pin.failure = "NOT_FOUND";
@@ -193,7 +193,7 @@ describe("a held reservation", () => {
     await refused;
   });
 
-  it("is asked for again with the same key when no answer came", async () => {
+  it("is retried with the same idempotency key after a timeout", async () => {
     const { clock, pin, holding } = held({ failure: "DEADLINE_EXCEEDED" });
     await clock.advance(400);
     pin.failure = undefined;
@@ -208,7 +208,7 @@ describe("a held reservation", () => {
     expect(refused.pin.keys).toHaveLength(3);
   });
 
-  it("is given back when its signal aborts, and tells when that could not be said", async () => {
+  it("is released when its signal aborts, and reports a failed release", async () => {
     const controller = new AbortController();
     const { clock, pin, lost, holding } = held({ signal: controller.signal });
     const reservation = await holding;
@@ -220,8 +220,8 @@ describe("a held reservation", () => {
   });
 });
 
-describe("a reservation that is kept", () => {
-  it("is renewed at once, and from then on in time", async () => {
+describe("keepReservation", () => {
+  it("renews immediately, and then before each expiry", async () => {
     const clock = new VirtualClock();
     const pin = new OnePin(clock);
     pin.grant();
@@ -235,7 +235,7 @@ describe("a reservation that is kept", () => {
     expect([kept.isHeld, count(pin, "renew"), count(pin, `release ${TOKEN}`)]).toEqual([false, 10, 0]);
   });
 
-  it("has to be granted", async () => {
+  it("rejects a reservation that is not granted yet", async () => {
     const clock = new VirtualClock();
     const pin = new OnePin(clock);
     const waiting = { ...pin.view, state: "waiting" as const, token: null };
@@ -245,8 +245,8 @@ describe("a reservation that is kept", () => {
   });
 });
 
-describe("a reservation that has to wait", () => {
-  it("tells so, before its turn comes", async () => {
+describe("a queued reservation", () => {
+  it("calls onWaiting once before it is granted", async () => {
     const clock = new VirtualClock();
     const pin = new OnePin(clock);
     pin.view = { ...pin.view, state: "waiting", token: null, remainingMs: null };

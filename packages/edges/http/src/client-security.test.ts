@@ -17,10 +17,10 @@ import { startApi, startSetupApi } from "./testing/start-api.ts";
 
 const credentials = { bearer: bearerOf("ada") };
 
-describe("the client of somebody", () => {
+describe("the client's security API", () => {
   const confirmation = { password: PASSWORD };
 
-  it("has a call for every route but those that browsers follow, and those of pins", async () => {
+  it("has a call for every security route", async () => {
     const { url } = await startApi();
     const asked = new Set<string>();
     const names = memberRoutes()
@@ -127,7 +127,7 @@ describe("the client of somebody", () => {
     ]);
   });
 
-  it("sets a node up", async () => {
+  it("sets up a node", async () => {
     const client = createClient({ baseUrl: await startSetupApi() });
     expect(await client.session.status()).toMatchObject({ state: "unclaimed", principal: null });
     const request = { code: SETUP_CODE, meshName: "home", userName: "ada", password: PASSWORD };
@@ -135,7 +135,7 @@ describe("the client of somebody", () => {
     await expect(client.nodes.list()).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("tells a login that is over from a wrong password", async () => {
+  it("distinguishes a missing login from a wrong password", async () => {
     const { url } = await startApi();
     await expect(createClient({ baseUrl: url }).nodes.list()).rejects.toMatchObject({
       code: "UNAUTHENTICATED",
@@ -148,7 +148,7 @@ describe("the client of somebody", () => {
     });
   });
 
-  it("asks for its token before each request, and says when there is none", async () => {
+  it("fetches its token before each request, and fails if that fails", async () => {
     const { url } = await startApi();
     const tokens = [bearerOf("ada"), "gone"];
     const client = createClient({

@@ -26,7 +26,7 @@ async function portOf(server: ReturnType<typeof createServer>): Promise<string> 
 }
 
 describe("the client", () => {
-  it("does with nodes all that the API can", async () => {
+  it("supports all node operations", async () => {
     const { url } = await startApi();
     const { nodes } = createClient({ baseUrl: url, credentials });
     const page = await nodes.list({ limit: 2, sort: "-name" });
@@ -45,7 +45,7 @@ describe("the client", () => {
     expect((await nodes.metrics(nodeId(1), { limit: 2 })).history).toHaveLength(2);
   });
 
-  it("reads events, the mesh and the health, also of a peer that is not ready", async () => {
+  it("reads events, the mesh and health, even from a peer that is not ready", async () => {
     const checks = [{ name: "mesh", ok: false, detail: "starting" }];
     const { url, events } = await startApi({ health: () => ({ live: true, ready: false, checks }) });
     events.append(meshEvent(1), meshEvent(2));
@@ -55,7 +55,7 @@ describe("the client", () => {
     expect(await client.health()).toEqual({ live: true, ready: false, checks });
   });
 
-  it("throws what the peer said, with fields and correlation id", async () => {
+  it("throws the peer's error with its fields and correlation id", async () => {
     const { url } = await startApi();
     const failure = createClient({ baseUrl: url, credentials }).nodes.list({ limit: 0 });
     await expect(failure).rejects.toBeInstanceOf(MeshError);
@@ -65,7 +65,7 @@ describe("the client", () => {
     });
   });
 
-  it("tells a peer that is gone from one that is slow and from a caller that gave up", async () => {
+  it("distinguishes an unreachable peer, a timeout and a cancellation", async () => {
     const silent = await portOf(createServer(() => {}));
     const slow = createClient({ baseUrl: silent, timeoutMs: 30 });
     await expect(slow.mesh.get()).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
@@ -75,7 +75,7 @@ describe("the client", () => {
     await expect(gone.mesh.get()).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("makes sense of answers that no peer gave", async () => {
+  it("turns responses that are not from a peer into errors", async () => {
     const answers: [number, string][] = [
       [502, "<html>bad gateway</html>"],
       [200, "<html>log in to this wifi</html>"],
@@ -119,7 +119,7 @@ function followed(
 }
 
 describe("the client's event stream", () => {
-  it("resumes after the peer was restarted, with no event lost and none twice", async () => {
+  it("resumes after a peer restart without losing or repeating events", async () => {
     const { url, api, events } = await startApi();
     const follower = followed(url);
     await follower.live();
@@ -138,7 +138,7 @@ describe("the client's event stream", () => {
     expect(again.url).toBe(url);
   });
 
-  it("says when the log is another one, and goes on with what is new", async () => {
+  it("reports a gap when the log was replaced, and continues with new events", async () => {
     const { url, api, events } = await startApi();
     events.append(meshEvent(1), meshEvent(2), meshEvent(3));
     const follower = followed(url, { after: { log: "log-1", sequence: 2 } });
@@ -154,7 +154,7 @@ describe("the client's event stream", () => {
     expect(follower.events).toEqual([meshEvent(3), meshEvent(20)]);
   });
 
-  it("says when what it missed is gone from the log", async () => {
+  it("reports a gap when missed events have expired", async () => {
     const events = new MemoryEvents();
     for (let number = 1; number <= 10; number++) events.append(meshEvent(number));
     events.keep(2);
@@ -173,7 +173,7 @@ describe("the client's event stream", () => {
     expect(follower.events[0]?.type).toBe("hardware.voltage.low");
   });
 
-  it("ends for good when the peer says that it makes no sense", async () => {
+  it("closes permanently when the peer rejects its filter", async () => {
     const { url } = await startApi();
     const follower = followed(url, { filter: { node: "not a node" } });
     await vi.waitUntil(() => follower.stream.status.state === "closed");
@@ -182,7 +182,7 @@ describe("the client's event stream", () => {
     });
   });
 
-  it("follows events with a token that is asked for anew, and ends when there is no right to them", async () => {
+  it("closes permanently when its token is rejected or lacks the right", async () => {
     const { url, events, security, changeTrust } = await startApi();
     const bearer = async () => bearerOf("mona");
     const follower = followed(url, { credentials: { bearer } });
@@ -203,7 +203,7 @@ describe("the client's event stream", () => {
     }
   });
 
-  it("waits when its token cannot be had just now, and is quiet when it is closed meanwhile", async () => {
+  it("retries after failing to get a token, unless it was closed", async () => {
     const { url } = await startApi();
     const answers = [
       () => Promise.reject(new Error("the vault is closed")),
@@ -235,7 +235,7 @@ describe("the client's event stream", () => {
     expect(slow.statuses.map(({ state }) => state)).toEqual(["connecting", "closed"]);
   });
 
-  it("takes a link for dead when nothing comes, and connects again", async () => {
+  it("reconnects after an idle timeout", async () => {
     // Shakes hands, says hello and nothing more, as behind a cable that was cut.
     const server = createServer();
     const sockets = new WebSocketServer({ server });
@@ -254,7 +254,7 @@ describe("the client's event stream", () => {
     await follower.live();
   });
 
-  it("waits longer after each failure, at random, up to a maximum", async () => {
+  it("keeps its reconnect delay within the maximum", async () => {
     const clock = new VirtualClock();
     const follower = followed("http://127.0.0.1:9", { clock });
     await vi.waitUntil(async () => {
@@ -268,7 +268,7 @@ describe("the client's event stream", () => {
     expect(Math.min(...waits)).toBeGreaterThanOrEqual(10);
   });
 
-  it("is quiet after it was closed", async () => {
+  it("delivers nothing after it was closed", async () => {
     const { url, events } = await startApi();
     const follower = followed(url);
     await follower.live();

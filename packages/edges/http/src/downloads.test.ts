@@ -48,7 +48,7 @@ function giving({ chunks = 10, failsAt = Number.POSITIVE_INFINITY } = {}) {
 }
 
 describe("a download", () => {
-  it("comes through whole, with its size and name, and the audit log says who got it", async () => {
+  it("is delivered in full with its size and name, and is audited", async () => {
     const { downloads } = giving();
     const { fetch, security, url } = await startApi({ downloads });
     const answer = await fetch(`${url}/api/v1/things/jar/file`);
@@ -64,7 +64,7 @@ describe("a download", () => {
     );
   });
 
-  it("tells its size alone when that is asked for", async () => {
+  it("returns only its size for HEAD", async () => {
     const { downloads, signals } = giving();
     const { fetch, url } = await startApi({ downloads });
     const answer = await fetch(`${url}/api/v1/things/jar/file`, { method: "HEAD" });
@@ -75,7 +75,7 @@ describe("a download", () => {
     await vi.waitUntil(() => signals[0]?.aborted);
   });
 
-  it("is refused without a right, and with a wrong name", async () => {
+  it("is rejected without the right or with an invalid name", async () => {
     const { downloads, signals } = giving();
     const { fetch, url } = await startApi({ downloads });
     const path = `${url}/api/v1/things/jar/file`;
@@ -85,7 +85,7 @@ describe("a download", () => {
     expect(signals).toEqual([]);
   });
 
-  it("ends when its client goes away, and is got no faster than the client takes it", async () => {
+  it("applies backpressure, and stops when the client disconnects", async () => {
     const { downloads, given, signals } = giving({ chunks: 200 });
     const { url } = await startApi({ downloads });
     const socket = rawSocket(url);
@@ -107,7 +107,7 @@ describe("a download", () => {
 describe("the client", () => {
   const credentials = { bearer: bearerOf("ada") };
 
-  it("gets a file as a stream", async () => {
+  it("downloads a file as a stream", async () => {
     const { downloads } = giving({ chunks: 3 });
     const { url } = await startApi({ downloads });
     const { content, ...facts } = await createClient({ baseUrl: url, credentials }).download(downloadThing, {
@@ -117,7 +117,7 @@ describe("the client", () => {
     expect((await new Response(content).arrayBuffer()).byteLength).toBe(3 * CHUNK.byteLength);
   });
 
-  it("hears why there is no file, and that one has ended too early", async () => {
+  it("reports a download that fails before or after it has started", async () => {
     for (const [failsAt, isTold] of [
       [0, true],
       [9, false],
@@ -127,12 +127,12 @@ describe("the client", () => {
       const failed = isTold ? asked : new Response((await asked).content).arrayBuffer();
       await expect(failed).rejects.toMatchObject({
         code: "UNAVAILABLE",
-        message: isTold ? "Turn pi-a on" : expect.stringContaining("broke the file off"),
+        message: isTold ? "Turn pi-a on" : expect.stringContaining("was interrupted"),
       });
     }
   });
 
-  it("gives up a file of which nothing comes any more", async () => {
+  it("times out on a stalled download", async () => {
     const silence = Promise.withResolvers<void>();
     const stalled = implementDownload(downloadThing, async () => ({
       fileName: "jar.age",

@@ -52,7 +52,7 @@ function someEvents(count: number): MemoryEvents {
 }
 
 describe("the event stream", () => {
-  it("says hello and starts with what happens from now on", async () => {
+  it("sends hello, and then only new events", async () => {
     const events = someEvents(3);
     const { url } = await startApi({ events });
     const { messages } = follow(url);
@@ -65,7 +65,7 @@ describe("the event stream", () => {
     ]);
   });
 
-  it("says hello first, also when the log writes what waits as it is read", async () => {
+  it("sends hello first, even if reading the log flushes pending events", async () => {
     const events = someEvents(3);
     const waiting = [meshEvent(4)];
     vi.spyOn(events, "oldestSequence", "get").mockImplementation(() => {
@@ -78,7 +78,7 @@ describe("the event stream", () => {
     expect(messages.map(({ kind }) => kind)).toEqual(["hello", "event", "event"]);
   });
 
-  it("resumes after a sequence number, through more than one batch, without a hole", async () => {
+  it("resumes after a sequence number across several batches without a gap", async () => {
     const events = someEvents(200);
     const { url } = await startApi({ events });
     const follower = follow(url, "?after=10&log=log-1");
@@ -89,7 +89,7 @@ describe("the event stream", () => {
     expect(follower.messages[0]).toMatchObject({ kind: "hello", gap: false });
   });
 
-  it("sends only what the filter asks for", async () => {
+  it("sends only events that match the filter", async () => {
     const events = new MemoryEvents();
     const { url } = await startApi({ events });
     const follower = follow(url, `?type=cluster.node.*,mesh.partition.healed&node=${nodeId(0)}&after=0`);
@@ -103,7 +103,7 @@ describe("the event stream", () => {
     expect(follower.sequences()).toEqual([1, 4]);
   });
 
-  it("tells of a gap when what came after is gone, or was counted in another log", async () => {
+  it("reports a gap if the position has expired or is from another log", async () => {
     const events = someEvents(10);
     events.keep(3);
     const { url } = await startApi({ events });
@@ -121,7 +121,7 @@ describe("the event stream", () => {
     expect((await hello("?after=11")).messages).toMatchObject([{ gap: true }]);
   });
 
-  it("tells a client that reads too slowly how many events it missed, and keeps nothing for it", async () => {
+  it("tells a slow client how many events were dropped", async () => {
     const events = new MemoryEvents();
     const { url } = await startApi({ events });
     const follower = follow(url);
@@ -143,7 +143,7 @@ describe("the event stream", () => {
     expect(follower.sequences().length + (dropped[0] ?? 0)).toBe(400);
   });
 
-  it("says that it lives when there is nothing else to say, and up to where all was sent", async () => {
+  it("sends a heartbeat with the latest sequence number when idle", async () => {
     const clock = new VirtualClock();
     const events = someEvents(5);
     const { url } = await startApi({ events, clock });
@@ -156,7 +156,7 @@ describe("the event stream", () => {
     expect(follower.messages[1]).toEqual({ kind: "heartbeat", sequence: 5 });
   });
 
-  it("cuts off a client that answers no ping, and keeps one that does", async () => {
+  it("disconnects only clients that do not answer pings", async () => {
     const clock = new VirtualClock();
     const { url } = await startApi({ clock });
     const silent = follow(url, "", { autoPong: false });
@@ -174,7 +174,7 @@ describe("the event stream", () => {
     expect(lively.socket.readyState).toBe(WebSocket.OPEN);
   });
 
-  it("closes with the code that stands for the error", async () => {
+  it("closes with the close code that matches the error", async () => {
     const { url } = await startApi({ limits: { maxStreamsPerAddress: 1 } });
     const wrong = await follow(url, "?after=-1").closed;
     expect(wrong.code).toBe(1007);
@@ -193,7 +193,7 @@ describe("the event stream", () => {
     });
   });
 
-  it("takes no large message and not many small ones", async () => {
+  it("closes on a large message or a flood of small ones", async () => {
     const { url } = await startApi();
     const large = follow(url);
     await once(large.socket, "open");
@@ -205,7 +205,7 @@ describe("the event stream", () => {
     expect((await many.closed).code).toBe(1008);
   });
 
-  it("refuses pages of other origins, other names and other paths", async () => {
+  it("rejects other origins, host names and paths", async () => {
     const { url } = await startApi();
     expect(await refusal(url, "/api/v1/events", { origin: "http://evil.example" })).toBe(403);
     expect(await refusal(url, "/api/v1/events", { headers: { host: "evil.example" } })).toBe(403);
@@ -214,7 +214,7 @@ describe("the event stream", () => {
     await vi.waitUntil(() => same.messages.length === 1);
   });
 
-  it("tells by close code what browsers and Node's own WebSocket hide from programs", async () => {
+  it("reports a denial by close code to clients that cannot see the HTTP status", async () => {
     const { url } = await startApi();
     const headers = { "sec-fetch-mode": "websocket" };
     expect((await follow(url, "", { headers }).closed).code).toBe(4401);
@@ -224,7 +224,7 @@ describe("the event stream", () => {
     expect(await refusal(url, "/api/v1/events", { headers: { ...headers, host: "evil.example" } })).toBe(403);
   });
 
-  it("ends at once when its user may no longer, and at the next heartbeat at the latest", async () => {
+  it("closes by the next heartbeat when the user loses access", async () => {
     const clock = new VirtualClock();
     const { url, security, changeTrust } = await startApi({ clock });
     const mona = follow(url, "", { headers: asUser("mona") });
@@ -239,7 +239,7 @@ describe("the event stream", () => {
     expect((await ada.closed).code).toBe(4401);
   });
 
-  it("says goodbye when the peer stops", async () => {
+  it("closes with 1001 when the peer stops", async () => {
     const { url, api } = await startApi();
     const follower = follow(url);
     await vi.waitUntil(() => follower.messages.length === 1);

@@ -100,13 +100,13 @@ describe.each([
   const record = (actor: string, outcome: AuditEntry["outcome"]) => [{ actor, outcome, detail }];
 
   if (takesStrangers) {
-    it("refuses a stranger, and audits that once", async () => {
+    it("rejects an unauthenticated request, and audits it once", async () => {
       const refused = { status: 401, handled: [], audited: record("anonymous", "denied") };
       await expectResults({ send, definitions }, undefined, () => refused);
     });
   }
 
-  it("refuses a user without the right, and audits that once", async () => {
+  it("rejects a user without the right, and audits it once", async () => {
     const restricted = definitions.filter(({ right }) => right !== "authenticated");
     const refused = { status: 403, handled: [], audited: record("nemo", "denied") };
     await expectResults({ send, definitions: restricted }, "nemo", () => refused);

@@ -47,12 +47,12 @@ async function expectSensible(response: Response): Promise<void> {
   if (response.status >= 400 && text !== "") problemSchema.parse(JSON.parse(text));
 }
 
-describe("whatever comes in", () => {
+describe("fuzzing", () => {
   it.each([
     ["/api/v1/nodes", Object.keys(nodeQuerySchema.shape)],
     ["/api/v1/events", Object.keys(eventQuerySchema.shape)],
     [`/api/v1/nodes/${nodeId(1)}/metrics`, Object.keys(metricsQuerySchema.shape)],
-  ])("the query of %s gets a sensible answer", async (path, fields) => {
+  ])("handles random queries for %s", async (path, fields) => {
     const { url, events, fetch } = await startApi({ limits });
     events.append(meshEvent(1));
     const query = fc.array(fc.tuple(fc.oneof(fc.constantFrom(...fields), nasty), nasty), { maxLength: 4 });
@@ -66,7 +66,7 @@ describe("whatever comes in", () => {
     );
   });
 
-  it("bodies get a sensible answer", async () => {
+  it("handles random node bodies", async () => {
     const { url, fetch } = await startApi({ limits });
     const value = fc.oneof(nasty, fc.jsonValue({ maxDepth: 3 }));
     const field = fc.oneof(fc.constantFrom("address", "name", "labels", "macAddress"), nasty);
@@ -90,7 +90,7 @@ describe("whatever comes in", () => {
   });
 
   const withBody = memberRoutes().filter(({ body }) => body !== undefined);
-  it.each(withBody.map((route) => [nameOf(route)]))("bodies of %s get a sensible answer", async (name) => {
+  it.each(withBody.map((route) => [nameOf(route)]))("handles random bodies for %s", async (name) => {
     const { url, fetch } = await startApi({ limits });
     const proper = routeRequests[name]?.body as Record<string, unknown>;
     const { path = "" } = routeRequests[name] ?? {};
@@ -119,7 +119,7 @@ describe("whatever comes in", () => {
     );
   });
 
-  it("cookies and tokens get a sensible answer, and nobody in", async () => {
+  it("never authenticates a random cookie or token", async () => {
     const { url } = await startApi({ limits });
     const name = cookieNames(nodeId(0), false).session;
     const text = fc.oneof(fc.string({ maxLength: 60 }), fc.stringMatching(/^[!-~ ]{0,60}$/));
@@ -140,7 +140,7 @@ describe("whatever comes in", () => {
     );
   });
 
-  it("queries of the new lists get a sensible answer", async () => {
+  it("handles random queries for the security and GPIO routes", async () => {
     const { url, fetch } = await startApi({ limits });
     const path = fc.constantFrom(
       "/api/v1/audit",
@@ -164,7 +164,7 @@ describe("whatever comes in", () => {
     );
   });
 
-  it("paths and headers get a sensible answer", async () => {
+  it("handles random paths and headers", async () => {
     const { url, fetch } = await startApi({ limits });
     const segment = nasty.map((text) => encodeURIComponent(text.toWellFormed()));
     const path = fc.oneof(

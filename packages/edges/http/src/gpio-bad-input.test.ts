@@ -139,10 +139,10 @@ const bad = (field: string) => ({
   fields: expect.arrayContaining([field]),
 });
 
-describe("bad input to the routes of pins", () => {
+describe("invalid input to the GPIO routes", () => {
   const withBody = routes.filter(({ body }) => body !== undefined).map((route) => [nameOf(route), route]);
   it.each(withBody as [string, (typeof routes)[number]][])(
-    "is refused naming the field, whichever it is, and does nothing: the body of %s",
+    "in the body of %s is rejected with the field's name, and changes nothing",
     async (name, { body: schema, method }) => {
       const { url, gpio, fetch } = await startApi({ limits });
       if (schema === undefined) throw new MeshError("INTERNAL", "It takes no body");
@@ -172,21 +172,24 @@ describe("bad input to the routes of pins", () => {
     },
   );
 
-  it.each(badTargets)("is refused naming the field: %s as %s", async (name, target, field) => {
-    const { url, gpio, fetch } = await startApi();
-    const { body } = routeRequests[name] ?? {};
-    const response = await fetch(url + target, {
-      method: name.split(" ")[0] ?? "",
-      headers: { "content-type": "application/json" },
-      body: body === undefined ? null : JSON.stringify(body),
-    });
-    expect(await refusal(response)).toEqual(bad(field));
-    expect(gpio.changes).toEqual([]);
-  });
+  it.each(badTargets)(
+    "in the URL is rejected with the field's name: %s as %s",
+    async (name, target, field) => {
+      const { url, gpio, fetch } = await startApi();
+      const { body } = routeRequests[name] ?? {};
+      const response = await fetch(url + target, {
+        method: name.split(" ")[0] ?? "",
+        headers: { "content-type": "application/json" },
+        body: body === undefined ? null : JSON.stringify(body),
+      });
+      expect(await refusal(response)).toEqual(bad(field));
+      expect(gpio.changes).toEqual([]);
+    },
+  );
 
   const withKey = routes.filter(({ headers }) => headers?.includes("Idempotency-Key"));
   it.each(withKey.map((route) => [nameOf(route)]))(
-    "is refused naming the header Idempotency-Key: %s",
+    "in the Idempotency-Key header is rejected: %s",
     async (name) => {
       const { url, gpio, fetch } = await startApi();
       const { path = "", body } = routeRequests[name] ?? {};
@@ -205,7 +208,7 @@ describe("bad input to the routes of pins", () => {
     },
   );
 
-  it("covers every route that takes a key: all that change something", () => {
+  it("is tested for the Idempotency-Key of every mutating route", () => {
     const changing = routes.filter(({ method }) => method !== "GET");
     expect(withKey.map(nameOf).sort()).toEqual(changing.map(nameOf).sort());
   });

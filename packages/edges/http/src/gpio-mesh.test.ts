@@ -7,7 +7,7 @@ import { bearerOf, type UserName } from "./testing/memory-security.ts";
 import { startApi } from "./testing/start-api.ts";
 
 /** Peers with real owners of simulated pins, routing and documents; here somebody talks to one of them over HTTP. */
-describe("pins of a mesh, over the API of one peer", () => {
+describe("the pins of a mesh, through one peer's API", () => {
   let mesh: GpioMesh;
   beforeAll(async () => {
     mesh = await startGpioMesh({ nodes: 2, clock: systemClock() });
@@ -23,7 +23,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     return createClient({ baseUrl: url, credentials: { bearer: bearerOf(user) }, ...options });
   }
 
-  it.each([0, 1])("are driven, seen, and left in the state that was asked for: of node %i", async (index) => {
+  it.each([0, 1])("can be reserved, written and released to their safe state on node %i", async (index) => {
     const client = await clientOf();
     const { id: node, simulation } = mesh.peer(index);
     const reserved = await client.gpio.reserve({
@@ -52,7 +52,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     expect(simulation.pins.level(18)).toBe("low");
   });
 
-  it("are granted once, however often the same request with the same key arrives", async () => {
+  it("are granted once for repeated requests with the same idempotency key", async () => {
     const client = await clientOf();
     const once = { idempotencyKey: "the-same-request" };
     const terms = others("GPIO5");
@@ -66,7 +66,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     await client.gpio.release(granted?.id ?? "", { token: granted?.token ?? "" });
   });
 
-  it("are written in one request on several nodes, with a result each", async () => {
+  it("can be written on several nodes in one batch, with a result for each", async () => {
     const client = await clientOf();
     const held = await Promise.all(
       [own("GPIO22"), others("GPIO23")].map((terms) => client.gpio.reserve(terms)),
@@ -91,7 +91,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     for (const { id, token } of writes) await client.gpio.release(id, { token });
   });
 
-  it("are held by a program for longer than a term, and lost when somebody takes them", async () => {
+  it("stay held past their lease by renewal, until they are force-released", async () => {
     const client = await clientOf();
     const lost: string[] = [];
     const held = await holdReservation(
@@ -109,7 +109,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     expect([held.isHeld, lost]).toEqual([false, ["ABORTED"]]);
   });
 
-  it("stop everywhere at once, and stay so until somebody clears it and writes again", async () => {
+  it("stay safe after an emergency stop until it is cleared and they are written again", async () => {
     const client = await clientOf();
     const held = await client.gpio.reserve({ ...others("GPIO25"), onExpire: "low" });
     const write = { token: held.token ?? "", value: { level: "high" } } as const;
@@ -127,7 +127,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     await client.gpio.release(held.id, { token: write.token });
   });
 
-  it("are seen and not touched by who may only see", async () => {
+  it("can be read but not changed by a monitor", async () => {
     const ada = await clientOf();
     const mona = await clientOf("mona");
     const held = await ada.gpio.reserve(others("GPIO26"));
@@ -140,7 +140,7 @@ describe("pins of a mesh, over the API of one peer", () => {
     await ada.gpio.release(held.id, { token: write.token });
   });
 
-  it("tell a WebSocket client of 1,000 edges a second on 8 pins, none lost", async () => {
+  it("stream 1,000 edges a second on 8 pins over a WebSocket without loss", async () => {
     const client = await clientOf();
     const lines = [4, 5, 6, 12, 13, 16, 17, 27];
     const held = await Promise.all(

@@ -21,8 +21,8 @@ function send({ url, fetch }: TestApi, method: string, path: string, body?: unkn
 
 const codeOf = async (response: Response) => problemSchema.parse(await response.json()).code;
 
-describe("the routes of pins", () => {
-  it("answer 201 to what is granted and 202 to what waits in line, and say where it is", async () => {
+describe("the GPIO routes", () => {
+  it("return 201 for a granted and 202 for a queued reservation, with a Location", async () => {
     const api = await startApi();
     const granted = await send(api, "POST", "/api/v1/gpio", terms);
     const view = gpioViewSchema.parse(await granted.json());
@@ -34,7 +34,7 @@ describe("the routes of pins", () => {
     expect(waiting.headers.get("location")).not.toBeNull();
   });
 
-  it("answer what went wrong with the status that stands for it", async () => {
+  it("return the status that matches the error", async () => {
     const api = await startApi();
     const taken = await send(api, "POST", "/api/v1/gpio", { ...terms, resource: "GPIO18" });
     expect([taken.status, await codeOf(taken)]).toEqual([409, "ALREADY_EXISTS"]);
@@ -45,7 +45,7 @@ describe("the routes of pins", () => {
     expect((await send(api, "GET", `/api/v1/gpio/${reservationId(99)}`)).status).toBe(404);
   });
 
-  it("answer 202 to a write that its owner will see when it returns", async () => {
+  it("return 202 for a write that is deferred until the owner returns", async () => {
     const api = await startApi();
     api.gpio.put({ ...gpioView(7), node: nodeId(9) });
     const path = `/api/v1/gpio/${reservationId(7)}`;
@@ -56,7 +56,7 @@ describe("the routes of pins", () => {
     expect(await left.json()).toMatchObject({ pending: { value: { level: "high" } } });
   });
 
-  it("tell of all that an owner may answer, in the OpenAPI document", async () => {
+  it("document every status of the owner in the OpenAPI document", async () => {
     const api = await startApi();
     const document = (await (await send(api, "GET", "/api/v1/openapi.json")).json()) as {
       readonly paths: Record<string, Record<string, { readonly responses: Record<string, unknown> }>>;
@@ -81,7 +81,7 @@ describe("the routes of pins", () => {
     expect(statusesOf("post", scan)).toEqual(expect.arrayContaining([...ofAll, 412, 501]));
   });
 
-  it("take an emergency stop without a body, as a person in a hurry sends it", async () => {
+  it("accept an emergency stop without a body", async () => {
     const api = await startApi();
     const stopped = await send(api, "POST", "/api/v1/gpio-stops");
     expect(stopped.status).toBe(200);
@@ -98,7 +98,7 @@ describe("the routes of pins", () => {
     expect(wrong.status).toBe(415);
   });
 
-  it("take an emergency stop from somebody whose program has used up their rate limit", async () => {
+  it("accept an emergency stop from a user who is rate limited", async () => {
     const api = await startApi({ limits: { requestBurstOfUser: 1, requestsPerSecondOfUser: 0.001 } });
     const statuses = [];
     for (const path of ["/api/v1/gpio-policy", "/api/v1/gpio-policy"]) {
@@ -110,7 +110,7 @@ describe("the routes of pins", () => {
     expect(statuses).toEqual([200, 429, 200, 200]);
   });
 
-  it("say in whose name, under which key and for how long the owner is asked", async () => {
+  it("pass the requester, idempotency key and timeout to the owner", async () => {
     const api = await startApi();
     const headers = { "idempotency-key": "key-0001", "x-correlation-id": "id-1" };
     await send(api, "PUT", pin, { token: TOKEN, value: { level: "high" } }, headers);
@@ -132,7 +132,7 @@ describe("the routes of pins", () => {
     expect(context?.requester.refusal(remove)).toBeUndefined();
   });
 
-  it("have the owner decide who may, in the namespace that only it knows", async () => {
+  it("let the owner check the right in the reservation's namespace", async () => {
     const api = await startApi();
     expect((await send(api, "GET", pin, undefined, asUser("mona"))).status).toBe(200);
     const write = { token: TOKEN, value: { level: "high" } };
@@ -142,7 +142,7 @@ describe("the routes of pins", () => {
     expect(api.gpio.changes).toEqual([]);
   });
 
-  it("have a pin taken by who may revoke it, and given back by who may delete it", async () => {
+  it("require the revoke right to force a release, and the delete right otherwise", async () => {
     const statusOf = async (name: UserName, query: string) =>
       (await send(await startApi(), "DELETE", `${pin}?${query}`, undefined, asUser(name))).status;
     expect(await statusOf("rita", "force=true")).toBe(204);
@@ -152,7 +152,7 @@ describe("the routes of pins", () => {
     expect(await statusOf("mona", "force=true")).toBe(403);
   });
 
-  it("ask for no more time than is left of ten seconds", async () => {
+  it("subtract the time spent reading the body from the deadline", async () => {
     const clock = new VirtualClock();
     const api = await startApi({ clock });
     const sentSlowly = (tookMs: number) => {
@@ -179,13 +179,13 @@ describe("the routes of pins", () => {
   });
 });
 
-describe("the audit log of pins", () => {
+describe("the GPIO audit log", () => {
   const told = ({ security }: TestApi) =>
     security.records.map(
       ({ action, target, outcome, detail }) => `${action} ${target}: ${outcome} ${detail}`,
     );
 
-  it("names what was reserved, released and handed over, where and in which namespace", async () => {
+  it("records reservations, releases and transfers with their node and namespace", async () => {
     const api = await startApi();
     const granted = await send(api, "POST", "/api/v1/gpio", { ...terms, namespace: "plant" });
     const { id } = gpioViewSchema.parse(await granted.json());
@@ -202,7 +202,7 @@ describe("the audit log of pins", () => {
     ]);
   });
 
-  it("keeps what was refused in a batch, whatever else was done in it", async () => {
+  it("records a denied write in a batch, even if other writes succeeded", async () => {
     const api = await startApi();
     const mine = reservationId(7);
     api.gpio.put({ ...gpioView(7), namespace: "plant" });
@@ -221,7 +221,7 @@ describe("the audit log of pins", () => {
     ]);
   });
 
-  it("sums what a holder writes and renews, and keeps every refusal", async () => {
+  it("aggregates a holder's writes and renewals, but records every denial", async () => {
     const api = await startApi();
     const write = (token: string, headers = {}) =>
       send(api, "PUT", pin, { token, value: { level: "high" } }, headers);
@@ -243,8 +243,8 @@ describe("the audit log of pins", () => {
     expect(told(api)).toEqual(before);
     await api.gateway.stop();
     expect(told(api).slice(before.length)).toEqual([
-      `update gpio ${target}: allowed 200, 19 times more since the last record of it`,
-      `renew gpio ${reservationId(0)}: allowed 200, 19 times more since the last record of it`,
+      `update gpio ${target}: allowed 200, 19 more times since the last record`,
+      `renew gpio ${reservationId(0)}: allowed 200, 19 more times since the last record`,
     ]);
   });
 });

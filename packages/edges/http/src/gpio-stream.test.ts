@@ -34,8 +34,8 @@ async function followerOf(gpio: MemoryGpio): Promise<MemoryFollower> {
 const message = (...numbers: number[]) =>
   ({ kind: "changes", changes: numbers.map(gpioChange), coalesced: 0 }) as const;
 
-describe("the stream of changes at pins", () => {
-  it("says hello once and sends what happens, on behalf of who follows", async () => {
+describe("the GPIO change stream", () => {
+  it("sends hello once, and then the changes, on behalf of the user", async () => {
     const { url, gpio } = await startApi();
     const { messages } = follow(url);
     const follower = await followerOf(gpio);
@@ -51,7 +51,7 @@ describe("the stream of changes at pins", () => {
     ]);
   });
 
-  it("stops following when its client is gone", async () => {
+  it("stops following when its client disconnects", async () => {
     const { url, gpio } = await startApi();
     const { socket, messages } = follow(url);
     const follower = await followerOf(gpio);
@@ -61,7 +61,7 @@ describe("the stream of changes at pins", () => {
     expect(follower.tell(message(1))).toBe(false);
   });
 
-  it("has a slow client wait, and goes on when there is room, with nothing lost", async () => {
+  it("applies backpressure for a slow client without losing changes", async () => {
     const { url, gpio } = await startApi();
     const client = follow(url);
     const follower = await followerOf(gpio);
@@ -88,7 +88,7 @@ describe("the stream of changes at pins", () => {
     expect(seen).toEqual(Array.from({ length: sent }, (_none, index) => index));
   });
 
-  it("says that it lives when nothing happens", async () => {
+  it("sends a heartbeat when idle", async () => {
     const clock = new VirtualClock();
     const { url } = await startApi({ clock });
     const { messages } = follow(url);
@@ -100,7 +100,7 @@ describe("the stream of changes at pins", () => {
     expect(messages[1]).toEqual({ kind: "heartbeat" });
   });
 
-  it("says so no later than promised after a message in between", async () => {
+  it("sends a heartbeat 15 s after the last message", async () => {
     const clock = new VirtualClock();
     const { url, gpio } = await startApi({ clock });
     const { messages } = follow(url);
@@ -116,7 +116,7 @@ describe("the stream of changes at pins", () => {
     expect(messages[2]).toEqual({ kind: "heartbeat" });
   });
 
-  it("closes with the code that stands for the error, and without a hello", async () => {
+  it("closes with the close code that matches the error, without a hello", async () => {
     const { url } = await startApi();
     const closedOf = async (query: string) => {
       const { closed, messages } = follow(url, query);
@@ -136,7 +136,7 @@ describe("the stream of changes at pins", () => {
     expect(await closedOf(`?node=${nodeId(9)}`)).toMatchObject({ code: 1012, messages: [] });
   });
 
-  it("ends at once when its user may no longer", async () => {
+  it("closes immediately when the user loses access", async () => {
     const { url, security, gpio, changeTrust } = await startApi();
     const mona = follow(url, "", asUser("mona"));
     const follower = await followerOf(gpio);
@@ -146,7 +146,7 @@ describe("the stream of changes at pins", () => {
     await vi.waitUntil(() => follower.closed);
   });
 
-  it("shares its bounds with the other streams, and is counted by itself", async () => {
+  it("shares the stream limit with other streams, but has its own metric", async () => {
     const { url, fetch } = await startApi({ limits: { maxStreamsPerAddress: 1 } });
     const first = follow(url);
     await vi.waitUntil(() => first.messages.length === 1);
@@ -159,10 +159,10 @@ describe("the stream of changes at pins", () => {
   });
 });
 
-describe("the client's stream of changes", () => {
+describe("the client's GPIO change stream", () => {
   const credentials = { bearer: bearerOf("ada") };
 
-  it("hands over what the server sends, until it is closed", async () => {
+  it("delivers the server's messages until it is closed", async () => {
     const { url, gpio } = await startApi();
     const statuses: GpioStreamStatus[] = [];
     const seen: (number | string | boolean)[] = [];
@@ -186,7 +186,7 @@ describe("the client's stream of changes", () => {
     expect(statuses.at(-1)).toEqual({ state: "closed", error: null });
   });
 
-  it("ends for good when there is no such node", async () => {
+  it("closes permanently for an unknown node", async () => {
     const { url } = await startApi();
     const stream = createClient({ baseUrl: url, credentials }).gpio.follow(
       { node: nodeId(99) },

@@ -12,8 +12,8 @@ const AS_ADMIN = `Authorization: ${asUser("ada").authorization}\r\n`;
 const get = (path: string, headers = "") =>
   `GET ${path} HTTP/1.1\r\nHost: localhost\r\n${AS_ADMIN}Connection: close\r\n${headers}\r\n`;
 
-describe("bounds of the server", () => {
-  it("answers what is no HTTP with a problem, and serves on", async () => {
+describe("the server", () => {
+  it("keeps serving after malformed requests", async () => {
     const { url, fetch } = await startApi();
     const random = seededRandom(7);
     const noise = Uint8Array.from({ length: 2_000 }, () => Math.floor(random.next() * 256));
@@ -37,7 +37,7 @@ describe("bounds of the server", () => {
     expect((await fetch(`${url}/api/v1/mesh`)).status).toBe(200);
   });
 
-  it("answers as plain HTTP when another protocol is offered, as curl does", async () => {
+  it("ignores an h2c upgrade offer, such as curl sends", async () => {
     const { url } = await startApi();
     const offer = "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n";
     const socket = rawSocket(url);
@@ -45,14 +45,14 @@ describe("bounds of the server", () => {
     expect(await untilClosed(socket)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it("refuses headers that are too large", async () => {
+  it("returns 431 for headers that are too large", async () => {
     const { url } = await startApi();
     const answer = await sendRaw(url, get("/api/v1/mesh", `X-Large: ${"x".repeat(20_000)}\r\n`));
     expect(answer).toMatch(/^HTTP\/1\.1 431 /);
     expect(answer).toContain("application/problem+json");
   });
 
-  it("does not wait for ever for headers or a body that come slowly", async () => {
+  it("returns 408 for slow headers or a slow body", async () => {
     const { url, fetch } = await startApi({ limits: { headersTimeoutMs: 200, requestTimeoutMs: 400 } });
     const slowHeaders = rawSocket(url);
     slowHeaders.write("GET /api/v1/mesh HTTP/1.1\r\nHost: localhost\r\nX-");
@@ -66,7 +66,7 @@ describe("bounds of the server", () => {
     expect((await fetch(`${url}/api/v1/mesh`)).status).toBe(200);
   });
 
-  it("serves no more connections than it may", async () => {
+  it("limits the number of connections", async () => {
     const { url } = await startApi({ limits: { maxConnections: 3 } });
     const held = [rawSocket(url), rawSocket(url), rawSocket(url)];
     await Promise.all(held.map((socket) => once(socket, "connect")));
@@ -75,7 +75,7 @@ describe("bounds of the server", () => {
     await vi.waitUntil(async () => (await sendRaw(url, get("/api/v1/mesh"))).startsWith("HTTP/1.1 200"));
   });
 
-  it("limits the rate of an address and says when to come again", async () => {
+  it("limits the request rate per address, and sends Retry-After", async () => {
     const { url, fetch } = await startApi({ limits: { requestBurst: 5, requestsPerSecond: 0.5 } });
     const statuses = [];
     for (let count = 0; count < 6; count++) statuses.push((await fetch(`${url}/healthz`)).status);
@@ -85,7 +85,7 @@ describe("bounds of the server", () => {
     expect(await refused.json()).toMatchObject({ code: "RESOURCE_EXHAUSTED" });
   });
 
-  it("answers no more requests at once than it may", async () => {
+  it("limits the number of concurrent requests", async () => {
     const { url, nodes, fetch } = await startApi({ limits: { maxRequestsInFlight: 1 } });
     let open = () => {};
     nodes.gate = new Promise((resolve) => {
@@ -99,8 +99,8 @@ describe("bounds of the server", () => {
   });
 });
 
-describe("a page of somebody else", () => {
-  it("gets nothing under another name, as after DNS rebinding", async () => {
+describe("a cross-origin page", () => {
+  it("is rejected under an unknown host name, as after DNS rebinding", async () => {
     const { url } = await startApi({ hostNames: ["pi.local"] });
     const as = (host: string) =>
       sendRaw(url, `GET /api/v1/mesh HTTP/1.1\r\nHost: ${host}\r\n${AS_ADMIN}Connection: close\r\n\r\n`);
@@ -109,7 +109,7 @@ describe("a page of somebody else", () => {
     expect(await sendRaw(url, "GET /healthz HTTP/1.0\r\n\r\n")).toMatch(/^HTTP\/1\.1 403 /);
   });
 
-  it("cannot write, and is given no CORS", async () => {
+  it("cannot write, and gets no CORS headers", async () => {
     const { url, nodes, fetch } = await startApi();
     const origin = { origin: "http://evil.example" };
     const remove = await fetch(`${url}/api/v1/nodes/${nodeId(4)}`, { method: "DELETE", headers: origin });
@@ -124,7 +124,7 @@ describe("a page of somebody else", () => {
   });
 });
 
-describe("answers", () => {
+describe("responses", () => {
   it("are compressed when they are large, with the same content", async () => {
     const { url, fetch } = await startApi({ nodeCount: 100 });
     const get = async (encoding: string) => {
@@ -138,7 +138,7 @@ describe("answers", () => {
 });
 
 describe("starting and stopping", () => {
-  it("lets a request under way end, and takes no more", async () => {
+  it("finishes requests in flight, and accepts no new ones", async () => {
     const { url, nodes, api, fetch } = await startApi();
     let open = () => {};
     nodes.gate = new Promise((resolve) => {
@@ -155,7 +155,7 @@ describe("starting and stopping", () => {
     await stopped;
   });
 
-  it("does not wait for ever for a request under way", async () => {
+  it("does not wait forever for a request in flight", async () => {
     const { url, nodes, api } = await startApi({ limits: { stopTimeoutMs: 50 } });
     nodes.gate = new Promise(() => {});
     const slow = put(url, "door");
@@ -178,7 +178,7 @@ describe("starting and stopping", () => {
     await api.stop();
   });
 
-  it("says when the address is not one of this machine", async () => {
+  it("fails if the address does not belong to this machine", async () => {
     const api = newApi({ port: 0, host: "192.0.2.1" });
     await expect(api.start(new AbortController().signal)).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   });

@@ -51,7 +51,7 @@ describe("the OpenAPI document", () => {
     expect(document).toMatchObject({ openapi: "3.1.1", info: { version: "1" } });
   });
 
-  it("has every route, each with a name of its own, and refers to nothing that is not there", () => {
+  it("has every route with a unique operation id, and no dangling references", () => {
     const table = routes();
     const document = openApiDocument(table, options);
     const inDocument = Object.entries(document.paths).flatMap(([path, operations]) =>
@@ -63,7 +63,7 @@ describe("the OpenAPI document", () => {
     for (const [, name] of references) expect(document.components.schemas).toHaveProperty([name ?? ""]);
   });
 
-  it("has no schema that is a bare true or false, at which generators of clients stop", () => {
+  it("has no boolean schemas, which break client generators", () => {
     const found: string[] = [];
     const visit = (value: unknown, path: string) => {
       if (typeof value !== "object" || value === null) return;
@@ -82,7 +82,7 @@ describe("the OpenAPI document", () => {
     });
   });
 
-  it("tells of errors with the statuses that they have", () => {
+  it("lists a route's error statuses", () => {
     const { paths } = openApiDocument(routes(), options);
     const update = paths["/api/v1/nodes/{id}"]?.["put"];
     expect(Object.keys(update?.["responses"] ?? {})).toEqual([
@@ -101,7 +101,7 @@ describe("the OpenAPI document", () => {
     ]);
   });
 
-  it("is true: live answers of every route are as it says", async () => {
+  it("matches the live responses of every route", async () => {
     const { url, events, security } = await startApi();
     events.append(meshEvent(1), meshEvent(2, "vendor.new-thing.happened"));
     const { session: cookie } = cookieNames(nodeId(0), false);

@@ -49,7 +49,7 @@ async function started() {
 }
 
 describe("the pin channel", () => {
-  it("carries more requests than the user's rate limit allows, and audits the writes in summary", async () => {
+  it("is exempt from the user's rate limit, and aggregates writes in the audit log", async () => {
     const { connect, gateway, security } = await started();
     const pins = connect();
     const writes = Array.from({ length: 600 }, () => pins.write(pin, { level: "high" }));
@@ -57,11 +57,11 @@ describe("the pin channel", () => {
     await gateway.stop();
     expect(security.records).toMatchObject([
       { actor: "ada", action: "pins.write", target: nodeId(0), outcome: "allowed" },
-      { action: "pins.write", detail: expect.stringContaining("599 times more") },
+      { action: "pins.write", detail: expect.stringContaining("599 more times") },
     ]);
   });
 
-  it("gives each request its own error, and audits a refusal", async () => {
+  it("fails each request separately, and audits a denial", async () => {
     const { answer, connect, security } = await started();
     const pins = connect();
     answer.mockResolvedValueOnce(errorAnswer(new MeshError("PERMISSION_DENIED", "Not yours")));
@@ -76,7 +76,7 @@ describe("the pin channel", () => {
     expect(security.records).toMatchObject([{ action: "pins.write", outcome: "denied" }]);
   });
 
-  it("is refused without the right, and ends with the login", async () => {
+  it("is denied without the right, and closes when the login ends", async () => {
     const { answer, clock, connect, security, url } = await started();
     const stranger = createClient({ baseUrl: url, credentials: { bearer: bearerOf("nemo") } });
     await expect(stranger.gpio.connect(nodeId(0)).read(pin)).rejects.toMatchObject({
@@ -106,7 +106,7 @@ describe("the pin channel", () => {
     await expect(pins.read(pin)).rejects.toMatchObject({ code: "CANCELLED" });
   });
 
-  it("gives up a request that finds no connection in time", async () => {
+  it("fails a request if it cannot reconnect in time", async () => {
     const { api, clientClock, connect } = await started();
     const pins = connect();
     await pins.read(pin);
@@ -117,7 +117,7 @@ describe("the pin channel", () => {
     expect(await reading).toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("limits the size of a request, and the channels of a user", async () => {
+  it("limits the request size and the number of channels per user", async () => {
     const { url } = await started();
     function open(): WebSocket {
       const socket = new WebSocket(`${url.replace("http", "ws")}/api/v1/gpio/channel`, {

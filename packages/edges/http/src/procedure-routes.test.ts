@@ -9,8 +9,8 @@ import { memoryProcedures } from "./testing/memory-procedures.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
 
-describe("the route of a procedure", () => {
-  it("makes one input of path, query and body, and answers as defined", async () => {
+describe("a procedure's route", () => {
+  it("merges path, query and body into the input, and responds as defined", async () => {
     const { url, fetch } = await startApi();
     const made = await fetch(`${url}/api/v1/things/jar`, {
       method: "PUT",
@@ -27,7 +27,7 @@ describe("the route of a procedure", () => {
     expect([removed.status, await removed.text()]).toEqual([204, ""]);
   });
 
-  it("says how a request came, and has the next one come over another connection when asked to", async () => {
+  it("passes on connection details, and closes the connection if the procedure asks to", async () => {
     const arrivals: unknown[] = [];
     const knock = procedure({
       name: "things.knock",
@@ -57,7 +57,7 @@ describe("the route of a procedure", () => {
     expect(third?.connectedMs).toBeGreaterThan(first?.connectedMs ?? Number.POSITIVE_INFINITY);
   });
 
-  it("tells the audit log who has read a secret", async () => {
+  it("audits who read a secret", async () => {
     const { url, fetch, security } = await startApi();
     await fetch(`${url}/api/v1/things`);
     await fetch(`${url}/api/v1/things/box/text`);
@@ -66,7 +66,7 @@ describe("the route of a procedure", () => {
     ]);
   });
 
-  it("names the field of what is wrong", async () => {
+  it("names the invalid field", async () => {
     const { url, fetch } = await startApi();
     const problemOf = async (method: string, path: string, body?: string) => {
       const headers: Record<string, string> =
@@ -87,7 +87,7 @@ describe("the route of a procedure", () => {
     expect(await problemOf("PUT", "things/jar", "[]")).toEqual([""]);
   });
 
-  it("looks at the right before the body, and tells the audit log what was asked for", async () => {
+  it("checks the right before the body, and audits the denial", async () => {
     const { url, security } = await startApi();
     const answer = await fetch(`${url}/api/v1/things/jar`, {
       method: "PUT",
@@ -128,7 +128,7 @@ describe("the route of a procedure", () => {
     }
   });
 
-  it("remembers no request with a password or token that a released route forgot", () => {
+  it("does not cache responses of released routes that involve a password or token", () => {
     const secret = memoryProcedures().definitions.filter(({ name, input, output }) => {
       const givesToken =
         output instanceof z.ZodObject && "token" in output.shape && !name.startsWith("pins.");

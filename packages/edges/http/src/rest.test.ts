@@ -22,7 +22,7 @@ describe("the REST API", () => {
     expect(second.nextCursor).toBeNull();
   });
 
-  it("answers 304 while the answer is the one that the client has", async () => {
+  it("returns 304 while the client's ETag is current", async () => {
     const { url, nodes, fetch } = await startApi();
     const first = await fetch(`${url}/api/v1/nodes/${nodeId(1)}`);
     const etag = first.headers.get("etag") ?? "";
@@ -39,7 +39,7 @@ describe("the REST API", () => {
     expect(third.headers.get("etag")).not.toBe(etag);
   });
 
-  it("changes a node only in the revision that the client has seen", async () => {
+  it("updates a node only if If-Match is current", async () => {
     const { url, nodes, fetch } = await startApi();
     const path = `${url}/api/v1/nodes/${nodeId(1)}`;
     const etag = (await fetch(path)).headers.get("etag") ?? "";
@@ -67,7 +67,7 @@ describe("the REST API", () => {
     expect((await put(revision, "cellar")).status).toBe(200);
   });
 
-  it("tells a new node from one that was known", async () => {
+  it("returns 201 for a new node and 200 for a known one", async () => {
     const { url, fetch } = await startApi();
     const post = () =>
       fetch(`${url}/api/v1/nodes`, {
@@ -82,7 +82,7 @@ describe("the REST API", () => {
     expect((await post()).status).toBe(200);
   });
 
-  it("removes a node, with an empty answer", async () => {
+  it("returns 204 when it removes a node", async () => {
     const { url, fetch } = await startApi();
     const remove = (number: number) => fetch(`${url}/api/v1/nodes/${nodeId(number)}`, { method: "DELETE" });
     const removed = await remove(4);
@@ -91,21 +91,21 @@ describe("the REST API", () => {
     expect((await problem(await remove(1))).code).toBe("FAILED_PRECONDITION");
   });
 
-  it("serves metrics of a node, events and the mesh", async () => {
+  it("serves node metrics, events and the mesh", async () => {
     const { url, fetch } = await startApi();
     for (const path of [`nodes/${nodeId(1)}/metrics?limit=2`, "events?type=cluster.*", "mesh"]) {
       expect((await fetch(`${url}/api/v1/${path}`)).status).toBe(200);
     }
   });
 
-  it("answers HEAD as GET, without the body", async () => {
+  it("answers HEAD like GET, without the body", async () => {
     const { url, fetch } = await startApi();
     const head = await fetch(`${url}/api/v1/mesh`, { method: "HEAD" });
     expect(head.status).toBe(200);
     expect(Number(head.headers.get("content-length"))).toBeGreaterThan(100);
   });
 
-  it("says with the status whether it is ready and live, and why not", async () => {
+  it("reports readiness and liveness by status code, with the checks", async () => {
     const checks = [{ name: "database", ok: false, detail: "the disk is full" }];
     const { url, fetch } = await startApi({ health: () => ({ live: true, ready: false, checks }) });
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
@@ -115,8 +115,8 @@ describe("the REST API", () => {
   });
 });
 
-describe("errors of the REST API", () => {
-  it("name the wrong fields of a query and of a body", async () => {
+describe("REST API errors", () => {
+  it("name the invalid fields of a query or body", async () => {
     const { url, fetch } = await startApi();
     const query = await problem(await fetch(`${url}/api/v1/nodes?limit=0&stat=alive`));
     expect(query).toMatchObject({ status: 400, code: "INVALID_ARGUMENT" });
@@ -130,12 +130,12 @@ describe("errors of the REST API", () => {
     expect((await problem(body)).fields).toMatchObject([{ field: "name" }]);
   });
 
-  it("refuse a parameter that is given twice", async () => {
+  it("include 400 for a repeated parameter", async () => {
     const { url, fetch } = await startApi();
     expect((await fetch(`${url}/api/v1/nodes?name=a&name=b`)).status).toBe(400);
   });
 
-  it("name the place where a body is no JSON", async () => {
+  it("give the position of a JSON syntax error", async () => {
     const { url, fetch } = await startApi();
     const response = await fetch(`${url}/api/v1/nodes`, {
       method: "POST",
@@ -145,7 +145,7 @@ describe("errors of the REST API", () => {
     expect((await problem(response)).detail).toContain('unexpected "o" at line 2, column 14');
   });
 
-  it("refuse other media types, large bodies and bodies that are no UTF-8", async () => {
+  it("cover unsupported media types, oversized bodies and invalid UTF-8", async () => {
     const { url, fetch } = await startApi();
     const post = async (body: string | Uint8Array<ArrayBuffer>, headers: Record<string, string>) =>
       (await fetch(`${url}/api/v1/nodes`, { method: "POST", headers, body })).status;
@@ -155,7 +155,7 @@ describe("errors of the REST API", () => {
     expect(await post(new Uint8Array([0x22, 0xff, 0x22]), json)).toBe(400);
   });
 
-  it("refuse a large body also when its length was not told", async () => {
+  it("include 413 for an oversized body without Content-Length", async () => {
     const { url, fetch } = await startApi();
     const body = new ReadableStream({
       pull(controller) {
@@ -171,7 +171,7 @@ describe("errors of the REST API", () => {
     expect(response.status).toBe(413);
   });
 
-  it("tell unknown paths from wrong methods", async () => {
+  it("distinguish unknown paths from unsupported methods", async () => {
     const { url, fetch } = await startApi();
     expect((await problem(await fetch(`${url}/api/v1/nothing`))).code).toBe("NOT_FOUND");
     const response = await fetch(`${url}/api/v1/nodes/${nodeId(1)}`, { method: "PATCH" });
@@ -192,7 +192,7 @@ describe("errors of the REST API", () => {
     expect((await problem(bad)).correlationId).toMatch(/^[0-9a-f]{16}$/);
   });
 
-  it("hide what was not meant for the client, and log it once", async () => {
+  it("hide internal details from the client, and log them once", async () => {
     const logged: object[] = [];
     const logger = {
       debug() {},

@@ -5,8 +5,8 @@ import { publicSetupRoutes } from "./testing/public-routes.ts";
 import { PASSWORD, SETUP_CODE } from "./testing/security-samples.ts";
 import { asUser, startSetupApi } from "./testing/start-api.ts";
 
-describe("a node that belongs to no mesh", () => {
-  it("answers what is on its list, and to everything else that it is not set up", async () => {
+describe("a node that is not set up", () => {
+  it("serves only the setup routes", async () => {
     const url = await startSetupApi();
     for (const name of publicSetupRoutes.filter((route) => route.startsWith("GET"))) {
       expect((await fetch(url + name.slice("GET ".length))).status).toBe(200);
@@ -25,7 +25,7 @@ describe("a node that belongs to no mesh", () => {
     expect(await handshake(url, "/api/v1/events", {})).toBe(403);
   });
 
-  it("is set up with its code, and by no other", async () => {
+  it("can only be set up with the right set-up code", async () => {
     const url = await startSetupApi();
     const setUp = (code: string) =>
       fetch(`${url}/api/v1/setup`, {
@@ -41,7 +41,7 @@ describe("a node that belongs to no mesh", () => {
     expect((await setUp(SETUP_CODE)).status).toBe(201);
   });
 
-  it("takes no large body, and nothing from pages of others", async () => {
+  it("rejects oversized bodies and cross-origin requests", async () => {
     const url = await startSetupApi();
     const post = (headers: Record<string, string>, body: string) =>
       fetch(`${url}/api/v1/setup`, {
@@ -54,7 +54,7 @@ describe("a node that belongs to no mesh", () => {
     expect((await post({ origin: "http://evil.example" }, "{}")).status).toBe(403);
   });
 
-  it("takes a large backup from those who show its code first", async () => {
+  it("accepts a large backup only with the set-up code in the Authorization header", async () => {
     const url = await startSetupApi({ limits: { requestTimeoutMs: 60_000 } });
     const backup = "x".repeat(22 * 1024 ** 2);
     const restore = (code: string, headers: Record<string, string> = {}) =>
@@ -71,7 +71,7 @@ describe("a node that belongs to no mesh", () => {
     expect(await client.restore(request)).toMatchObject({ meshId: expect.any(String) });
   });
 
-  it("tells how to set it up also where there is no UI", async () => {
+  it("explains how to set it up even without the UI", async () => {
     const page = await (await fetch(`${await startSetupApi()}/`)).text();
     expect(page).toContain("/api/v1/setup");
     expect(page).toContain("set-up code");

@@ -49,7 +49,7 @@ const head = (headers: readonly string[]) =>
 const bearer = `Authorization: ${asUser("ada").authorization}`;
 
 describe("an upload", () => {
-  it("comes through whole, however large a body of others may be", async () => {
+  it("arrives in full, even if it exceeds the normal body limit", async () => {
     const { uploads } = taking();
     const { url, fetch } = await startApi({ uploads });
     const body = Buffer.alloc(10 * MEGABYTE, "abc");
@@ -59,7 +59,7 @@ describe("an upload", () => {
     expect(await answer.json()).toEqual({ name: "jar", label: "jam", bytes: body.byteLength, sha256 });
   });
 
-  it("is refused before it is sent: without a right, with a wrong name, or when it is too large", async () => {
+  it("is rejected before the body is sent if it is unauthorized, misnamed or too large", async () => {
     const { began, uploads } = taking();
     const { url, fetch } = await startApi({ uploads });
     const expecting = ["Expect: 100-continue", "Content-Length: 1000000"];
@@ -78,7 +78,7 @@ describe("an upload", () => {
     expect(began).not.toHaveBeenCalled();
   });
 
-  it("may take longer than other requests, and is asked for when the client waits for that", async () => {
+  it("supports 100-continue, and may exceed the request timeout", async () => {
     const { uploads } = taking();
     const { url } = await startApi({ uploads, limits: { requestTimeoutMs: 200 } });
     const socket = rawSocket(url);
@@ -95,7 +95,7 @@ describe("an upload", () => {
     await vi.waitUntil(() => received.includes("HTTP/1.1 201 "));
   });
 
-  it("ends when its client goes away or falls silent", async () => {
+  it("is cancelled when its client disconnects or stalls", async () => {
     const { failed, uploads } = taking();
     const { url } = await startApi({ uploads, limits: { stalledTimeoutMs: 500 } });
     const gone = rawSocket(url);

@@ -29,11 +29,11 @@ describe("an answer", () => {
     expect(omitted).toEqual(["output: no permission", `data.runs[].lines: ${500 - kept} more did not fit`]);
   });
 
-  it("cuts a long text, and says so", () => {
+  it("truncates long text, and reports the truncation", () => {
     expect(textOf({ text: "x".repeat(MAX_TEXT_LENGTH + 7) })).toContain("x [7 more characters omitted]");
   });
 
-  it("spells out invisible characters", () => {
+  it("escapes invisible characters", () => {
     const name = "a\u{e0041}\u202eb";
     expect(textOf({ name })).toContain(String.raw`a\udb40\udc41\u202eb`);
     expect(JSON.parse(textOf({ name }))).toMatchObject({ data: { name } });

@@ -2,7 +2,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { ClientLimits, MAX_CALLS_AT_ONCE } from "./client-limits.ts";
 
-it("limits the calls that run at once, and frees the place of one that fails", async () => {
+it("limits concurrent calls, and frees the slot of a failed call", async () => {
   const limits = new ClientLimits(new VirtualClock());
   const { promise, reject } = Promise.withResolvers<string>();
   const running = Promise.allSettled(

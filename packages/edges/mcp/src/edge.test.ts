@@ -70,7 +70,7 @@ describe.each(revisions)("a client of revision %s", (revision) => {
     expect(changes).toEqual([]);
   });
 
-  it("gets a plan if it cannot ask, and applies it once", async () => {
+  it("gets a plan if it cannot prompt the user, and can apply it once", async () => {
     const { changes, connect } = await startEdge();
     const agent = await connect({ revision });
     const id = (await agent.call("set_pin", fanOn)).data.plan?.id;
@@ -132,7 +132,7 @@ describe("a plan", () => {
 });
 
 describe("rights", () => {
-  it.each([{ rules: reading }, { isReadOnly: true }])("leave only reading with %j", async (options) => {
+  it.each([{ rules: reading }, { isReadOnly: true }])("allow only reading with %j", async (options) => {
     const { changes, connect, records } = await startEdge();
     const admin = await connect();
     const id = (await admin.call("set_pin", fanOn)).data.plan?.id;

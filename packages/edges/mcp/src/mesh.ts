@@ -108,7 +108,9 @@ export class GatewayMesh implements Mesh {
 
   /** The error for something that `allows` denies. */
   refusal(): MeshError {
-    const reason = this.#options.isReadOnly ? "this connection is read-only" : "the token lacks the right";
+    const reason = this.#options.isReadOnly
+      ? "this connection is read-only"
+      : "the API token lacks the required right";
     return new MeshError("PERMISSION_DENIED", `Not allowed: ${reason}. Only the user can change that`);
   }
 

@@ -27,7 +27,7 @@ const change: GpioChange = {
   kernelTimestampNs: null,
 };
 
-describe("the socket of a device in a container", () => {
+describe("a container's device socket", () => {
   let directory: string;
   let close: () => Promise<void>;
   let written: GpioValue[];
@@ -110,7 +110,7 @@ describe("the socket of a device in a container", () => {
   );
 
   it.each([...changes, ["GET", "/", "", "pins.get"], ["GET", "/changes", "", "pins.changes"]] as const)(
-    "refuses %s %s to a cluster without the right",
+    "denies %s %s to a cluster without the right",
     async (method, path, body, action) => {
       refusal = "The cluster may not use pins";
       expect((await ask(method, path, body)).status).toBe(403);
@@ -119,7 +119,7 @@ describe("the socket of a device in a container", () => {
     },
   );
 
-  it("takes what is typed, and JSON as the REST API has it", async () => {
+  it("accepts plain-text values and the JSON of the REST API", async () => {
     for (const body of ["high", "0\n", "7.5%", '{"level":"low"}', '{"value":{"dutyCycle":0.5}}']) {
       expect((await ask("PUT", "/", body)).status).toBe(200);
     }
@@ -134,7 +134,7 @@ describe("the socket of a device in a container", () => {
     expect(JSON.parse((await ask("GET", "/")).text)).toMatchObject({ observed: { level: "high" } });
   });
 
-  it("speaks to devices on buses", async () => {
+  it("runs transactions on bus devices", async () => {
     const read = JSON.stringify({ operations: [{ op: "read", length: 2 }] });
     expect((await ask("POST", "/i2c/0x48", read)).text).toBe('{"results":[[72,1]]}\n');
     const transfers = JSON.stringify({ transfers: [{ bytes: [1] }] });
@@ -149,7 +149,7 @@ describe("the socket of a device in a container", () => {
     ["POST", "/i2c/0x48", '{"operations":[],"token":"1.1"}', 400, "operations"],
     ["DELETE", "/", "", 405, ""],
     ["GET", "/../gpio18", "", 404, ""],
-  ])("refuses %s %s of %.20j with a problem", async (method, path, body, status, field) => {
+  ])("rejects %s %s with the body %.20j", async (method, path, body, status, field) => {
     const answer = await ask(method, path, body);
     expect(answer.status).toBe(status);
     const problem = JSON.parse(answer.text);
@@ -158,14 +158,14 @@ describe("the socket of a device in a container", () => {
     expect(written).toEqual([]);
   });
 
-  it("tells changes a line each, and at the end why there are no more", async () => {
+  it("streams one change per line, and ends with the error", async () => {
     const lines = (await ask("GET", "/changes")).text.trim().split("\n");
     expect(lines.map((line) => JSON.parse(line))).toMatchObject([change, { status: 409, code: "ABORTED" }]);
     expect((await ask("PUT", "/", "high")).status).toBe(409);
     expect((await ask("GET", "/changes")).status).toBe(409);
   });
 
-  it("has a limit of requests", async () => {
+  it("limits the request rate", async () => {
     const statuses: number[] = [];
     for (let each = 0; each <= deviceLimits.requestBurst; each++) {
       statuses.push((await ask("GET", "/value")).status);

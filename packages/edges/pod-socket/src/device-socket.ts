@@ -84,7 +84,7 @@ export async function openDeviceSocket(
         .end(isText ? result : `${JSON.stringify(result)}\n`);
     } catch (error) {
       const fields = { error, correlationId };
-      const { headers, problem } = loggedProblem(logger, fields, "A request of a container failed");
+      const { headers, problem } = loggedProblem(logger, fields, "A request from a container failed");
       const text = `${JSON.stringify(problem)}\n`;
       // A stream that has already begun gets the problem as its last line.
       if (response.headersSent) response.end(text);
@@ -99,7 +99,7 @@ export async function openDeviceSocket(
   // Containers may run as any user.
   await chmod(path, 0o666);
   return async () => {
-    closing.abort(new MeshError("UNAVAILABLE", "This peer stops, or the pod does"));
+    closing.abort(new MeshError("UNAVAILABLE", "The peer or the pod is shutting down"));
     const closed = new Promise((resolve) => server.close(resolve));
     server.closeAllConnections();
     await closed;
@@ -175,7 +175,7 @@ async function answerDevice(
       );
     }
     default:
-      throw new MeshError("NOT_FOUND", `${path} not found: there are ${PATHS}`);
+      throw new MeshError("NOT_FOUND", `${path} not found: the available paths are ${PATHS}`);
   }
 }
 

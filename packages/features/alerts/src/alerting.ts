@@ -3,22 +3,22 @@ import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import { ChannelEditor } from "./channels/channel-editor.ts";
 import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
 import { holderProof } from "./channels/destination.ts";
-import { Holders } from "./channels/holders.ts";
+import { SecretHolders } from "./channels/holders.ts";
 import type { Alert, CustomAlert, TestResult } from "./contract/index.ts";
 import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
+import { AlertSender, type Deliver } from "./queue/alert-sender.ts";
 import { AlertState, type SavedState } from "./queue/alert-state.ts";
-import { Courier, type Deliver } from "./queue/courier.ts";
 import { emptyJournal, enqueue, merge, reportOf } from "./queue/journal.ts";
 import { channelsCollection, type Method } from "./records.ts";
 import { answer, asker, type Handlers } from "./requests.ts";
 import { ConditionWatch } from "./sources/condition-watch.ts";
 import { ownConditions } from "./sources/conditions.ts";
-import { Departures } from "./sources/departures.ts";
+import { DepartureTracker } from "./sources/departures.ts";
 import { alertOfEvent } from "./sources/event-alerts.ts";
 import { alertId, newAlert } from "./sources/new-alert.ts";
-import { Occurrences } from "./sources/occurrences.ts";
+import { OccurrenceTracker } from "./sources/occurrences.ts";
 import { Outages } from "./sources/outages.ts";
-import { Views } from "./views.ts";
+import { AlertViews } from "./views.ts";
 
 const TICK_MS = 2_000;
 /** How often holders are topped up, and records that could not be verified are tried again. */
@@ -34,7 +34,7 @@ export interface AlertingComponents extends AlertsContext, AlertsPorts {
 
 /** The running parts of one channel. */
 interface Worker {
-  readonly courier: Courier;
+  readonly alertSender: AlertSender;
   readonly outages: Outages;
   readonly conditions: ConditionWatch;
   secretDigest: string;
@@ -45,9 +45,9 @@ export class Alerting implements Service {
   readonly name = "alerts";
   readonly editor: ChannelEditor;
   readonly store: ChannelStore;
-  readonly views: Views;
+  readonly views: AlertViews;
   readonly #parts;
-  readonly #occurrences: Occurrences;
+  readonly #occurrences: OccurrenceTracker;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
   readonly #upkeep: Reconciler;
@@ -60,13 +60,13 @@ export class Alerting implements Service {
     const base = { ...components, ask: asker(components, signal), deliver: components.delivery(signal) };
     const store = new ChannelStore({ ...base, file: components.channelsFile });
     const state = new AlertState({ ...base, file: components.stateFile });
-    const holders = new Holders({ ...base, store });
-    this.#parts = { ...base, store, state, holders, departures: new Departures({ ...base, state }) };
-    this.#occurrences = new Occurrences(components.newId);
+    const holders = new SecretHolders({ ...base, store });
+    this.#parts = { ...base, store, state, holders, departures: new DepartureTracker({ ...base, state }) };
+    this.#occurrences = new OccurrenceTracker(components.newId);
     this.#upkeep = new Reconciler(components.clock, () => this.#keepUp());
     this.store = store;
     this.editor = new ChannelEditor(this.#parts);
-    this.views = new Views(this.#parts);
+    this.views = new AlertViews(this.#parts);
   }
 
   async start(): Promise<void> {
@@ -91,7 +91,7 @@ export class Alerting implements Service {
     this.#stopped.abort();
     await Promise.all([
       this.#upkeep.settled(),
-      ...[...this.#workers.values()].map(({ courier }) => courier.settled()),
+      ...[...this.#workers.values()].map(({ alertSender }) => alertSender.settled()),
     ]);
     await this.#parts.state.close();
   }
@@ -133,12 +133,12 @@ export class Alerting implements Service {
     if (channel.secret === undefined) {
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `${sender} does not have the secret of ${name} yet: try again`,
+        `${sender} does not have the secret for ${name} yet. Try again`,
       );
     }
     return {
       sender,
-      problem: await this.#workerOf(channel).courier.test(channel, channel.secret.destination),
+      problem: await this.#workerOf(channel).alertSender.test(channel, channel.secret.destination),
     };
   }
 
@@ -164,7 +164,7 @@ export class Alerting implements Service {
       if (stored?.secret === undefined || stored.record.secretDigest !== record.secretDigest) {
         throw new MeshError(
           "FAILED_PRECONDITION",
-          "This node cannot verify the channel, or has a newer version",
+          "This node cannot verify the channel, or has a newer version of it",
         );
       }
       holders.noteHolder(from, record);
@@ -179,7 +179,7 @@ export class Alerting implements Service {
         ? journal
         : { ...emptyJournal, waiting: journal.waiting, dropped: journal.dropped };
       state.updateJournal(id, (own) => merge(own, offered, nodes.all()));
-      return { journal: state.journal(id), ...this.#workerOf(channel).courier.status };
+      return { journal: state.journal(id), ...this.#workerOf(channel).alertSender.status };
     },
     "alerts.report": ({ channel, withAlerts }) =>
       reportOf(this.#parts.state.journal(this.#held(channel).record.id), withAlerts),
@@ -188,7 +188,7 @@ export class Alerting implements Service {
   #held(id: string): StoredChannel {
     const channel = this.store.all().find(({ record, secret }) => record.id === id && secret !== undefined);
     if (channel === undefined)
-      throw new MeshError("FAILED_PRECONDITION", "This node does not hold the channel");
+      throw new MeshError("FAILED_PRECONDITION", "This node does not have the channel's secret");
     return channel;
   }
 
@@ -220,18 +220,18 @@ export class Alerting implements Service {
     const conditions = this.#occurrences.identify(ownConditions(this.#parts));
     for (const channel of channels) {
       const worker = this.#workerOf(channel);
-      if (worker.secretDigest !== channel.record.secretDigest) worker.courier.retryNow();
+      if (worker.secretDigest !== channel.record.secretDigest) worker.alertSender.retryNow();
       worker.secretDigest = channel.record.secretDigest;
       worker.conditions.tick(channel.record, conditions);
       worker.outages.tick(channel);
       // The channel may have been paused, changed or deleted while this node was off.
-      if (this.#isCaughtUp) worker.courier.tick(channel);
+      if (this.#isCaughtUp) worker.alertSender.tick(channel);
     }
   }
 
   #workerOf({ record }: StoredChannel): Worker {
     const worker = this.#workers.get(record.id) ?? {
-      courier: new Courier(this.#parts),
+      alertSender: new AlertSender(this.#parts),
       outages: new Outages(this.#parts),
       conditions: new ConditionWatch(this.#parts),
       secretDigest: record.secretDigest,

@@ -69,7 +69,7 @@ function differenceOf(
       return {
         name,
         change,
-        problem: "The node that made this backup did not have its secret: add it again",
+        problem: "The backup does not contain this channel's secret. Add the channel again",
       };
     }
     return {
@@ -82,12 +82,12 @@ function differenceOf(
     return {
       name,
       change: `kind: ${kind}, now ${existing.kind}`,
-      problem: "Delete the present channel first",
+      problem: "Delete the existing channel first",
     };
   }
   // The description must not quote a destination.
   const hasMoved = destination && existing.destination && describeChanges(existing.destination, destination);
-  const changes = [describeChanges(existing.options, options), hasMoved && "another destination"].filter(
+  const changes = [describeChanges(existing.options, options), hasMoved && "different destination"].filter(
     Boolean,
   );
   if (changes.length === 0) return undefined;

@@ -4,8 +4,8 @@ import { asAda, TestMesh, type TestNode } from "./testing/mesh.fixture.ts";
 
 const send = (node: TestNode, title: string) => node.alerting.send({ severity: "warning", title, text: "" });
 
-describe("with the receiver down", () => {
-  it("loses nothing in an hour, although every node restarts meanwhile", async () => {
+describe("while the receiver is down", () => {
+  it("loses no alerts during a one-hour outage, even if every node restarts", async () => {
     const mesh = await TestMesh.withChannel("abcd");
     mesh.isReceiverUp = false;
     const titles = Array.from({ length: 240 }, (_, index) => `Alert ${index}`);
@@ -31,7 +31,7 @@ describe("with the receiver down", () => {
     expect(await mesh.node("d").alerting.views.channel("phone")).toMatchObject({ state: "ok", waiting: 0 });
   });
 
-  it("keeps its memory bounded in a flood, drops the least urgent alerts, and says so", async () => {
+  it("drops the least urgent alerts in a flood to keep memory bounded", async () => {
     const mesh = await TestMesh.withChannel("a");
     const node = mesh.node("a");
     mesh.isReceiverUp = false;
@@ -54,7 +54,7 @@ describe("with the receiver down", () => {
     expect(await node.alerting.views.alerts()).toHaveLength(MAX_RECENT);
   });
 
-  it("repeats a message with the same id, and does not write to the disk for each attempt", async () => {
+  it("retries with the same message id, without writing to disk for each attempt", async () => {
     const mesh = await TestMesh.withChannel("abc");
     mesh.isReceiverUp = false;
     await send(mesh.node("a"), "Frost");
@@ -67,8 +67,8 @@ describe("with the receiver down", () => {
   });
 });
 
-describe("taking over", () => {
-  it("delivers what the first holder could not before it died, and nothing twice", async () => {
+describe("failover between senders", () => {
+  it("delivers pending alerts exactly once after the first sender goes down", async () => {
     const mesh = await TestMesh.withChannel("abc", { topics: ["rules"] });
     const first = await mesh.holder(0);
     await send(first, "Delivered");
@@ -84,7 +84,7 @@ describe("taking over", () => {
     expect(mesh.titles).toEqual([["Delivered"], ["Pending"]]);
   });
 
-  it("sends from the next holder if only the first one has no internet", async () => {
+  it("sends from the next node if the first one has no internet", async () => {
     const mesh = await TestMesh.withChannel("abc");
     const [first, second] = [await mesh.holder(0), await mesh.holder(1)];
     first.hasInternet = false;
@@ -95,7 +95,7 @@ describe("taking over", () => {
     expect(mesh.received).toMatchObject([{ title: "Frost", sender: second.name }]);
   });
 
-  it("gets an alert from a node without the secret, after that was cut off and restarted", async () => {
+  it("delivers an alert from a node without the secret that was cut off and restarted", async () => {
     const mesh = await TestMesh.withChannel("abcd", { topics: ["rules"] });
     const [outsider = mesh.node("none")] = mesh.members.filter(({ hasSecret }) => !hasSecret);
     outsider.isCutOff = true;
@@ -110,7 +110,7 @@ describe("taking over", () => {
   });
 });
 
-it("sends alerts with the same id once, and none while the channel is paused", async () => {
+it("sends neither duplicate alerts nor alerts raised while the channel is paused", async () => {
   const mesh = await TestMesh.withChannel("ab");
   for (const node of mesh.members)
     await node.alerting.send({ id: "x", severity: "info", title: "Once", text: "" });
@@ -122,7 +122,7 @@ it("sends alerts with the same id once, and none while the channel is paused", a
   expect(mesh.titles).toEqual([["Once"]]);
 });
 
-it("delivers while the clock jumps back to 1970", async () => {
+it("keeps delivering after the clock jumps back to 1970", async () => {
   const mesh = await TestMesh.withChannel("ab");
   mesh.isReceiverUp = false;
   await send(mesh.node("a"), "Frost");
@@ -134,7 +134,7 @@ it("delivers while the clock jumps back to 1970", async () => {
   expect(await mesh.node("a").alerting.views.channel("phone")).toMatchObject({ state: "ok" });
 });
 
-it("holds alerts after a start until the node has caught up with the mesh", async () => {
+it("holds alerts at startup until the node has caught up with the mesh", async () => {
   const mesh = await TestMesh.withChannel("a");
   const node = mesh.node("a");
   const { promise, resolve } = Promise.withResolvers<void>();

@@ -62,12 +62,12 @@ export function alertProcedures(
     implement(sendAlert, async (alert) => {
       const queued = await (await alerting.loadIfUsed())?.send(alert);
       if (queued === undefined || queued.channels.length === 0) {
-        throw new MeshError("FAILED_PRECONDITION", "No active alert channel has the topic rules");
+        throw new MeshError("FAILED_PRECONDITION", 'No active alert channel includes the topic "rules"');
       }
       if (!queued.isSaved) {
         throw new MeshError(
           "UNAVAILABLE",
-          "The alert is queued, but could not be saved: a restart may lose it",
+          "The alert was queued but could not be saved, so a restart may lose it",
         );
       }
       return { channels: queued.channels };

@@ -60,7 +60,7 @@ export function asker(
         | Output<M>
         | undefined;
     } catch (error) {
-      logger.debug({ error, method, node }, "A node did not answer a request about alerts");
+      logger.debug({ error, method, node }, "A node did not respond to an alerts request");
       return undefined;
     }
   };

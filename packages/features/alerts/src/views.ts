@@ -1,24 +1,24 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
-import type { Holders } from "./channels/holders.ts";
+import type { SecretHolders } from "./channels/holders.ts";
 import type { AlertView, ChannelView } from "./contract/index.ts";
 import type { AlertsContext } from "./ports.ts";
 import type { AlertState } from "./queue/alert-state.ts";
 import { byTime, MAX_RECENT, type Report, reportOf } from "./queue/journal.ts";
 import type { Ask } from "./requests.ts";
 
-export interface ViewsComponents extends Pick<AlertsContext, "nodes"> {
+export interface AlertViewsComponents extends Pick<AlertsContext, "nodes"> {
   readonly store: Pick<ChannelStore, "all" | "get">;
-  readonly holders: Pick<Holders, "of">;
+  readonly holders: Pick<SecretHolders, "of">;
   readonly state: Pick<AlertState, "journal">;
   readonly ask: Ask;
 }
 
 /** Shows channels and alerts at any node, by asking a holder. */
-export class Views {
-  readonly #components: ViewsComponents;
+export class AlertViews {
+  readonly #components: AlertViewsComponents;
 
-  constructor(components: ViewsComponents) {
+  constructor(components: AlertViewsComponents) {
     this.#components = components;
   }
 
@@ -52,8 +52,8 @@ export class Views {
     const { holders, nodes, store } = this.#components;
     const names = holders.of(store.get(name)).map((node) => nodes.nameOf(node));
     return names.length === 0
-      ? "No node has its secret any more: enter its destination again"
-      : `None of the nodes that have its secret can be reached: ${names.join(", ")}`;
+      ? "No node has this channel's secret any more. Enter the destination again"
+      : `None of the nodes that have this channel's secret are responding: ${names.join(", ")}`;
   }
 
   async #view(channel: StoredChannel): Promise<ChannelView> {

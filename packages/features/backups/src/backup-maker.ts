@@ -13,7 +13,7 @@ import type { BackupNodes, RestoreTrial } from "./ports.ts";
 import { type BackupRecord, backupsCollection } from "./records.ts";
 import type { Schedule } from "./schedule.ts";
 
-const STOPPED = "The node stopped meanwhile";
+const STOPPED = "The node was shut down before the trial restore finished";
 
 export interface BackupMakerComponents {
   readonly own: WritableDocument;
@@ -56,13 +56,13 @@ export class BackupMaker {
           await backups.put(record.id, { ...record, trial: ended(record.trial) });
       }
     } catch (error) {
-      logger.warn({ error }, "Could not note that the trial of a backup was cut off");
+      logger.warn({ error }, "Could not record that a trial restore was interrupted");
     }
   }
 
   /** Cancels a running trial, and resolves when its peer has exited. */
   async stop(): Promise<void> {
-    this.#stopped.abort(new MeshError("CANCELLED", "The peer stops"));
+    this.#stopped.abort(new MeshError("CANCELLED", "The peer is shutting down"));
     await this.#trials.drained();
   }
 
@@ -79,7 +79,7 @@ export class BackupMaker {
       if (present === undefined) {
         throw new MeshError(
           "FAILED_PRECONDITION",
-          "This mesh has no emergency kit yet: create one first, since only its key opens backups",
+          "This mesh has no emergency kit yet. Create one first: its key is needed to decrypt backups",
         );
       }
       /**
@@ -92,7 +92,7 @@ export class BackupMaker {
       void this.#trials
         .run(() => this.#try(record, file, trialKey.identity))
         .then(this.#components.onTrialEnded)
-        .catch((error: unknown) => logger.warn({ error }, "Could not note how the trial of a backup went"));
+        .catch((error: unknown) => logger.warn({ error }, "Could not record the result of a trial restore"));
       return record;
     });
   }
@@ -139,7 +139,7 @@ export class BackupMaker {
       } catch (error) {
         if (this.#stopped.signal.aborted) outcome = { state: "skipped", problem: STOPPED };
         else {
-          logger.warn({ error, backup: record.id }, "A backup could not be restored for a trial");
+          logger.warn({ error, backup: record.id }, "The trial restore of a backup failed");
           outcome = { state: "failed", problem: messageOf(error) };
         }
       }
@@ -185,11 +185,13 @@ export function difference(saved: BackupSummary, found: BackupSummary): string |
   if (found.reservations < saved.reservations) {
     missing.push(`${saved.reservations - found.reservations} of ${saved.reservations} reservations`);
   }
-  return missing.length === 0 ? undefined : `After the restore these were missing: ${missing.join("; ")}`;
+  return missing.length === 0 ? undefined : `Missing after the trial restore: ${missing.join("; ")}`;
 }
 
 function messageOf(error: unknown): string {
   return (
-    error instanceof MeshError ? error.message : "The throw-away peer failed: see the log of this node"
+    error instanceof MeshError
+      ? error.message
+      : "The temporary peer for the trial restore failed. See this node's log"
   ).slice(0, 500);
 }

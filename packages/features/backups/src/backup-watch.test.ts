@@ -3,7 +3,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
 import { type BackupWatchComponents, backupWatch } from "./backup-watch.ts";
 
-it("follows a node's backups from its enrolment until its revocation, even if it is never seen alive", async () => {
+it("watches a node's backups from enrolment until revocation, even if it is never seen alive", async () => {
   const clock = new VirtualClock();
   const backups = memoryCollection<object>();
   const documents = { mesh: { collection: memoryCollection }, node: () => ({ collection: () => backups }) };
@@ -34,7 +34,7 @@ it("follows a node's backups from its enrolment until its revocation, even if it
   await watch.stop();
 });
 
-it("starts no check before the node has caught up with the mesh", async () => {
+it("does not start a check until the node has caught up with the mesh", async () => {
   const clock = new VirtualClock();
   const document = { collection: memoryCollection };
   const { promise: caughtUp, resolve } = Promise.withResolvers<void>();

@@ -55,7 +55,7 @@ export function backupWatch(components: BackupWatchComponents): Service {
   };
   const followAll = () => follow(new Set(nodes.all()));
   const followNone = () => follow(new Set());
-  return backgroundService("news of backups", (subscriptions) => {
+  return backgroundService("backup watch", (subscriptions) => {
     subscriptions.add(documents.mesh.collection(deletionsCollection).observe(notify), news, followNone);
     followAll();
     subscriptions.add(trust.observe(followAll));

@@ -99,7 +99,7 @@ export class DeletedBackups {
       for (const { id } of witnessed.all()) if (deletions.get(id) === undefined) await witnessed.delete(id);
     } catch (error) {
       // Even on a full disk the backup must be deleted.
-      logger.debug({ error }, "Could not tell other nodes yet that a backup was deleted");
+      logger.debug({ error }, "Could not notify other nodes of a deleted backup yet");
     }
   }
 

@@ -77,5 +77,5 @@ export class EmergencyKit {
 async function testKey(key: { readonly identity: string; readonly recipient: string }): Promise<void> {
   const text = Buffer.from("Does this key open what it closes?");
   const opened = await decrypt(await encrypt(text, [key.recipient]), key);
-  if (!text.equals(opened)) throw new MeshError("INTERNAL", "The new key does not open what it encrypts");
+  if (!text.equals(opened)) throw new MeshError("INTERNAL", "The new key failed its encryption self-test");
 }

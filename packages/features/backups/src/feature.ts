@@ -20,9 +20,9 @@ export function backupsFeature(
   options: BackupsOptions,
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
-  const { clusters, directory, finisher, maker, schedule, secrets, upkeep } = modules;
+  const { clusters, directory, finisher, maker, schedule, secrets, maintenance } = modules;
   const onChange = (): void => {
-    upkeep.checkSoon();
+    maintenance.checkSoon();
     clusters.checkSoon();
   };
   return {
@@ -38,7 +38,7 @@ export function backupsFeature(
       finisher,
       { name: "backup targets", start: () => secrets.load(), stop: async () => {} },
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
-      upkeep,
+      maintenance,
       clusters.service,
       backupWatch({ ...context, onChange }),
     ],

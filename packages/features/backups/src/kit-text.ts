@@ -24,27 +24,27 @@ ${key}
 ${"-".repeat(WIDTH)}
 KEEP THIS PAGE ON PAPER, AWAY FROM YOUR RASPBERRY PIS.
 
-What the key opens
-  All backups that this mesh has made since the date above. It does not log
-  anybody in, and changes nothing in a mesh that runs. Anyone with this page
-  and a backup can make a copy of the mesh, with its users and their tokens.
+What the key is for
+  It decrypts all backups that this mesh has made since the date above. It
+  cannot be used to log in or to change a running mesh. Anyone with this
+  page and a backup can copy the mesh, including its users and their tokens.
 
 If you lose this page
-  Nothing stops. Create a new kit on the page "Backups" while the mesh still
-  runs: backups from then on open with the new one. Earlier ones can no longer
-  be opened by anybody. If the page was stolen, also delete earlier backups.
+  The mesh keeps working. Create a new kit on the "Backups" page while it is
+  still running; later backups use the new key. Earlier backups can no longer
+  be decrypted. If this page was stolen, also delete the earlier backups.
 
-To get your mesh back when all Pis are lost
-  1. Get a backup: a file that ends in .age, from a copy that you
-     downloaded or from where the mesh copied its backups to.
+To restore your mesh after losing all Pis
+  1. Get a backup: a file that ends in .age, either one that you
+     downloaded or one from a backup target.
   2. Install Pi-Controller on a Raspberry Pi, and open its page.
   3. Choose "Restore from a backup", and enter the set-up code that the Pi
      shows, the file and the key above.
   4. Log in with your old password. If you forgot it, choose a new one there.
-  5. Add the other Pis as you did before. On the page "Backups", tell each
-     whose place it takes.
-  6. If you had Kubernetes clusters: upload the files that end in their names
-     on the same page, and choose "Restore cluster".
+  5. Add the other Pis as you did before. On the "Backups" page, choose
+     which lost node each one replaces.
+  6. If you had Kubernetes clusters: upload their backups (the files named
+     after them) on the same page, and choose "Restore cluster".
 
 Without Pi-Controller
   age --decrypt --identity key.txt backup.age | tar --extract --gzip

@@ -72,7 +72,7 @@ export class LostNodes {
     else
       logger.warn(
         { correlationId, node: name, problems },
-        "Some reservations of a lost node could not be made again",
+        "Could not recreate some reservations of a lost node",
       );
     return { reservations: made, problems };
   }
@@ -94,7 +94,7 @@ export class LostNodes {
       .all()
       .find((node) => node.name === name);
     if (found !== undefined) return found;
-    throw new MeshError("NOT_FOUND", `No lost node is called ${name}`);
+    throw new MeshError("NOT_FOUND", `Lost node ${name} not found`);
   }
 
   #reservationsOf({ id }: SavedNode) {

@@ -16,6 +16,7 @@ import { EmergencyKit } from "./emergency-kit.ts";
 import type { NodeSigner } from "./format/backup-file.ts";
 import { type KitAuthorityComponents, kitAuthority } from "./kit-authority.ts";
 import { LostNodes } from "./lost-nodes.ts";
+import { BackupMaintenance } from "./maintenance.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
@@ -24,7 +25,6 @@ import { MESH, restorationCollection } from "./records.ts";
 import { adoptRestoreSource } from "./restore-source.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { TargetSecrets, Targets } from "./targets/targets.ts";
-import { Upkeep } from "./upkeep.ts";
 
 const MAY_UPDATE: Access = { verb: "update", resource: "backups" };
 const MAY_DELETE: Access = { verb: "delete", resource: "backups" };
@@ -65,7 +65,7 @@ export interface BackupModules {
   readonly schedule: Schedule;
   readonly secrets: TargetSecrets;
   readonly targets: Targets;
-  readonly upkeep: Upkeep;
+  readonly maintenance: BackupMaintenance;
 }
 
 /** Creates and connects the modules. Starts nothing. */
@@ -111,7 +111,7 @@ export function createModules(
     { path: options.restoredPath },
   );
   const maker = new BackupMaker(
-    { ...shared, kit, schedule, onTrialEnded: () => upkeep.checkSoon() },
+    { ...shared, kit, schedule, onTrialEnded: () => maintenance.checkSoon() },
     options,
   );
   const secrets = new TargetSecrets(shared, { path: options.targetsPath });
@@ -133,12 +133,12 @@ export function createModules(
     options,
   );
   const modules = { deleted, directory, kit, maker, schedule, targets };
-  const upkeep: Upkeep = new Upkeep({
+  const maintenance: BackupMaintenance = new BackupMaintenance({
     ...shared,
     ...modules,
     clusters: clusters.clusterDirectory,
     onBackupFailed: (problem) =>
       context.events.emit("backup.creation.failed", { node: nodes.self, data: { problem } }),
   });
-  return { ...modules, clusters, finisher, lostNodes, secrets, upkeep };
+  return { ...modules, clusters, finisher, lostNodes, secrets, maintenance };
 }

@@ -23,7 +23,7 @@ export interface OldCardsComponents
 /** The restore itself runs on the user's node, because only that can sign rules for them. */
 const readNewerCopy = procedure({
   name: "old-card-owner.read",
-  summary: "Read the newer copy that this node keeps, as the parts of a backup",
+  summary: "Read this node's newer copy of its devices and rules, as backup parts",
   input: z.strictObject({ node: nodeIdSchema }),
   output: z.record(z.string(), z.unknown()),
   right: restoreOldCard.right,
@@ -36,7 +36,7 @@ export function oldCardProcedures(components: OldCardsComponents): readonly Impl
   const noticeOf = (node: string) => documents.node(node).collection(oldCardNotices).get(OLD_CARD_NOTICE);
   const demandNotice = () => {
     if (keptCopy.copy === undefined && noticeOf(nodes.self) === undefined)
-      throw new MeshError("NOT_FOUND", `${nodes.nameOf(nodes.self)} has no notice of an old card`);
+      throw new MeshError("NOT_FOUND", `${nodes.nameOf(nodes.self)} has not reported an old SD card`);
   };
   return [
     implement(listOldCards, () => ({
@@ -82,7 +82,8 @@ async function restore(
     differences.push(...comparison.differences.map((each) => [part.name, each] as const));
   }
   const unknown = names?.find((name) => !known.includes(name));
-  if (unknown !== undefined) throw invalid("names", `must be in the newer copy, which has no ${unknown}`);
+  if (unknown !== undefined)
+    throw invalid("names", `must be in the newer copy, which does not contain ${unknown}`);
   const changes: OldCardChange[] = [];
   for (const [part, difference] of differences) {
     if (names?.includes(difference.name) ?? true)

@@ -60,7 +60,7 @@ it("discards an interrupted restore once the node has joined another mesh", asyn
   expect(isPending).toBe(false);
 });
 
-it("gives each feature its part", async () => {
+it("passes each backup part to its feature", async () => {
   const lamps = part("lamps", z.array(z.string()));
   const { isPending, restoration } = await finish({ parts: { lamps: ["porch"] } }, [lamps]);
   expect(lamps.restore).toHaveBeenCalledExactlyOnceWith(["porch"]);

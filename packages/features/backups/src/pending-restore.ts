@@ -102,7 +102,7 @@ export class RestoreFinisher implements Service {
         return;
       } catch (error) {
         // Expected at first, because the pins take a moment to start.
-        if (!signal.aborted) logger.debug({ error }, "The restore is not finished yet");
+        if (!signal.aborted) logger.debug({ error }, "Could not finish the restore yet; retrying");
       }
       await sleep(clock, RETRY_MS, signal).catch(() => {});
     }

@@ -2,10 +2,10 @@ import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
+import { problemOf } from "./maintenance-rules.ts";
 import type { BackupModules, BackupsPorts } from "./modules.ts";
 import { MESH, restorationCollection } from "./records.ts";
 import { restorableParts, restorePart } from "./restore-part.ts";
-import { problemOf } from "./upkeep-rules.ts";
 import { waitForRecord } from "./wait-for-record.ts";
 
 const FETCH_TIMEOUT_MS = 30_000;
@@ -16,7 +16,7 @@ export interface BackupProceduresComponents
     Pick<FeatureContext, "clock" | "documents" | "now"> {}
 
 export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
-  const { clock, directory, kit, lostNodes, maker, schedule, targets, upkeep } = components;
+  const { clock, directory, kit, lostNodes, maker, schedule, targets, maintenance } = components;
   return [
     implement(contract.listBackups, () => listBackups(components)),
     implement(contract.createBackup, async (_, { requester }) => {
@@ -40,7 +40,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       const { node: _, ...settings } = addition;
       const added = await targets.add(settings);
       if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
-      upkeep.checkSoon();
+      maintenance.checkSoon();
       return { hostKey: null, target: targets.all().find(({ id }) => id === added.id) ?? null };
     }),
     implement(contract.removeBackupTarget, ({ id }) => targets.remove(id)),
@@ -72,7 +72,7 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
 
 /** Deletes a backup of the mesh together with its clusters' files, or the file of one cluster alone. */
 async function deleteBackup(
-  { clusters, deleted, directory, upkeep }: BackupModules,
+  { clusters, deleted, directory, maintenance }: BackupModules,
   id: string,
   context: CallContext,
 ): Promise<void> {
@@ -85,5 +85,5 @@ async function deleteBackup(
     ...clusterBackups.flatMap(({ file }) => file ?? []),
   ].map(({ bytes, sha256 }) => ({ bytes, sha256 }));
   await deleted.delete({ id, files }, context);
-  upkeep.checkSoon();
+  maintenance.checkSoon();
 }

@@ -115,7 +115,7 @@ function verifyStatements(
     return verifySaved(content.statements, about.mesh.id, about.node);
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    throw badBackup(`is not genuine: ${error.message}`, error);
+    throw badBackup(`failed verification: ${error.message}`, error);
   }
 }
 
@@ -132,6 +132,6 @@ function replacedNode(
   const names = nodes.map(({ name }) => name);
   if (wanted === null || wanted === undefined) return null;
   if (names.includes(wanted)) return wanted;
-  const message = `must be a node of the backup: ${names.slice(0, 20).join(", ")}`;
+  const message = `must be one of the nodes in the backup: ${names.slice(0, 20).join(", ")}`;
   throw fieldError("Cannot restore the mesh: replaces", "replaces", message);
 }

@@ -62,7 +62,7 @@ function findPart(parts: readonly ComparablePart[], name: string): ComparablePar
 
 function savedDataOf({ name, schema }: BackupPart, { content }: OpenedBackup): unknown {
   const saved = partsOf(content)[name];
-  if (saved === undefined) throw invalid("part", `must be in the backup, which has nothing for ${name}`);
+  if (saved === undefined) throw invalid("part", `must be in the backup, which has no data for ${name}`);
   const parsed = schema.safeParse(saved);
   if (parsed.success) return parsed.data;
   throw badBackup(`has a part that this version cannot read: ${name}`, parsed.error);
@@ -76,7 +76,7 @@ function choose(
   const unknown = names.find((name) => !saved.includes(name));
   if (unknown === undefined) return differences.filter(({ name }) => names.includes(name));
   const known = saved.slice(0, 20).join(", ") || "none";
-  throw invalid("names", `must be in the backup, which has ${known}, not ${unknown}`);
+  throw invalid("names", `must be in the backup, which contains ${known} but not ${unknown}`);
 }
 
 /** A change that is refused does not stop the others. */

@@ -68,7 +68,7 @@ async function startMesh(members: readonly string[] = ["a", "b"]) {
 }
 
 describe("the backup schedule", () => {
-  it("is what a user has signed on any node", async () => {
+  it("applies a change that was signed on any node", async () => {
     const { start } = await startMesh();
     const [one, other] = [await start("a"), await start("b")];
     await one.set(NEVER, admin);
@@ -85,7 +85,7 @@ describe("the backup schedule", () => {
     expect([node.current(), (await start("a")).current()]).toEqual([DAILY, DAILY]);
   });
 
-  it("does not go back to an earlier signed one, or to the default", async () => {
+  it("is not rolled back to an earlier signed schedule or to the default", async () => {
     const { putUnsigned, signed, start } = await startMesh();
     const node = await start("a");
     await node.set(NEVER, admin);
@@ -98,13 +98,13 @@ describe("the backup schedule", () => {
     expect((await start("a")).current()).toEqual(HOURLY);
   });
 
-  it("keeps what an earlier release has stored", async () => {
+  it("keeps an unsigned schedule stored by an earlier release", async () => {
     const { putUnsigned, start } = await startMesh();
     await putUnsigned(NEVER);
     expect((await start("a")).current()).toEqual(NEVER);
   });
 
-  it("is taken from the mesh by a node that joins", async () => {
+  it("is adopted by a node that joins the mesh", async () => {
     const { putUnsigned, start } = await startMesh();
     const synced = Promise.withResolvers<void>();
     const node = await start("a", synced.promise);
@@ -113,7 +113,7 @@ describe("the backup schedule", () => {
     await expect.poll(() => node.current()).toEqual(NEVER);
   });
 
-  it("lets a login that cannot sign ask for more backups, but for fewer only in a mesh of one", async () => {
+  it("needs a signature to reduce backups, except in a single-node mesh", async () => {
     const node = await (await startMesh()).start("a");
     await node.set(HOURLY, withoutKey);
     await expect(node.set(NEVER, withoutKey)).rejects.toThrow("cannot sign");

@@ -2,7 +2,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { waitForRecord } from "./wait-for-record.ts";
 
-it("finds what comes in a moment, and does not wait for ever", async () => {
+it("waits briefly for a record, and then times out", async () => {
   const clock = new VirtualClock();
   const atMs = clock.monotonic() + 1_000;
   const soon = waitForRecord(clock, () => (clock.monotonic() >= atMs ? "here" : undefined));

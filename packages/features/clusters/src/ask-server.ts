@@ -1,5 +1,5 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { Directory } from "./directory.ts";
+import type { ClusterDirectory } from "./cluster-directory.ts";
 
 /** The errors of a server that is unreachable or runs an older version. Another server can give the same answer. */
 const TRY_NEXT: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED"]);
@@ -10,7 +10,7 @@ const TRY_NEXT: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED
  * @throws MeshError NOT_FOUND; UNAVAILABLE if none answers; any other error of `ask`
  */
 export async function askServer<T>(
-  directory: Directory,
+  directory: ClusterDirectory,
   id: string,
   ask: (node: NodeId) => Promise<T>,
 ): Promise<T> {
@@ -26,5 +26,5 @@ export async function askServer<T>(
 }
 
 export function noServerError(id: string): MeshError {
-  return new MeshError("UNAVAILABLE", `No server of cluster ${id} is answering`);
+  return new MeshError("UNAVAILABLE", `No server of cluster ${id} is responding`);
 }

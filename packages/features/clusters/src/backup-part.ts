@@ -3,14 +3,14 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import type { Directory } from "./directory.ts";
+import type { ClusterDirectory } from "./cluster-directory.ts";
 import { type ClusterRecord, clusterRecordSchema, clustersCollection } from "./records.ts";
 
 /** The records of all clusters. Their nodes are not saved, since each node records its own membership. */
 export function clustersBackupPart(mesh: WritableDocument): BackupPart<readonly ClusterRecord[]> {
   return {
     name: "clusters",
-    description: "Settings of clusters",
+    description: "Cluster settings",
     schema: z.array(clusterRecordSchema),
     save: () => mesh.collection(clustersCollection).all(),
     restore: (records) =>
@@ -21,7 +21,7 @@ export function clustersBackupPart(mesh: WritableDocument): BackupPart<readonly 
 }
 
 /** Whether a node is the one live server that backs up a cluster's data. All servers agree on that without talking. */
-export function isBackupServer(directory: Directory, cluster: ClusterRecord, node: NodeId): boolean {
+export function isBackupServer(directory: ClusterDirectory, cluster: ClusterRecord, node: NodeId): boolean {
   const alive = directory.serversOf(cluster).filter(({ isAlive }) => isAlive);
   const [first] = rendezvousOrder(
     `${cluster.uid}\0`,

@@ -1,6 +1,7 @@
 import type { OperationPlan } from "@pi-controller/operations";
 import { type CallContext, demand, type Implementation, implement } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import type { ClusterDirectory } from "./cluster-directory.ts";
 import {
   addClusterNodes,
   type ClusterChange,
@@ -18,7 +19,6 @@ import {
   updateCluster,
   upgradeCluster,
 } from "./contract/index.ts";
-import type { Directory } from "./directory.ts";
 import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation, planRestore } from "./plans/create-cluster.ts";
@@ -38,7 +38,7 @@ import { checkNewClusterVersion } from "./survey/k3s-version.ts";
 import { medianTime, planNodes } from "./survey/plan-nodes.ts";
 
 interface ChangeComponents extends ClustersComponents, ClustersOptions {
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
   readonly view: (record: ClusterRecord, context: CallContext) => Promise<ClusterView>;
 }
 
@@ -121,7 +121,7 @@ function restoreClusterProcedure(components: ChangeComponents): Implementation {
     const former = directory.find(id);
     const described = clusterRecordSchema.safeParse(saved.record).data ?? former;
     if (described === undefined) {
-      const message = `This mesh does not know what cluster ${id} was like: restore a backup that this mesh has made`;
+      const message = `The settings of cluster ${id} are unknown: restore a backup that was made by this mesh`;
       throw new MeshError("FAILED_PRECONDITION", message);
     }
     const members = former === undefined ? [] : directory.membersOf(former);
@@ -317,7 +317,7 @@ async function surveyMachines(
     if (cluster !== undefined && cluster.uid !== former?.uid)
       throw invalidNodes(`${name} is already in cluster ${cluster.id}`, index);
     if (!nodes.isAlive(node))
-      throw new MeshError("UNAVAILABLE", `${name} is offline: start it, or leave it out`);
+      throw new MeshError("UNAVAILABLE", `${name} is down: start it, or leave it out`);
     seen.add(node);
   }
   const candidates = await Promise.all(

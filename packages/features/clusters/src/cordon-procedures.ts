@@ -1,7 +1,7 @@
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { ClusterDirectory } from "./cluster-directory.ts";
 import { type ClusterNodeView, type ClusterView, cordonNode, uncordonNode } from "./contract/index.ts";
-import type { Directory } from "./directory.ts";
 import { setUserCordon } from "./kube/kube-nodes.ts";
 import type { ServerAccess } from "./kube/server-access.ts";
 import { setCordonOnServer } from "./node-procedures.ts";
@@ -11,7 +11,7 @@ import { runningOperation } from "./running-operation.ts";
 
 interface CordonComponents extends Pick<ClustersComponents, "calls" | "operations"> {
   readonly access: ServerAccess;
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
   /** Bypasses the cache, so that the view includes a change that was just made. */
   readonly freshView: (record: ClusterRecord, context: CallContext) => Promise<ClusterView>;
 }

@@ -5,7 +5,7 @@ import { clustersFeature } from "./feature.ts";
 import type { ClustersPorts } from "./ports.ts";
 import { kubeHealthCollection, kubeNodesCollection } from "./records.ts";
 
-it("checks the machine five seconds after it starts with drift on record", async () => {
+it("rechecks the machine five seconds after start-up if drift was recorded", async () => {
   const records: Readonly<Record<string, object>> = {
     [kubeNodesCollection.name]: { node: "a", cluster: { id: "home" }, state: "member", address: "its own" },
     [kubeHealthCollection.name]: { drift: ["K3s has not finished starting"] },

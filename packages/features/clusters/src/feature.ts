@@ -4,7 +4,7 @@ import { backgroundService, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { askServer } from "./ask-server.ts";
 import { clustersBackupPart, isBackupServer } from "./backup-part.ts";
-import { Directory } from "./directory.ts";
+import { ClusterDirectory } from "./cluster-directory.ts";
 import { ServerAccess } from "./kube/server-access.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
 import { ownKubeNode } from "./own-kube-node.ts";
@@ -64,7 +64,7 @@ export function clustersFeature(
 ): Clusters {
   const peer = { ...context, host: { ...context.host, ...context.rootClient(k3sActions) } };
   const { self } = peer.nodes;
-  const directory = new Directory(peer);
+  const directory = new ClusterDirectory(peer);
   const access = new ServerAccess({ ...peer, directory });
   const own = ownKubeNode(peer);
   const parts = { ...peer, ...ports, directory, own };

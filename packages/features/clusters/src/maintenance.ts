@@ -1,12 +1,12 @@
 import { withKube } from "@pi-controller/kube";
 import type { NodeId } from "@pi-controller/schema";
-import type { Directory } from "./directory.ts";
+import type { ClusterDirectory } from "./cluster-directory.ts";
 import { listWorkloadPods } from "./kube/evict-pods.ts";
 import { type ClusterNode, type DowntimePlan, planRestart, planShutdown } from "./plans/downtime.ts";
 import type { ClustersComponents } from "./ports.ts";
 
 interface MaintenanceComponents extends Pick<ClustersComponents, "host" | "nodes"> {
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
 }
 
 /** For other features that take nodes down: what their clusters need before and after. */

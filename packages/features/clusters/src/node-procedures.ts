@@ -9,7 +9,7 @@ const at = ({ node }: { readonly node: string }) => node;
 /** Internal procedures that query one node on behalf of the same user. No edge offers them. */
 export const readHostFacts = procedure({
   name: "clusters.host-facts",
-  summary: "Tell what decides whether this machine can run Kubernetes",
+  summary: "Report the facts that determine whether this machine can run Kubernetes",
   input: z.strictObject({ node: nodeIdSchema }),
   output: hostFactsSchema,
   right: { verb: "get", resource: "nodes", name: "node" },
@@ -20,7 +20,7 @@ const serverInput = z.strictObject({ node: nodeIdSchema, id: clusterIdSchema });
 
 export const readKubeNodes = procedure({
   name: "clusters.kube-nodes",
-  summary: "Tell how Kubernetes sees the nodes of the cluster that this server is in",
+  summary: "List the Kubernetes nodes of this server's cluster",
   input: serverInput,
   output: z.array(
     z.object({
@@ -36,7 +36,7 @@ export const readKubeNodes = procedure({
 
 export const readKubeconfig = procedure({
   name: "clusters.server-kubeconfig",
-  summary: "Hand out the admin kubeconfig of this server",
+  summary: "Get the admin kubeconfig of this server",
   input: serverInput,
   output: z.string(),
   right: { verb: "get", resource: "kubeconfigs", name: "id" },

@@ -3,6 +3,7 @@ import { type CallContext, type Implementation, implement } from "@pi-controller
 import { MeshError } from "@pi-controller/schema";
 import { askServer, noServerError } from "./ask-server.ts";
 import { changeProcedures } from "./change-clusters.ts";
+import type { ClusterDirectory } from "./cluster-directory.ts";
 import {
   type ClusterView,
   clusterKubeconfig,
@@ -11,7 +12,6 @@ import {
   listClusters,
 } from "./contract/index.ts";
 import { cordonProcedures } from "./cordon-procedures.ts";
-import type { Directory } from "./directory.ts";
 import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
 import type { ServerAccess } from "./kube/server-access.ts";
 import { readHostFacts, readKubeconfig, readKubeNodes } from "./node-procedures.ts";
@@ -25,7 +25,7 @@ import { seenClusters } from "./views/seen-clusters.ts";
 
 export interface ClusterProceduresComponents extends ClustersComponents {
   readonly access: ServerAccess;
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
 }
 
 export function clusterProcedures(

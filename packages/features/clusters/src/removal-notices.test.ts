@@ -17,7 +17,7 @@ const sign = () =>
   );
 
 describe("the signature of a removal notice", () => {
-  it("holds for what the user has removed", async () => {
+  it("is valid for the node that the user removed", async () => {
     expect(await isSigned(signatures, await sign())).toBe(true);
   });
 

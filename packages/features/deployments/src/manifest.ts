@@ -43,7 +43,7 @@ export const manifest = defineManifest({
       { deployment: z.string(), revision: z.int(), isDeletion: z.boolean(), by: z.string() },
       ({ by, deployment, isDeletion, revision }) =>
         eventText.warning(
-          `dropped ${isDeletion ? "the deletion" : `revision ${revision}`} of ${deployment}, by ${by}, for a concurrent change`,
+          `discarded ${isDeletion ? "the deletion" : `revision ${revision}`} of ${deployment} by ${by}, because a concurrent change overruled it`,
         ),
     ),
     "deployments.revision.started": meshEvent(unitRevision, ({ cluster, deployment, revision }) =>

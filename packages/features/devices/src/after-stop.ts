@@ -31,5 +31,5 @@ export function afterStop<Device extends Output>(devices: readonly Device[]): Af
 
 /** The warning for `AfterStop.unknownNodes`. */
 export function unknownNodesText(names: readonly string[]): string {
-  return `Outputs of ${names.join(", ")} may go on: a node that is unreachable or runs an earlier release cannot say which.`;
+  return `Outputs of ${names.join(", ")} may switch on: a node that is down or runs an earlier release cannot report which.`;
 }

@@ -133,7 +133,7 @@ export class MeshDirectory implements DeviceDirectory {
     else if (this.#watchedNodes().size > 0) {
       remote.load().then(
         (states) => states.follow(this.#watchedNodes()),
-        (error: unknown) => logger.debug({ error }, "Cannot watch the devices of other nodes now"),
+        (error: unknown) => logger.debug({ error }, "Failed to watch the devices of other nodes"),
       );
     }
   }

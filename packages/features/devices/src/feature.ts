@@ -61,7 +61,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       await local.load();
       catalog.refresh();
     } catch (error) {
-      logger.error({ error }, "Cannot read this node's devices");
+      logger.error({ error }, "Failed to load this node's devices");
     } finally {
       started.resolve();
     }

@@ -3,7 +3,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
 import { type FirewallPorts, firewallFeature } from "./feature.ts";
 
-it("changes the nodes that are on when none are named, and says of others that they are away", async () => {
+it("changes all running nodes by default, and reports a named node that is down", async () => {
   const isOn: Readonly<Record<string, boolean>> = { "pi-10": true, "pi-3": false, "pi-2": true };
   const components = {
     nodes: {

@@ -10,8 +10,8 @@ import {
   removeFirewall,
   tryFirewall,
 } from "./contract/index.ts";
+import { firewallsCollection, LocalFirewall } from "./local-firewall.ts";
 import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
-import { firewallsCollection, OwnFirewall } from "./own-firewall.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
 import { firewallActions } from "./root/index.ts";
 import type { ClusterPlace, UsedNetwork } from "./rules.ts";
@@ -33,7 +33,7 @@ export interface FirewallPorts {
   readonly addressPeers: () => UsedNetwork["addressPeers"];
 }
 
-const OFFLINE = "This node is off or out of reach: change its firewall when it is back";
+const OFFLINE = "This node is down: change its firewall when it is back";
 
 /** Manages the firewalls of all nodes. Each node decides its own rules. */
 export function firewallFeature(components: FeatureContext, ports: FirewallPorts): Feature {
@@ -44,7 +44,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     addressPeers: ports.addressPeers(),
   });
   const root = components.rootClient(firewallActions);
-  const own = new OwnFirewall({ ...components, network, root }, nodes.self);
+  const own = new LocalFirewall({ ...components, network, root }, nodes.self);
 
   const describe = (id: NodeId) => ({
     id,
@@ -124,7 +124,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
 /** Opens a new connection to the page of another node. @throws MeshError UNAVAILABLE when it does not answer */
 async function connectTo({ apiUrlsOf, isReady }: FeatureContext, node: NodeId): Promise<void> {
   for (const url of apiUrlsOf(node)) if (await isReady(url)) return;
-  throw new MeshError("UNAVAILABLE", "A new connection to the page of this node does not get through");
+  throw new MeshError("UNAVAILABLE", "Could not open a new connection to this node's web UI");
 }
 
 function clusterPlace({ apiUrlsOf, nodes }: FeatureContext, ports: FirewallPorts): ClusterPlace | null {

@@ -1,9 +1,10 @@
 import type { Arrival } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 
-const SAME_CONNECTION = "This came over a connection that was there before: ask again";
+const SAME_CONNECTION =
+  "The confirmation arrived over a connection that was opened before the trial: try again";
 const INDIRECT =
-  "This came through a proxy or from the machine itself, which does not show that others get in: ask from another machine, at the node's own address";
+  "The confirmation came through a proxy or from the machine itself, which does not prove that others can connect: confirm from another machine, using the node's own address";
 
 /** The trial is still running, and can be confirmed over another connection. */
 export class TrialStillOpen extends MeshError {}

@@ -12,7 +12,7 @@ const output = firewallResultSchema.shape.state;
 
 export const tryHere = procedure({
   name: "own-firewall.try",
-  summary: "Try the firewall on this node",
+  summary: "Start a firewall trial on this node",
   input: z.strictObject({
     id: nodeIdSchema,
     settings: firewallSettingsSchema,
@@ -26,7 +26,7 @@ export const tryHere = procedure({
 
 export const keepHere = procedure({
   name: "own-firewall.keep",
-  summary: "Keep the firewall that this node is trying",
+  summary: "Confirm this node's firewall trial",
   input: z.strictObject({ id: nodeIdSchema }),
   output,
   right: update,
@@ -36,7 +36,7 @@ export const keepHere = procedure({
 
 export const removeHere = procedure({
   name: "own-firewall.remove",
-  summary: "Turn the firewall of this node off",
+  summary: "Turn this node's firewall off",
   input: z.strictObject({ id: nodeIdSchema }),
   output,
   right: { verb: "delete", resource: "firewall" },

@@ -27,8 +27,8 @@ const opened = (network: UsedNetwork, settings = none, sshPorts: readonly number
     ({ from, ports, protocol }) => `${protocol} ${ports?.join("-")} ${from?.join(" ") ?? "all"}`,
   );
 
-describe("what a node lets in", () => {
-  it("is what it uses: page, mesh, discovery and SSH, wherever that listens", () => {
+describe("a node's firewall rules", () => {
+  it("allow the web UI, mesh, discovery and SSH on their actual ports", () => {
     expect(opened(alone)).toEqual([
       "tcp 443-443 all",
       "tcp 4101-4101 all",
@@ -45,7 +45,7 @@ describe("what a node lets in", () => {
     expect(opened({ ...alone, page: null })).not.toContain("tcp 443-443 all");
   });
 
-  it("has what admins add, and nodes that share an address with it", () => {
+  it("allow extra ports, and VRRP from nodes that share a virtual address", () => {
     const settings = { ports: ["80/tcp", "6000-6010/udp"], nodePorts: false };
     const network = { ...alone, addressPeers: ["192.168.1.21", "192.168.1.20"] };
     expect(opened(network, settings).slice(4)).toEqual([
@@ -55,7 +55,7 @@ describe("what a node lets in", () => {
     ]);
   });
 
-  it("has Kubernetes for the nodes of the same cluster, and its API for people", () => {
+  it("allow Kubernetes traffic from the same cluster, and its API from anywhere", () => {
     const all = "192.168.1.20 192.168.1.21 fd00::21";
     expect(opened({ ...alone, cluster }).slice(4)).toEqual([
       "tcp 6443-6443 all",
@@ -74,13 +74,13 @@ describe("what a node lets in", () => {
     ]);
   });
 
-  it("is the same text whatever order others are told in", () => {
+  it("do not depend on the order of the other nodes", () => {
     const turned = { ...cluster, others: cluster.others.toReversed() };
     const [one, other] = [cluster, turned].map((place) => rulesFor(none, { ...alone, cluster: place }, []));
     expect(one).toEqual(other);
   });
 
-  it("says which programs are closed", () => {
+  it("identify the listening programs that they block", () => {
     const listeners = [
       { protocol: "tcp", port: 22, program: "sshd" },
       { protocol: "udp", port: 22, program: "odd" },
@@ -94,14 +94,12 @@ describe("what a node lets in", () => {
   });
 });
 
-describe("the rules of the kernel", () => {
-  it("close NodePorts before Kubernetes sees them, and only where there is a cluster", () => {
+describe("the nftables rules", () => {
+  it("block NodePorts before Kubernetes sees them, and only in a cluster", () => {
     expect(firewallText(rulesFor(none, alone, []))).not.toContain("prerouting");
     const text = firewallText(rulesFor(none, { ...alone, cluster }, []));
     expect(text).toContain("hook prerouting");
-    expect(text).toContain(
-      'ip6 saddr { fd00::21 } udp dport 8472 accept comment "Pods of other nodes (VXLAN)"',
-    );
+    expect(text).toContain('ip6 saddr { fd00::21 } udp dport 8472 accept comment "Pod network (VXLAN)"');
     const open = rulesFor({ ports: [], nodePorts: true }, { ...alone, cluster }, []);
     expect(firewallText(open)).not.toContain("prerouting");
   });

@@ -35,7 +35,7 @@ export function rulesFor(
     openings: [
       ...(page === null ? [] : [open("Web UI and API", "tcp", page.port, page.from)]),
       open("Other nodes of the mesh", "tcp", meshPort),
-      ...(mdns ? [open("Finding nodes (mDNS)", "udp", 5_353)] : []),
+      ...(mdns ? [open("Node discovery (mDNS)", "udp", 5_353)] : []),
       ...[...new Set([SSH, ...sshPorts])].map((port) => open("SSH", "tcp", port)),
       ...(addressPeers.length === 0
         ? []
@@ -68,18 +68,18 @@ function clusterOpenings(
     from.length === 0 ? [] : openings(from);
   const nodePortOpenings = (from: readonly string[] | null) =>
     (["tcp", "udp"] as const).map((protocol) =>
-      open("NodePorts of Kubernetes", protocol, [30_000, 32_767], from),
+      open("Kubernetes NodePorts", protocol, [30_000, 32_767], from),
     );
   return [
     ...(isServer ? [open("Kubernetes API", "tcp", 6_443)] : []),
     ...(isServer
-      ? among(servers, (from) => [open("Data of Kubernetes (etcd)", "tcp", [2_379, 2_380], from)])
+      ? among(servers, (from) => [open("Kubernetes datastore (etcd)", "tcp", [2_379, 2_380], from)])
       : []),
     ...among(addresses, (from) => [
       open("Kubelet", "tcp", 10_250, from),
-      ...(flannelBackend === "vxlan" ? [open("Pods of other nodes (VXLAN)", "udp", 8_472, from)] : []),
+      ...(flannelBackend === "vxlan" ? [open("Pod network (VXLAN)", "udp", 8_472, from)] : []),
       ...(flannelBackend === "wireguard-native"
-        ? [open("Pods of other nodes (WireGuard)", "udp", [51_820, 51_821], from)]
+        ? [open("Pod network (WireGuard)", "udp", [51_820, 51_821], from)]
         : []),
       ...(nodePorts ? [] : nodePortOpenings(from)),
     ]),

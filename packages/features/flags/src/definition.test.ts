@@ -29,19 +29,19 @@ describe("a new flag", () => {
 
   it.each<[FlagUpdate, RegExp]>([
     [{}, /value: is required/],
-    [{ text: "1", value: 1 }, /text: must be left out/],
+    [{ text: "1", value: 1 }, /text: must be omitted/],
     [{ text: "yes", type: "boolean" }, /value: must be true or false/],
     [{ text: "1e999", type: "number" }, /value: must be a number/],
     [{ text: "{", type: "json" }, /value: must be a JSON object or array/],
-    [{ value: "é".repeat(2_100) }, /may take 4096 bytes/],
+    [{ value: "é".repeat(2_100) }, /must be at most 4096 bytes/],
     [{ value: 1, overrides: [{ value: 2 }] }, /either node or labels/],
     [{ value: 1, overrides: [{ labels: "a", value: "2" }] }, /overrides\[0\].value: must be a number/],
     [{ value: 1, overrides: ["a,b", "b,a"].map((labels) => ({ labels, value: 2 })) }, /must not repeat/],
-  ])("refuses bad input %#", (update, message) => {
+  ])("rejects invalid input (%#)", (update, message) => {
     expect(() => withUpdate(undefined, update)).toThrow(message);
   });
 
-  it("refuses a deeply nested value", () => {
+  it("rejects a deeply nested value", () => {
     expect(flagValueSchema.safeParse(JSON.parse("[".repeat(17) + "]".repeat(17))).success).toBe(false);
   });
 });
@@ -52,11 +52,11 @@ describe("an existing flag", () => {
     text: "1",
   });
 
-  it("keeps what an update leaves out", () => {
+  it("keeps the fields that an update omits", () => {
     expect(withUpdate(overridden, { text: "0" })).toEqual({ ...overridden, value: 0 });
   });
 
-  it("changes its type only on request, and only if its overrides fit", () => {
+  it("changes its type only on request, and only if its overrides match the new type", () => {
     expect(() => withUpdate(minutes, { text: "soon" })).toThrow("must be a number");
     expect(withUpdate(minutes, { text: "soon", type: "string" }).type).toBe("string");
     expect(() => withUpdate(overridden, { text: "soon", type: "string" })).toThrow("overrides[0].value");
@@ -64,7 +64,7 @@ describe("an existing flag", () => {
 });
 
 describe("overrides", () => {
-  it("apply by node first, then by the most labels, whatever the order of adding", () => {
+  it("apply by node first, then by the most labels, regardless of the order they were added", () => {
     const overrides = [
       { node: KITCHEN, value: 1 },
       { labels: "room=garden,pump", value: 2 },
@@ -79,7 +79,7 @@ describe("overrides", () => {
     }
   });
 
-  it("break a tie for the one that was added last, even if the other changes later", () => {
+  it("break a tie in favour of the one added last, even if the other is updated later", () => {
     const given = [
       { labels: "a", value: 1 },
       { labels: "b", value: 2 },
@@ -89,13 +89,13 @@ describe("overrides", () => {
     expect([valueOn(flag, { a: "", b: "" }), valueOn(flag, { a: "" })]).toEqual([2, 3]);
   });
 
-  it("are removed by any spelling of their selector", () => {
+  it("can be removed with their labels in any order", () => {
     const flag = withOverride(minutes, { labels: "b=1,a=2", value: 0 });
     expect(withoutOverride(flag, { labels: "a=2,b=1" })).toEqual(minutes);
     expect(() => withoutOverride(flag, { labels: "a=2" })).toThrow("no override for a=2");
   });
 
-  it("refuse a bad selector, a wrong type, two targets, and too many", () => {
+  it("are rejected for an invalid selector, type or target, or above the limit", () => {
     expect(() => withOverride(minutes, { labels: "a!=b", value: 0 })).toThrow("labels: must be key=value");
     expect(() => withOverride(minutes, { labels: "a", text: "x" })).toThrow("value: must be a number");
     expect(() => withOverride(minutes, { labels: "a", node: KITCHEN, value: 0 })).toThrow(

@@ -72,7 +72,7 @@ export function withoutOverride(current: FlagDefinition, given: OverrideTarget):
 
 function readValue({ text, value }: GivenValue, type: FlagType | undefined): FlagValue | undefined {
   if (text === undefined) return value;
-  if (value !== undefined) throw invalid("text", "must be left out if value is given");
+  if (value !== undefined) throw invalid("text", "must be omitted if value is given");
   if (type === "string") return text;
   const parsed = flagValueSchema.safeParse(parseJson(text)).data;
   if (parsed === undefined) return text;
@@ -88,7 +88,7 @@ function typeOf(value: FlagValue): FlagType {
 /** Sorts the terms of a selector, so that each set of labels has one spelling. */
 function readTarget({ labels, node }: OverrideTarget): OverrideTarget {
   if (labels === undefined && node !== undefined) return { node };
-  if (labels === undefined || node !== undefined) throw invalid("node", "give either node or labels");
+  if (labels === undefined || node !== undefined) throw invalid("node", "specify either node or labels");
   labelMatcher(labels, "labels");
   return { labels: [...new Set(labels.split(","))].toSorted().join(",") };
 }
@@ -119,7 +119,10 @@ function checked(definition: FlagDefinition): FlagDefinition {
   }
   const bytes = Buffer.byteLength(JSON.stringify(definition));
   if (bytes <= MAX_FLAG_BYTES) return definition;
-  throw invalid("value", `the flag and its overrides may take ${MAX_FLAG_BYTES} bytes as JSON, not ${bytes}`);
+  throw invalid(
+    "value",
+    `the flag and its overrides must be at most ${MAX_FLAG_BYTES} bytes as JSON, not ${bytes}`,
+  );
 }
 
 function requireType(value: FlagValue, type: FlagType, field: string): void {

@@ -43,8 +43,8 @@ async function withLapsedFlag(): ReturnType<typeof twoPeers> {
   return { mesh, a, b };
 }
 
-describe("changes", () => {
-  it("reach every peer, which resolves them for any node", async () => {
+describe("flag changes", () => {
+  it("propagate to every node, which can resolve the values for any node", async () => {
     const { mesh, a, b } = await twoPeers();
     await a.call(setFlag, { name, value: 10 });
     await a.call(overrideFlag, { name, labels: "room=garden", value: 25 });
@@ -56,14 +56,14 @@ describe("changes", () => {
     await expect(a.call(overrideFlag, { name, node: "node-unknown", value: 1 })).rejects.toThrow("not found");
   });
 
-  it("write nothing if they change nothing", async () => {
+  it("do not create a revision if the value is unchanged", async () => {
     const { a } = await twoPeers();
     const first = await a.call(setFlag, { name, value: 10 });
     expect(await a.call(setFlag, { name, text: "10" })).toEqual(first);
     expect(a.events).toHaveLength(1);
   });
 
-  it("let only one of two writers with the same If-Match through", async () => {
+  it("succeed for only one of two writers with the same If-Match", async () => {
     const { mesh, a } = await twoPeers();
     const { revisionId } = await a.call(setFlag, { name, value: 0 });
     const writes = [1, 2].map((value) => a.begin(setFlag, { name, value }, { ifMatch: [revisionId] }));
@@ -73,7 +73,7 @@ describe("changes", () => {
     ]);
   });
 
-  it("cannot create more than the maximum of flags", async () => {
+  it("cannot exceed the maximum number of flags", async () => {
     const { mesh, a } = await twoPeers();
     const names = Array.from({ length: MAX_FLAGS }, (_, index) => `flag${index}`);
     await mesh.world.finish(Promise.all(names.map((each) => a.begin(setFlag, { name: each, value: 0 }))));
@@ -82,8 +82,8 @@ describe("changes", () => {
   });
 });
 
-describe("history", () => {
-  it("is bounded, whichever peers write", async () => {
+describe("flag history", () => {
+  it("stays bounded when several nodes write", async () => {
     const { mesh, a, b } = await twoPeers();
     await mesh.connectAll();
     for (let value = 1; value <= 25; value++) {
@@ -108,7 +108,7 @@ describe("history", () => {
     expect(await valuesAt(a)).toEqual({ [name]: 1 });
   });
 
-  it("does not let an undo delete a flag without that right", async () => {
+  it("requires the right to delete for an undo that deletes a flag", async () => {
     const { mesh, a } = await twoPeers();
     mesh.grant("otto", [{ verbs: ["update"], resources: ["flags"] }]);
     await a.call(setFlag, { name, value: 1 });
@@ -156,8 +156,8 @@ describe("after a partition", () => {
   });
 });
 
-describe("signatures", () => {
-  it("keep out a revision that was altered, or signed without the right", async () => {
+describe("flag revisions", () => {
+  it("are ignored if they were altered, or signed without the required right", async () => {
     const { mesh, a } = await twoPeers();
     await a.call(setFlag, { name, value: 1 });
     const [record = { text: "", signature: "" }] = recordsAt(a).all();
@@ -175,7 +175,7 @@ describe("signatures", () => {
     expect(await a.call(listFlags, {})).toMatchObject({ unverified: [] });
   });
 
-  it("that a new node rejects keep it from changing the flag, unless that is forced", async () => {
+  it("block unforced changes on a new node that cannot verify them", async () => {
     const { mesh, a, b } = await withLapsedFlag();
     for (const change of [() => b.call(setFlag, { name, value: 3 }), () => b.call(deleteFlag, { name })]) {
       await expect(change()).rejects.toThrow("cannot verify the last change");
@@ -192,7 +192,7 @@ describe("signatures", () => {
     expect(await valuesAt(b)).toEqual({ [name]: 2 });
   });
 
-  it("that a new node rejects stay in the history of the others, until they are too old", async () => {
+  it("stay in other nodes' history until they age out, even if a new node rejects them", async () => {
     const { mesh, a, b } = await withLapsedFlag();
     await a.call(signFlags, {});
     await mesh.world.run(1_000);
@@ -203,7 +203,7 @@ describe("signatures", () => {
     expect(recordsAt(b).all()).toHaveLength(HISTORY_LENGTH);
   });
 
-  it("that are rejected cause no work until users or rights change", async () => {
+  it("are not rechecked after a rejection until users or rights change", async () => {
     const { mesh, b } = await withLapsedFlag();
     const onChange = vi.fn();
     b.feature.observe(onChange);
@@ -214,7 +214,7 @@ describe("signatures", () => {
     expect(onChange).toHaveBeenCalled();
   });
 
-  it("count once the peer has learned of their user", async () => {
+  it("are accepted once the node learns that their author has the right", async () => {
     const { mesh, a, b } = await twoPeers();
     mesh.grant("otto", mayWriteFlags);
     await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
@@ -225,7 +225,7 @@ describe("signatures", () => {
     expect(await valuesAt(b)).toEqual({ [name]: 1 });
   });
 
-  it("that have lapsed still count on old nodes, and can be renewed for new ones", async () => {
+  it("with lapsed signatures stay valid on old nodes, and can be re-signed for new ones", async () => {
     const { mesh, a, b } = await twoPeers();
     mesh.grant("otto", mayWriteFlags);
     await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
@@ -241,7 +241,7 @@ describe("signatures", () => {
   });
 });
 
-it("tells a watcher on another peer only of changes to its own values", async () => {
+it("notifies a watcher on another node only when its own values change", async () => {
   const { mesh, a, b } = await twoPeers();
   await mesh.connectAll();
   await a.call(setFlag, { name, value: 10 });
@@ -263,7 +263,7 @@ it("tells a watcher on another peer only of changes to its own values", async ()
   expect((await mesh.world.finish(last)).changes.map(({ values }) => values)).toEqual([{}]);
 });
 
-it("restores flags from a backup, with overrides for nodes that were set up again", async () => {
+it("restores flags from a backup, and maps overrides to the new node ids", async () => {
   const { mesh, a } = await twoPeers();
   const [part] = a.feature.backupParts ?? [];
   expect(await part?.save()).toBeUndefined();

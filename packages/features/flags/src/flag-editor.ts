@@ -28,7 +28,7 @@ export class FlagEditor {
   readonly #components: FlagEditorComponents;
   readonly #queue = new SerialQueue({
     maxWaiting: MAX_WAITING_EDITS,
-    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes of flags are waiting"),
+    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many flag changes are pending"),
   });
 
   constructor(components: FlagEditorComponents) {
@@ -103,7 +103,7 @@ function latestRevision({ histories, rejected }: FlagState, name: string): Revis
 function unverifiedError(name: string): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
-    `This node cannot verify the last change of the flag ${name}. Run "pictl flags sign" on an older node, ` +
+    `This node cannot verify the last change to the flag ${name}. Run "pictl flags sign" on an older node, ` +
       'or discard that change with "pictl flags set --force"',
   );
 }

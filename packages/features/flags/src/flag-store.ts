@@ -49,7 +49,7 @@ export class FlagStore implements Service {
     const { clock, document, logger } = components;
     this.#components = components;
     this.#records = document.collection(revisionsCollection);
-    this.#changed = new Emitter((error) => logger.error({ error }, "A listener for flags failed"));
+    this.#changed = new Emitter((error) => logger.error({ error }, "A flag listener failed"));
     this.#reconciler = new Reconciler(clock, () =>
       this.#verifyAll().catch((error: unknown) => {
         logger.warn({ error }, "Could not verify the flags");

@@ -13,16 +13,16 @@ function revision(name: string, number: number, changedAtMs: number, isDeletion 
 
 const range = (length: number) => Array.from({ length }, (_, index) => index + 1);
 
-it("prefers the higher number to the later time, since clocks can be wrong", () => {
+it("orders revisions by number rather than by time", () => {
   const [early, late] = [revision("a", 2, 0), revision("a", 1, 9_000)];
   expect(historiesOf([late, early]).get("a")).toEqual([early, late]);
 });
 
-it("counts a revision once, however often it is stored", () => {
+it("ignores duplicate revisions", () => {
   expect(historiesOf([revision("a", 1, 0), revision("a", 1, 0)]).get("a")).toHaveLength(1);
 });
 
-it("bounds the history of all flags together, and leaves a quiet flag its undo", () => {
+it("caps the total history, but keeps an undo step for a rarely changed flag", () => {
   const busy = range(50).flatMap((flag) =>
     range(HISTORY_LENGTH).map((n) => revision(`busy${flag}`, n, 9_000)),
   );
@@ -32,7 +32,7 @@ it("bounds the history of all flags together, and leaves a quiet flag its undo",
   expect(expired.filter(({ name, number }) => name === "quiet" || number >= HISTORY_LENGTH - 1)).toEqual([]);
 });
 
-it("forgets the flag that was deleted first, with its whole history", () => {
+it("drops the oldest deleted flag and its history when over the limit", () => {
   const all = range(MAX_DELETED_FLAGS + 1).flatMap((n) => [
     revision(`f${n}`, 1, 0),
     revision(`f${n}`, 2, n, true),

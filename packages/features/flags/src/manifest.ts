@@ -9,14 +9,14 @@ export const manifest = defineManifest({
   resources: { flags: writableByOperators },
   events: {
     "flags.flag.changed": meshEvent(change, ({ name, revision, by }) =>
-      eventText.info(`stored revision ${revision} of the flag ${name}, by ${by}`),
+      eventText.info(`stored ${by}’s revision ${revision} of the flag ${name}`),
     ),
     "flags.flag.deleted": meshEvent(change, ({ name, by }) =>
       eventText.info(`deleted the flag ${name} for ${by}`),
     ),
     "flags.change.overruled": localEvent(change, ({ name, revision, by }) =>
       eventText.warning(
-        `dropped revision ${revision} of the flag ${name}, by ${by}, for a concurrent change`,
+        `discarded ${by}’s revision ${revision} of the flag ${name} in favour of a concurrent change`,
       ),
     ),
   },

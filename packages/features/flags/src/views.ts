@@ -72,5 +72,5 @@ function isLive(revision: Revision): revision is LiveRevision {
 }
 
 function notFound(name: string): MeshError {
-  return new MeshError("NOT_FOUND", `There is no flag called ${name}`);
+  return new MeshError("NOT_FOUND", `Flag ${name} not found`);
 }

@@ -39,7 +39,7 @@ describe("CSV files", () => {
     ]);
   });
 
-  it("hold every hour of a year once, although that takes several requests", async () => {
+  it("contain every hour of a year exactly once, across several requests", async () => {
     const node = new TestNode();
     await seedHours(node.path, {
       columns: [{ ...COUNT, series: "meter" }],

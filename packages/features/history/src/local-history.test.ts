@@ -34,7 +34,7 @@ describe("recording", () => {
     ]);
   });
 
-  it("gives the share of time that a switch was on, and shows a pulse of no length as the maximum", async () => {
+  it("records a switch's on-time ratio, and a zero-length pulse as the maximum", async () => {
     const node = await new TestNode().start({ pump: [ON] });
     node.set("pump", { on: 1 });
     await node.pass(15);
@@ -47,7 +47,7 @@ describe("recording", () => {
     expect(found?.channels[0]).toMatchObject({ mean: [0.25, 0], max: [1, 1] });
   });
 
-  it("gives the increases of a total, across a reset and a failure", async () => {
+  it("records the increases of a total across a reset and a failure", async () => {
     const node = await new TestNode().start({ meter: [COUNT] });
     for (const values of [{ count: 1e9 }, { count: 1e9 + 3 }, { count: 0 }, { count: 2 }, {}, { count: 9 }]) {
       node.set("meter", values);
@@ -57,7 +57,7 @@ describe("recording", () => {
     expect(await node.values("meter", { step: "1d" })).toEqual([12]);
   });
 
-  it("leaves gaps for stale readings, values that are no numbers, and the time that the node was off", async () => {
+  it("leaves gaps for stale readings, non-numeric values and downtime", async () => {
     const node = await new TestNode().start({ tank: [LEVEL] });
     node.history.recorder.add("tank", { level: 1 }, MINUTE_MS);
     await node.pass(2);
@@ -143,7 +143,7 @@ describe("the file", () => {
     expect(await node.values("tank")).toEqual([...times(30, 10), ...times(14, null)]);
   });
 
-  it("erases one series from the disk, and gives its place to the next without its values", async () => {
+  it("erases a series from the disk, and reuses its slot without the old values", async () => {
     const node = await new TestNode().start({ tank: [LEVEL], well: [LEVEL] });
     node.set("tank", { level: 12.625 });
     node.set("well", { level: 2 });
@@ -201,8 +201,8 @@ describe("damage", () => {
   it.each([
     ["is emptied", (path: string) => truncateSync(path, 0), null],
     ["is overwritten", (path: string) => writeFileSync(path, Buffer.alloc(100_000, 0x5a)), null],
-    ["loses its end", (path: string) => truncateSync(path, HOURS.firstPage * PAGE_BYTES + 100), 10],
-  ])("goes on recording when the file %s", async (_, damage, first) => {
+    ["is truncated", (path: string) => truncateSync(path, HOURS.firstPage * PAGE_BYTES + 100), 10],
+  ])("keeps recording when the file %s", async (_, damage, first) => {
     const node = await stoppedAfter(1);
     damage(node.path);
     await tankAt(20, node);
@@ -212,8 +212,8 @@ describe("damage", () => {
   });
 });
 
-describe("a disk that fails", () => {
-  it("keeps values in memory, says so, and counts nothing twice when it works again", async () => {
+describe("a failing disk", () => {
+  it("buffers values in memory, and saves them exactly once after recovery", async () => {
     const node = new TestNode();
     let isFailing = false;
     // A failed sync is the worst case: the pages may or may not have been written.
@@ -238,7 +238,7 @@ describe("a disk that fails", () => {
     expect(await node.values("meter", { step: "1h" })).toEqual([3, 0]);
   });
 
-  it("goes on saving existing channels when it is full, and holds a day of new ones", async () => {
+  it("keeps saving existing channels when full, and buffers a day of new ones", async () => {
     const node = await tankAt(10);
     await node.pass(1);
     const full = new MeshError("RESOURCE_EXHAUSTED", "the disk is nearly full");
@@ -257,13 +257,13 @@ describe("a disk that fails", () => {
 });
 
 describe("the clock", () => {
-  it("dates what was measured in 1970 once the time is known", async () => {
+  it("corrects the timestamps of values measured before the clock was set", async () => {
     const node = new TestNode();
     node.knowsTime = false;
     node.clock.jumpTo(0);
     await tankAt(10, node);
     await node.pass(20);
-    expect(node.history.problem()).toContain("does not know the time");
+    expect(node.history.problem()).toContain("clock is not set");
     node.set("tank", { level: 20 });
     node.clock.jumpTo(START_MS + 20 * MINUTE_MS);
     node.knowsTime = true;
@@ -276,7 +276,7 @@ describe("the clock", () => {
     ["forward", 3 * 365 * DAY_MS],
     ["back", -3 * 365 * DAY_MS],
     ["forward by exactly one ring of minutes", 50 * HOUR_MS],
-  ])("keeps the past when it jumps %s and returns", async (_, jumpMs) => {
+  ])("preserves history when it jumps %s and back", async (_, jumpMs) => {
     const node = await new TestNode().start({ meter: [COUNT] });
     node.set("meter", { count: 0 });
     await node.pass(40);
@@ -291,7 +291,7 @@ describe("the clock", () => {
     expect(await node.values("meter", { step: "1h" })).toEqual([7, null, 2]);
   });
 
-  it("merges what is measured twice for the same time", async () => {
+  it("merges values that were measured twice for the same time", async () => {
     const node = await tankAt(10);
     await node.pass(30);
     node.clock.jumpTo(START_MS);

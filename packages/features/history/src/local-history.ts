@@ -80,7 +80,7 @@ export class LocalHistory implements Service {
   /** Why new values are not being saved, as sentences for users. */
   problem(): string | undefined {
     if (this.knownTime() === undefined) {
-      return "This node does not know the time, so the times shown are estimates. New values are saved once its clock is set.";
+      return "This node's clock is not set, so the times shown are estimates. New values are saved once it is set.";
     }
     return this.#saveError && `New values cannot be saved: ${this.#saveError.slice(0, 400)}.`;
   }
@@ -123,7 +123,7 @@ export class LocalHistory implements Service {
 
   /** @throws MeshError UNAVAILABLE if the disk fails, or the node is stopping; RESOURCE_EXHAUSTED */
   async #request<Result>(use: (store: HistoryStore) => Promise<Result>): Promise<Result> {
-    if (!this.#isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or stopping");
+    if (!this.#isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or shutting down");
     try {
       return await this.#queue.run(async () => use(await this.#open()));
     } catch (error) {
@@ -164,7 +164,7 @@ export class LocalHistory implements Service {
       if (this.#saveError !== undefined) logger.info({}, "History is being saved again");
       this.#saveError = undefined;
     } catch (error) {
-      if (this.#saveError === undefined) logger.warn({ error }, "Cannot save history");
+      if (this.#saveError === undefined) logger.warn({ error }, "Failed to save history");
       this.#saveError = errorMessage(error);
     }
   }

@@ -10,7 +10,7 @@ import {
 import { type Clock, type Logger, RecentMap, type Service, type Timer } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput, type SignOfLife, signOfLifeSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { Duplicates } from "./duplicates.ts";
+import type { DuplicateRegistry } from "./duplicate-registry.ts";
 import type { OwnRun } from "./own-run.ts";
 import { type ReadSign, readSign } from "./sign-of-life.ts";
 
@@ -38,7 +38,7 @@ export interface DuplicateWatchComponents {
   readonly introduction: Introduction;
   readonly run: OwnRun;
   readonly signer: Pick<SelfReportSigner, "verify">;
-  readonly duplicates: Pick<Duplicates, "of" | "report">;
+  readonly duplicates: Pick<DuplicateRegistry, "of" | "report">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -51,7 +51,7 @@ export interface DuplicateWatch extends Introduction, Service {
 /** Checks whether a connected node is one machine or two: each connection begins with a sign of life. */
 export function duplicateWatch(components: DuplicateWatchComponents): DuplicateWatch {
   const { introduction, run, signer, duplicates, clock, logger } = components;
-  const sightings = new Sightings();
+  const runTracker = new RunTracker();
   const timers = new Set<Timer>();
   let network: Requests | undefined;
 
@@ -83,22 +83,22 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
   }
 
   function signOfLife(payload: unknown): Uint8Array {
-    const { challenge, signs } = parseInput(questionSchema, payload, "question for a sign of life");
+    const { challenge, signs } = parseInput(questionSchema, payload, "sign-of-life request");
     if (signs !== undefined) duplicates.report(run.node, signs);
     return encodeJson({ sign: run.answer(challenge) });
   }
 
   async function meet(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
-    const challenge = sightings.challengeFor(peer);
+    const challenge = runTracker.challengeFor(peer);
     const signs = duplicates.of(peer)?.signs;
     const reply = await ask(encodeJson({ kind: KIND, challenge, signs }));
     const parsed = readPayload(answerSchema, reply);
     const sign = parsed && readSign(signer, peer, parsed.sign);
     if (sign === undefined || sign.challenge !== challenge) {
-      logger.debug({ peer }, "A peer answered something else than a sign of life");
+      logger.debug({ peer }, "A peer sent an invalid sign of life");
       return;
     }
-    const found = sightings.note(sign);
+    const found = runTracker.note(sign);
     if (found === "known") return;
     if (found === "another") askAgain(peer);
     else duplicates.report(peer, found);
@@ -111,7 +111,7 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
         const served = network;
         if (served === undefined) return;
         meet(peer, (payload) => served.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS })).catch(
-          (error: unknown) => logger.debug({ error, peer }, "A node gave no sign of life"),
+          (error: unknown) => logger.debug({ error, peer }, "Could not get a sign of life from a node"),
         );
       }, delayMs);
       timers.add(timer);
@@ -128,7 +128,7 @@ const MAX_NODES = 1_000;
  * Tracks the runs of other nodes that this peer has seen. Each is challenged with the first sign of life of the
  * previous run. If an earlier run answers such a challenge, the node runs on two machines.
  */
-export class Sightings {
+export class RunTracker {
   /** The first sign of life from each of a node's last two runs. */
   readonly #runs = new RecentMap<NodeId, readonly ReadSign[]>(MAX_NODES);
 

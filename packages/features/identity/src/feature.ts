@@ -44,7 +44,9 @@ export function identityFeature(
   const suspendPins = (others: readonly NodeMachine[]) => {
     ports
       .suspendPins(duplicateIdentityError(others))
-      .catch((error: unknown) => logger.error({ error }, "Could not make the pins of this node safe"));
+      .catch((error: unknown) =>
+        logger.error({ error }, "Could not put this node's pins into their safe states"),
+      );
   };
   const report = (node: NodeId, machines: readonly NodeMachine[]) => {
     const hostNames = machines.map(({ hostName }) => hostName);
@@ -97,7 +99,7 @@ function duplicateIdentityError(others: readonly NodeMachine[]): MeshError {
   const where = others.flatMap(({ urls }) => urls.slice(0, 1)).join(", ");
   return new MeshError(
     "FAILED_PRECONDITION",
-    `Another machine${where === "" ? "" : ` (${where})`} has the identity of this node, as after its memory card was copied. ` +
-      "The outputs of both are in their safe states until an admin decides in the web UI which of them stays this node.",
+    `Another machine${where === "" ? "" : ` (${where})`} has the identity of this node, probably because a memory card was copied. ` +
+      "The outputs of both stay in their safe states until an admin chooses in the web UI which machine to keep.",
   );
 }

@@ -48,7 +48,7 @@ function connect(machine: Introduction): Promise<void> {
 }
 
 describe("a member that watches a node", () => {
-  it("finds it on two machines as soon as the first one answers again", async () => {
+  it("detects two machines as soon as the first one responds again", async () => {
     const [original, copy] = [watchOf(NODE), watchOf(NODE)];
     await connect(original);
     await connect(copy);
@@ -58,7 +58,7 @@ describe("a member that watches a node", () => {
     expect(new Set(found[0]?.map(({ run }) => run)).size).toBe(2);
   });
 
-  it("thinks nothing of restarts, however many, nor of new connections and clocks that jump", async () => {
+  it("does not mistake restarts, reconnections or clock jumps for a duplicate", async () => {
     for (let start = 0; start < 5; start++) {
       const run = watchOf(NODE);
       for (let connection = 0; connection < 3; connection++) {
@@ -69,7 +69,7 @@ describe("a member that watches a node", () => {
     expect(found).toEqual([]);
   });
 
-  it("does not take a late answer of a process that is gone for one that still runs", async () => {
+  it("does not mistake a late response from an old process for a duplicate", async () => {
     const before = watchOf(NODE);
     await connect(before);
     const answered = Promise.withResolvers<void>();
@@ -84,7 +84,7 @@ describe("a member that watches a node", () => {
     expect(found).toEqual([]);
   });
 
-  it("goes on with peers of earlier releases, which know no such question", async () => {
+  it("accepts peers on earlier releases, which do not support signs of life", async () => {
     const answer = async () => {
       throw new MeshError("INVALID_ARGUMENT", "Invalid introduction: kind");
     };
@@ -101,7 +101,7 @@ describe("a member that watches a node", () => {
   });
 });
 
-describe("proof of two machines", () => {
+describe("a proof that a node runs on two machines", () => {
   const signer = simulatedSigner(NODE);
   const challenge = "0".repeat(64);
 
@@ -111,7 +111,7 @@ describe("proof of two machines", () => {
     return makeSign(by, { node, challenge: digest, machine });
   }
 
-  it("is an answer of the first to one of the second, which answered the first", () => {
+  it("is valid only as a chain of three signs of life from alternating runs", () => {
     const first = answerOf("a", undefined);
     const second = answerOf("b", first);
     const third = answerOf("a", second);

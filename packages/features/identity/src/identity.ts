@@ -8,17 +8,17 @@ import {
   type SignOfLifeAnswer,
   type SignOfLifeQuestion,
 } from "@pi-controller/schema";
+import { IdentityConflictMonitor, type IdentityConflictMonitorComponents } from "./conflict-monitor.ts";
 import { keepMachine } from "./contract/index.ts";
+import { DuplicateRegistry, type DuplicateRegistryComponents } from "./duplicate-registry.ts";
 import { type DuplicateWatchComponents, duplicateWatch } from "./duplicate-watch.ts";
-import { Duplicates, type DuplicatesComponents } from "./duplicates.ts";
-import { OwnIdentity, type OwnIdentityComponents } from "./own-identity.ts";
 import { ownRun } from "./own-run.ts";
 import { isAskedBy } from "./sign-of-life.ts";
 
 export interface IdentityComponents
-  extends Pick<OwnIdentityComponents, "ask" | "onContested" | "onSettled">,
+  extends Pick<IdentityConflictMonitorComponents, "ask" | "onContested" | "onSettled">,
     Pick<DuplicateWatchComponents, "introduction">,
-    DuplicatesComponents {
+    DuplicateRegistryComponents {
   readonly signer: SelfReportSigner;
   /** Describes this machine to the admin who has to choose. */
   readonly describe: () => Omit<NodeMachine, "run">;
@@ -52,19 +52,22 @@ export function createIdentity(
 ): Identity {
   const { confirm, describe, signer } = components;
   const run = ownRun(options.self, signer, describe, options.runId);
-  const duplicates = new Duplicates(components);
+  const duplicates = new DuplicateRegistry(components);
   const watch = duplicateWatch({ ...components, duplicates, run });
-  const own = new OwnIdentity({ ...components, duplicates, run }, options.contestPath);
+  const conflictMonitor = new IdentityConflictMonitor(
+    { ...components, duplicates, run },
+    options.contestPath,
+  );
   return {
     introduction: watch,
     serve: (network) => watch.serve(network),
     run: run.id,
-    isContested: own.wasContested,
+    isContested: conflictMonitor.wasContested,
     machinesOf: (node) => duplicates.of(node)?.machines ?? [],
-    meet: (urls) => void own.meet(urls),
+    meet: (urls) => void conflictMonitor.meet(urls),
     answer(question) {
       if (!isAskedBy(signer, options.self, question)) {
-        throw new MeshError("UNAUTHENTICATED", "Only machines with the identity of this node are answered");
+        throw new MeshError("UNAUTHENTICATED", "The request is not signed with this node's key");
       }
       return {
         sign: run.answer(question.challenge),
@@ -77,7 +80,7 @@ export function createIdentity(
         await duplicates.keep(id, kept, (digest, validForMs) => context.signIntent(digest, validForMs));
       }),
     ],
-    services: [duplicates, watch, own],
+    services: [duplicates, watch, conflictMonitor],
   };
 }
 

@@ -12,7 +12,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { keepMachine } from "./contract/index.ts";
-import { dismissedMachinesCollection } from "./duplicates.ts";
+import { dismissedMachinesCollection } from "./duplicate-registry.ts";
 import { createIdentity, type Identity } from "./identity.ts";
 
 const NODE = "12D3KooWNode";
@@ -129,13 +129,13 @@ describe("two machines with one identity that only see each other", () => {
     return finish(procedure?.run({ id: NODE, run, password }, context) ?? Promise.resolve());
   }
 
-  it("answers nobody who does not have the node's key", async () => {
+  it("reject a request that is not signed with the node's key", async () => {
     const [{ identity }] = await startBoth();
     const question = { challenge: "0".repeat(64), signature: "A".repeat(86) };
-    expect(() => identity.answer(question)).toThrow("Only machines with the identity");
+    expect(() => identity.answer(question)).toThrow("not signed with this node's key");
   });
 
-  it("meet, and hear from each other which of them stays the node, whichever was asked", async () => {
+  it("both learn which one to keep, whichever of them received the decision", async () => {
     const [original, copy] = await startBoth();
     await keep(copy, original.identity.run);
     expect(copy.told).toEqual(["contested"]);
@@ -145,7 +145,7 @@ describe("two machines with one identity that only see each other", () => {
     expect(original.identity.machinesOf(NODE)).toEqual([]);
   });
 
-  it("are in doubt from the first moment of a later start, until it was decided", async () => {
+  it("stay in conflict across a restart until an admin decides", async () => {
     const [original, copy] = await startBoth();
     await finish(original.stop());
     const restarted = await start("original");
@@ -159,7 +159,7 @@ describe("two machines with one identity that only see each other", () => {
     expect((await start("original")).identity.isContested).toBe(false);
   });
 
-  it("obey nobody who has not signed the decision, or not with their password", async () => {
+  it("ignore a decision with a wrong password or a forged signature", async () => {
     const [original, copy] = await startBoth();
     await expect(keep(copy, copy.identity.run, "wrong")).rejects.toThrow("Wrong password");
     await expect(keep(copy, "0".repeat(32))).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
@@ -175,7 +175,7 @@ describe("two machines with one identity that only see each other", () => {
     expect([original.told, copy.told]).toEqual([["contested"], ["contested"]]);
   });
 
-  it("find the decision among any number that somebody has made up, each of which they check now and then", async () => {
+  it("find the real decision among many forged ones, without rechecking them all each time", async () => {
     const [original, copy] = await startBoth();
     const decidedAt = "2026-01-01T00:00:00Z";
     const forged = Array.from({ length: 1_200 }, (_, index) => {
@@ -204,7 +204,7 @@ describe("two machines with one identity that only see each other", () => {
     ]);
   });
 
-  it("think nothing of their own announcement, nor of one where nobody answers", async () => {
+  it("ignore their own URL and one that does not respond", async () => {
     const machine = await start("original");
     machine.identity.meet([machine.url, "https://gone"]);
     await pass(5_000);

@@ -50,7 +50,7 @@ async function upload(layer: string, architecture = "arm64"): Promise<Image> {
 }
 
 describe("an uploaded image", () => {
-  it("is fetched and imported by every cluster node, and found by plans", async () => {
+  it("is imported by every cluster node and is visible to the planner", async () => {
     const image = await upload("one");
     await statesBecome("ready", "ready");
     expect(second.files.list()).toHaveLength(1);
@@ -66,7 +66,7 @@ describe("an uploaded image", () => {
     expect(await second.library.find("app:2")).toBeUndefined();
   });
 
-  it("reaches a node that joins later, and not before it does", async () => {
+  it("is copied to a node only once it joins a cluster", async () => {
     const image = await upload("one");
     const late = await mesh.start(sampleNodeId(3));
     await statesBecome("ready", "ready");
@@ -76,14 +76,14 @@ describe("an uploaded image", () => {
     expect(late.imported.get(TAG)).toBe(image.digest);
   });
 
-  it("has a third copy outside a cluster of two", async () => {
+  it("gets a third copy on a node outside a two-node cluster", async () => {
     const outsider = await mesh.start(sampleNodeId(3));
     await upload("one");
     await statesBecome("ready", "ready", "stored");
     expect([outsider.files.list().length, outsider.imported.size]).toEqual([1, 0]);
   });
 
-  it("is imported once K3s runs again, and again after it was removed by hand", async () => {
+  it("is imported once K3s is running again, and reimported after manual removal", async () => {
     second.isK3sRunning = false;
     const image = await upload("one");
     await statesBecome("failed", "ready");
@@ -104,7 +104,7 @@ describe("an uploaded image", () => {
     expect(await second.library.find(pinned(earlier))).toMatchObject({ digest: earlier.digest });
   });
 
-  it("is not imported for another architecture, and its tag does not stay on an earlier upload", async () => {
+  it("is not imported for another architecture, but still untags the earlier upload", async () => {
     const earlier = await upload("one");
     await statesBecome("ready", "ready");
     await upload("two", "amd64");
@@ -112,7 +112,7 @@ describe("an uploaded image", () => {
     expect([...second.imported.keys()]).toEqual([pinned(earlier)]);
   });
 
-  it("replaces the oldest of three uploads, unless a deployment uses that", async () => {
+  it("evicts the oldest of three uploads, unless a deployment uses it", async () => {
     const used = await upload("one");
     mesh.imageUsers = [{ deployment: "shop", image: pinned(used) }];
     const later = [await upload("two"), await upload("three"), await upload("four"), await upload("five")];
@@ -120,7 +120,7 @@ describe("an uploaded image", () => {
     expect(kept).toEqual([used, ...later.slice(1)].map(({ digest }) => digest).toReversed());
   });
 
-  it("is refused with its whole archive if it would replace one of K3s' own", async () => {
+  it("is rejected with its whole archive if it would replace a K3s system image", async () => {
     const system = { names: ["rancher/mirrored-pause:3.6"], layer: "other" };
     await expect(first.upload([{ names: ["app:1"] }, system])).rejects.toThrow("is part of K3s");
     expect([mesh.records.all(), first.files.list()]).toEqual([[], []]);
@@ -139,7 +139,7 @@ describe("an uploaded image", () => {
     expect(first.files.list()).toEqual([]);
   });
 
-  it("reaches a new node after a change of password, once it is renewed at a node that has it", async () => {
+  it("reaches a new node after a password change, once it is renewed", async () => {
     await upload("one");
     await statesBecome("ready", "ready");
     mesh.validSignature = "new";
@@ -152,7 +152,7 @@ describe("an uploaded image", () => {
     await statesBecome("ready", "ready", "ready");
   });
 
-  it("counts only with its user's signature", async () => {
+  it("is ignored without its uploader's signature", async () => {
     await first.upload([{ names: ["app:1"] }], unsigned);
     await statesBecome("failed", "failed");
     expect(await second.library.find("app:1")).toBeUndefined();
@@ -175,7 +175,7 @@ describe("deleting an image", () => {
     await expect(first.library.delete("app:1", false, admin)).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it("reaches a node that was off", async () => {
+  it("takes effect on a node that was down", async () => {
     await second.stop();
     await first.library.delete("app:1", false, admin);
     expect([second.imported.size, second.files.list().length]).toEqual([2, 1]);
@@ -183,7 +183,7 @@ describe("deleting an image", () => {
     await eventually(() => expect([second.imported.size, second.files.list()]).toEqual([0, []]));
   });
 
-  it("needs force while a deployment uses it", async () => {
+  it("requires force while a deployment uses it", async () => {
     mesh.imageUsers = [{ deployment: "shop", image: pinned(image) }];
     await expect(first.library.delete("app:1", false, admin)).rejects.toThrow(/shop.*--force/);
     await first.library.delete("app:1", true, admin);

@@ -96,7 +96,7 @@ export class ImageLibrary implements UploadedImages {
     const { images } = await this.#catalog.read();
     const refused = [...new Set(images.filter(({ isConfirmed }) => !isConfirmed).map(({ name }) => name))];
     if (refused.length === 0) return;
-    const message = `This node has never accepted ${refused.slice(0, 10).join(", ")}. Renew at a node where they are ready, or delete them`;
+    const message = `This node has never accepted ${refused.slice(0, 10).join(", ")}. Renew them on a node where they are ready, or delete them`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
 
@@ -108,7 +108,7 @@ export class ImageLibrary implements UploadedImages {
     if (doomed.length === 0) throw new MeshError("NOT_FOUND", `No image ${name} has been uploaded`);
     const affected = force ? [] : affectedDeployments(doomed, images, await this.#components.imageUsers());
     if (affected.length > 0) {
-      const message = `These deployments run ${name} or can go back to it: ${affected.join(", ")}. Use --force to delete it anyway`;
+      const message = `These deployments run ${name} or can roll back to it: ${affected.join(", ")}. Use --force to delete it anyway`;
       throw new MeshError("FAILED_PRECONDITION", message);
     }
     // Oldest first, so that the tag does not fall back to an earlier upload in between.

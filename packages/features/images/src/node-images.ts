@@ -119,7 +119,7 @@ export class NodeImages {
     try {
       if (!image.isConfirmed)
         throw new Error(
-          "The uploader's signature is not valid here; run `pictl images renew` at a node that has the image",
+          "The uploader's signature is not valid on this node; run `pictl images renew` on a node that has the image",
         );
       await this.#fetch(image);
       maxDelayMs = RECHECK_MS;

@@ -34,7 +34,7 @@ function stateAt(
   image: CatalogImage,
   { documents, nodes, now }: ViewComponents,
 ): Pick<ImageStatus, "reason" | "state"> {
-  if (!nodes.isAlive(node)) return { state: "unknown", reason: "The node is offline" };
+  if (!nodes.isAlive(node)) return { state: "unknown", reason: "The node is down" };
   const status = documents.node(node).collection(statusCollection).get(image.id);
   if (status?.sequence === image.sequence) return { state: status.state, reason: status.reason };
   return now() - Date.parse(image.uploadedAt) < REPORT_WITHIN_MS

@@ -37,7 +37,7 @@ describe("a one-off job from another node", () => {
     expect(mesh.started).toHaveLength(1);
   });
 
-  it("is refused if it was changed, redirected, signed by an operator, or has expired", async () => {
+  it("is rejected if it was altered, misdirected, signed by an operator, or has expired", async () => {
     const { mesh, signed } = await undelivered();
     const codeOf = (node: string, job: SignedJob) =>
       mesh.send("pi-c", node, "jobs.deliver", job).catch(({ code }: { code: string }) => code);
@@ -56,7 +56,7 @@ describe("a one-off job from another node", () => {
   });
 
   it.each(["alive", "suspect"] as const)(
-    "is not replayed after its note was erased, among %s nodes",
+    "is not replayed after its lock note is erased, when the other nodes are %s",
     async (state) => {
       const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
       const { id } = await mesh.submit({ command: ["true"] });
@@ -71,7 +71,7 @@ describe("a one-off job from another node", () => {
   );
 });
 
-describe("a standing job in the mesh document", () => {
+describe("a service in the mesh document", () => {
   const SERVICE = {
     name: "web",
     command: ["sleep", "infinity"],
@@ -80,7 +80,7 @@ describe("a standing job in the mesh document", () => {
   } as const;
   const submit = (mesh: TestMesh) => mesh.submit({ ...SERVICE, command: [...SERVICE.command] });
 
-  it("is not brought back by its old record, which is replaced", async () => {
+  it("stays deleted when its old record is written back", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     await submit(mesh);
     const old = storedJob(mesh, "pi-a", "web");
@@ -92,9 +92,9 @@ describe("a standing job in the mesh document", () => {
   });
 
   it.each([
-    ["answers", false],
+    ["is up", false],
     ["is down", true],
-  ])("is not brought back on a new node while the member that saw its deletion %s", async (_case, isDown) => {
+  ])("stays deleted on a new node while the node that saw the deletion %s", async (_case, isDown) => {
     const mesh = await TestMesh.start(["pi-a", "stolen", "new"]);
     await mesh.kill("new");
     await submit(mesh);
@@ -123,7 +123,7 @@ describe("a standing job in the mesh document", () => {
     await mesh.clock.advance(60_000);
     expect(mesh.started).toHaveLength(1);
     expect(mesh.records.get("web")).toEqual(signed);
-    expect(mesh.problems).toMatchObject([{ message: "Ignoring a job" }]);
+    expect(mesh.problems).toMatchObject([{ message: "Ignoring a job that failed verification" }]);
   });
 });
 
@@ -141,7 +141,7 @@ it("shows an operator the state of jobs, but not their commands, environment or 
   expect((await mesh.job(id)).spec?.env).toEqual({ NOTE: "private" });
 });
 
-describe("a job that another node hands over to be cancelled", () => {
+describe("a job fetched from another node for cancellation", () => {
   /** Makes pi-b answer every search with this text, described as a one-off job that is waiting. */
   async function meshAnswering(forge: (genuine: SignedJob) => SignedJob) {
     const elsewhere = await TestMesh.start(["pi-a"]);
@@ -172,7 +172,7 @@ describe("a job that another node hands over to be cancelled", () => {
     ["UNAUTHENTICATED", (job: SignedJob) => ({ ...job, text: job.text.replace('["true"]', '["false"]') })],
     ["UNAUTHENTICATED", (job: SignedJob) => ({ ...asService(job, "active"), signature: job.signature })],
     ["UNAVAILABLE", (job: SignedJob) => asService(job, "active")],
-  ])("is not signed if it is forged or a standing job (%#)", async (code, forge) => {
+  ])("is not signed if it is forged or is really a service (%#)", async (code, forge) => {
     const { id, mesh } = await meshAnswering(forge);
     await expect(mesh.call(cancelJob, { id })).rejects.toMatchObject({ code });
     await expect(mesh.call(deleteJob, { id })).rejects.toMatchObject({ code });
@@ -180,7 +180,7 @@ describe("a job that another node hands over to be cancelled", () => {
     expect(mesh.node("pi-a").database).toBeUndefined();
   });
 
-  it("cannot be resumed as a standing job", async () => {
+  it("cannot be resumed as a service", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ name: "task", command: ["true"] });
     await mesh.records.put("task", asService(storedJob(mesh, "pi-a", id), "cancelled"));
@@ -189,7 +189,7 @@ describe("a job that another node hands over to be cancelled", () => {
   });
 });
 
-describe("progress with an invented slot", () => {
+describe("a progress report with a forged slot", () => {
   async function claimStarted(mesh: TestMesh, id: string, slot: number): Promise<void> {
     const latest = { slot, attempt: 1, failures: 0, node: mesh.node("pi-c").id, phase: "started" };
     const progress = { revision: 1, cursorMs: 0, latest };
@@ -210,7 +210,7 @@ describe("progress with an invented slot", () => {
   });
 
   it.each(["2026-01-01T00:00:05Z", "2026-01-01T01:00:00Z"])(
-    "does not start a schedule for %s",
+    "does not start a scheduled run for %s",
     async (time) => {
       const mesh = await TestMesh.start(ABC);
       const { id } = await mesh.submit({ name: "task", command: ["true"], schedule: { cron: "@hourly" } });

@@ -54,7 +54,7 @@ export class Admission {
       const time = timestampOf(historyLostAtMs);
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `The node lost its job history at ${time}, and takes no older job`,
+        `The node lost its job history at ${time}, and does not accept jobs submitted before then`,
       );
     }
     // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
@@ -115,7 +115,7 @@ export class Admission {
     if (job.state !== "active") return;
     if (resourcesOf(job.spec).length > 0) demand(signer, RESERVE_PINS);
     if (signer.userName !== job.submittedBy) {
-      throw new MeshError("PERMISSION_DENIED", "The job names another user than the one who signed it");
+      throw new MeshError("PERMISSION_DENIED", "The job's submitter is not the user who signed it");
     }
   }
 

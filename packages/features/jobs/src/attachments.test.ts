@@ -107,7 +107,7 @@ async function startMesh(count: number) {
 }
 
 describe("the secrets of a job for named nodes", () => {
-  it("go to those nodes only, are sealed there, and survive a restart without any other node", async () => {
+  it("are stored encrypted on those nodes only, and survive a restart", async () => {
     const mesh = await startMesh(4);
     const target = mesh.at(2).id;
     const binding = await mesh.distribute({ kind: "nodes", nodes: [target] });
@@ -129,7 +129,7 @@ describe("the secrets of a job for named nodes", () => {
   it.each([
     { from: "another target", targets: [1, 2], readers: 1 },
     { from: "keepers", targets: [2], readers: 0 },
-  ])("reach a target that was away, from $from", async ({ readers, targets }) => {
+  ])("are fetched from $from by a target that was down", async ({ readers, targets }) => {
     const mesh = await startMesh(4);
     mesh.wires.unreachable.add(mesh.at(2).id);
     const binding = await mesh.distribute({
@@ -141,7 +141,7 @@ describe("the secrets of a job for named nodes", () => {
     expect(await mesh.at(2).secrets.obtain("backup", binding)).toEqual(values);
   });
 
-  it("have a new digest each time, and cannot be used by another job", async () => {
+  it("are bound to one job by a unique digest", async () => {
     const mesh = await startMesh(1);
     const audience: Audience = { kind: "nodes", nodes: mesh.wires.ids };
     const [one, other] = [await mesh.distribute(audience), await mesh.distribute(audience)];
@@ -149,7 +149,7 @@ describe("the secrets of a job for named nodes", () => {
     await expect(mesh.at(0).secrets.obtain("thief", one)).rejects.toThrow("belong to another job");
   });
 
-  it("may be as large as the limit, and no larger", async () => {
+  it("are accepted up to the size limit", async () => {
     const mesh = await startMesh(2);
     const largest = { ...values, API_KEY: "x".repeat(32_700) };
     const binding = await mesh.distribute({ kind: "nodes", nodes: [mesh.at(1).id] }, largest);
@@ -159,7 +159,7 @@ describe("the secrets of a job for named nodes", () => {
 });
 
 describe("the secrets of a job whose node is not known yet", () => {
-  it("are readable by no keeper, and go only to the holder of the lock, which keeps no copy", async () => {
+  it("can be read only by the lock holder, and not by any single keeper", async () => {
     const mesh = await startMesh(5);
     const binding = await mesh.distribute(anywhere);
     expect(new Set(binding.keepers).size).toBe(3);
@@ -184,7 +184,7 @@ describe("the secrets of a job whose node is not known yet", () => {
     await expect(runner.secrets.obtain("backup", binding)).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("go to the holder of another lock only after a user has admitted it", async () => {
+  it("are released to the holder of another lock only after a user allows it", async () => {
     const mesh = await startMesh(3);
     const binding = await mesh.distribute(anywhere);
     mesh.holders.set("jobs/backup/extra", mesh.at(1).id);
@@ -194,7 +194,7 @@ describe("the secrets of a job whose node is not known yet", () => {
     expect(await obtain()).toEqual(values);
   });
 
-  it("go to a node once it matches the selector, which then needs no keeper", async () => {
+  it("are released to a node once it matches the selector, and cached there", async () => {
     const mesh = await startMesh(4);
     const binding = await mesh.distribute({ kind: "selector", selector: "room=garden" });
     await expect(mesh.at(3).secrets.obtain("backup", binding)).rejects.toThrow(/may run the job/);
@@ -204,7 +204,7 @@ describe("the secrets of a job whose node is not known yet", () => {
     expect(await mesh.at(3).secrets.obtain("backup", binding)).toEqual(values);
   });
 
-  it("keep their audience when somebody deposits under the same digest", async () => {
+  it("keep their audience when another deposit reuses the digest", async () => {
     const mesh = await startMesh(3);
     const binding = await mesh.distribute(anywhere);
     const audience: Audience = { kind: "nodes", nodes: mesh.wires.ids };
@@ -229,34 +229,34 @@ describe("the secrets of a job whose node is not known yet", () => {
     expect(await mesh.at(0).secrets.obtain("backup", binding)).toEqual(values);
   });
 
-  it("go to a suspected node if there is no other", async () => {
+  it("use a node that is not responding as a keeper if there is no other", async () => {
     const mesh = await startMesh(2);
     mesh.wires.suspects.add(mesh.at(1).id);
     expect((await mesh.distribute(anywhere)).keepers).toHaveLength(2);
   });
 
-  it("are refused rather than left to a single keeper", async () => {
+  it("are rejected if only one keeper is available", async () => {
     const mesh = await startMesh(2);
     mesh.wires.unreachable.add(mesh.at(1).id);
-    await expect(mesh.distribute(anywhere)).rejects.toThrow("two reachable nodes");
+    await expect(mesh.distribute(anywhere)).rejects.toThrow("two available nodes");
   });
 });
 
 describe("stored secrets", () => {
-  it("cost no file and no timer before their first use", async () => {
+  it("create no file or timer until first used", async () => {
     const mesh = await startMesh(1);
     expect([await readdir(mesh.root), mesh.wires.clock.pendingTimers]).toEqual([[], 0]);
   });
 
-  it("are refused with the limit when a node is full", async () => {
+  it("are rejected with an error that states the limit when a node is full", async () => {
     const mesh = await startMesh(2);
-    const full = new MeshError("RESOURCE_EXHAUSTED", "A node keeps the secrets of at most 2048 jobs");
+    const full = new MeshError("RESOURCE_EXHAUSTED", "A node can store the secrets of at most 2048 jobs");
     const add = vi.spyOn(DepositStore.prototype, "add").mockRejectedValue(full);
     onTestFinished(() => add.mockRestore());
     await expect(mesh.distribute(anywhere)).rejects.toThrow("at most 2048 jobs");
   });
 
-  it("are deleted once their time is up and no job needs them", async () => {
+  it("are deleted once they have expired and no job needs them", async () => {
     const mesh = await startMesh(1);
     const { clock } = mesh.wires;
     const countAfterSweep = async () => {
@@ -294,7 +294,7 @@ describe("an output file", () => {
     await expect(download("other.csv")).rejects.toThrow("no output file other.csv");
   });
 
-  it("is not read through a symbolic link, and not delivered short", async () => {
+  it("fails to download if it is a symbolic link or is truncated", async () => {
     const { download, outputs, path } = await startDownloads();
     await writeFile(path, "key");
     await symlink(path, `${path}.link`);

@@ -39,7 +39,7 @@ export function jobAttachments(
   const secrets = new JobSecrets({ ...components, store });
   const inputs = new InputFiles(components, join(directory, "inputs"));
   const outputs = outputFileProcedures(components);
-  const keeper = backgroundService("keeper of job secrets", (subscriptions) =>
+  const keeper = backgroundService("job secret storage", (subscriptions) =>
     subscriptions.add(context.network.handle(SHARE_METHOD, (request) => secrets.answer(request))),
   );
   return {

@@ -10,7 +10,7 @@ function partOf(mesh: TestMesh) {
   return jobsBackupPart(() => mesh.nodes[0]?.peer?.scheduler.standingJobs() ?? [], nodes);
 }
 
-it("restores standing jobs into another mesh by node name, paused ones without starting them", async () => {
+it("restores services into another mesh by node name, and keeps paused ones paused", async () => {
   const before = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
   expect(await partOf(before).save()).toBeUndefined();
   const on = (node: string) => ({ kind: "nodes" as const, nodes: [before.node(node).id] });
@@ -45,6 +45,6 @@ it("restores standing jobs into another mesh by node name, paused ones without s
   expect(await after.job("paused")).toMatchObject({ state: "paused" });
   expect(await compare()).toMatchObject([
     { name: "orphan", problem: expect.stringContaining("no longer in the mesh") },
-    { name: "secret", problem: expect.stringContaining("submit it again with KEY") },
+    { name: "secret", problem: expect.stringContaining("submit the job again with KEY") },
   ]);
 });

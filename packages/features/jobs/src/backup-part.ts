@@ -81,7 +81,7 @@ function differenceOf(
     return {
       name,
       change,
-      problem: `Backups hold no secrets: submit it again with ${secretNames.join(", ")}`,
+      problem: `Backups do not contain secrets: submit the job again with ${secretNames.join(", ")}`,
     };
   }
   return { name, change, apply: () => calls.call(submitJob, { ...spec, paused: isPaused }, context) };

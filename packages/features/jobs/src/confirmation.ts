@@ -1,14 +1,14 @@
 // A signature shows that a user once wanted a standing job, but not that they still do. Only other members can say that.
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AcceptedJob } from "./model/definition.ts";
-import type { Peers } from "./peers.ts";
 import type { SchedulerContext } from "./ports.ts";
+import type { SchedulerRpc } from "./scheduler-rpc.ts";
 
 /** A revision this young is still spreading, and needs no confirmation. */
 const FRESH_MS = 60_000;
 
 export interface ConfirmationComponents extends Pick<SchedulerContext, "nodes" | "now"> {
-  readonly peers: Pick<Peers, "ask">;
+  readonly peers: Pick<SchedulerRpc, "ask">;
 }
 
 /**
@@ -26,7 +26,7 @@ export async function confirmRevision(components: ConfirmationComponents, job: A
   if (revisions.some((revision) => revision > job.revision))
     throw new MeshError("FAILED_PRECONDITION", `Another node has a newer revision of ${job.id}`);
   if (revisions.length <= others.length / 2)
-    throw new MeshError("UNAVAILABLE", `Too few nodes answer to confirm that ${job.id} is still wanted`);
+    throw new MeshError("UNAVAILABLE", `Too few nodes responded to confirm that ${job.id} is up to date`);
 }
 
 /** @returns 0 if the node does not have the job; undefined if it does not answer */

@@ -3,7 +3,7 @@ import { followJob, type JobProgress } from "./contract/index.ts";
 import { Sql } from "./history/sql.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
 
-it("runs and follows a short job with few requests and syncs, besides those of its lock", async () => {
+it("runs and follows a short job within its budget of requests and disk syncs", async () => {
   const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"]);
   // With this seed, pi-e is not a custodian.
   mesh.node("pi-e").labels = { chosen: "" };

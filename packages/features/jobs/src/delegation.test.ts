@@ -35,7 +35,7 @@ async function granted() {
 }
 
 describe("a grant to trigger a schedule", () => {
-  it("runs a copy in its user's name long after it was signed, and the copy can be cancelled", async () => {
+  it("runs a cancellable copy as the granting user, long after it was signed", async () => {
     const { mesh, trigger } = await granted();
     await mesh.clock.advance(3_600_000);
     const { id, submittedBy } = await trigger();
@@ -46,20 +46,20 @@ describe("a grant to trigger a schedule", () => {
     expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled" }]);
   });
 
-  it("needs the right to run jobs, and a schedule", async () => {
+  it("requires an existing schedule and the right to run jobs", async () => {
     const { grantAs } = await granted();
     await expect(grantAs("operator")).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
     await expect(grantAs("admin", "nothing")).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it("is useless on another node, and after its user is removed", async () => {
+  it("is rejected on another node, or after its user is removed", async () => {
     const { mesh, trigger } = await granted();
     await expect(trigger("pi-c")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
     mesh.signers.userRemovedAtMs = mesh.clock.now();
     await expect(trigger()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
   });
 
-  it("covers no other program, target or sender", async () => {
+  it("does not authorize a different program, target or sender", async () => {
     const { mesh, grant, trigger } = await granted();
     const { signed: _signed, ...copy } = await trigger();
     const deliver = (from: string, to: string, changes: Partial<JobDefinition>) => {

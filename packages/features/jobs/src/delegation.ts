@@ -35,7 +35,7 @@ export function grantDigestOf(schedule: string, node: NodeId): string {
 export function delegableSchedule(components: DelegationComponents, name: string): AcceptedJob {
   const job = components.store.job(name);
   if (job?.spec.schedule === undefined || (job.state !== "active" && job.state !== "paused"))
-    throw new MeshError("NOT_FOUND", `No scheduled job is named ${name}`);
+    throw new MeshError("NOT_FOUND", `Scheduled job ${name} not found`);
   // The keepers of its secrets admit each copy only at a user's request.
   if (job.secrets !== undefined && runsAnywhere(job))
     throw new MeshError("FAILED_PRECONDITION", `${name} has secrets, so it must be placed on specific nodes`);
@@ -66,13 +66,16 @@ export function checkDelegated(
   const [node = ""] = job.custodians;
   const isProven = signer.verify(node, provenBytes(job.signed.text), Buffer.from(proof, "base64url"));
   if (!isProven || !trust.view.members.has(node) || job.state !== "active")
-    throw new MeshError("PERMISSION_DENIED", "The job was not triggered by the node that it names");
+    throw new MeshError(
+      "PERMISSION_DENIED",
+      "The job was not triggered by the node that it claims to come from",
+    );
   const original = delegableSchedule(components, job.copyOf ?? "");
   const { schedule: _schedule, ...spec } = original.spec;
   const isMisplaced =
     job.targets.includes(nodes.self) && !members.targetsOf(spec.placement).includes(nodes.self);
   if (isMisplaced || !isDeepStrictEqual([job.spec, job.secrets], [spec, original.secrets]))
-    throw new MeshError("PERMISSION_DENIED", `The job differs from the schedule ${original.id}`);
+    throw new MeshError("PERMISSION_DENIED", `The job does not match the schedule ${original.id}`);
   return { signature, digest: grantDigestOf(original.id, node) };
 }
 

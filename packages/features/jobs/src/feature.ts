@@ -65,7 +65,7 @@ export function jobsFeature(
   );
   const procedures = serveScheduler(context, loader);
   const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
-  const pinSockets = { name: "pins of jobs", start: async () => undefined, stop: () => pins.stop() };
+  const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
 
   return {
     procedures: [

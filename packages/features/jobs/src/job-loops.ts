@@ -112,7 +112,7 @@ export class JobLoops {
         await this.#body({ id, wakeup: loop.wakeup, signal });
       } catch (error) {
         if (signal.aborted) break;
-        logger.warn({ error, job: id }, "Could not attend to a job; trying again");
+        logger.warn({ error, job: id }, "Could not process a job; retrying");
         loop.isRequested = true;
         await sleep(clock, RETRY_MS, signal).catch(() => undefined);
       }

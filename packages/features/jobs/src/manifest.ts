@@ -25,7 +25,9 @@ export const manifest = defineManifest({
       bad(`suspended job ${name}: ${reason}`),
     ),
     "jobs.job.clock-corrected": meshEvent(job, ({ name }) =>
-      warning(`found that the clock went back, and continues the schedule of job ${name} from now`),
+      warning(
+        `detected that the clock jumped back, and resumed the schedule of job ${name} from the current time`,
+      ),
     ),
     "jobs.run.started": meshEvent(run, ({ attempt, name }) =>
       info(`started job ${name}${attempt > 1 ? ` (attempt ${attempt})` : ""}`),
@@ -45,7 +47,7 @@ export const manifest = defineManifest({
       info(`opened a ${asRoot ? "root " : ""}terminal for ${by}`),
     ),
     "jobs.terminal.closed": meshEvent({ ...terminal, reason: z.string() }, ({ by, reason }) =>
-      info(`closed the terminal of ${by} (${reason})`),
+      info(`closed ${by}’s terminal (${reason})`),
     ),
   },
   settings: [

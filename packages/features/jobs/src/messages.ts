@@ -92,7 +92,7 @@ export const findAtNode = procedure({
 
 export const inspectAtNode = procedure({
   name: "node-jobs.inspect",
-  summary: "Say why this node cannot start a job now",
+  summary: "Report why this node cannot start a job now",
   input: z.strictObject({ node, demand: jobSpecSchema.pick({ asRoot: true, image: true, needs: true }) }),
   output: z.object({ reasons: z.array(reasonSchema).max(64), enforcesLimits: z.boolean() }),
   right: { verb: "list", resource: "jobs" },

@@ -35,7 +35,7 @@ export function jobMetrics({ endedRuns, openRuns, standingJobs, unplacedJobs }: 
     },
     {
       name: "picontroller_jobs_unplaced",
-      help: "Jobs in this node's custody that fit on no node.",
+      help: "Jobs that this node is responsible for and that no node can currently run.",
       type: "gauge",
       samples: [{ value: unplacedJobs }],
     },

@@ -21,7 +21,7 @@ const statesOf = async (mesh: TestMesh, id: string, at?: string) =>
   (await mesh.runs(id, at)).map(({ nodeName, state }) => `${nodeName} ${state}`).sort();
 
 describe("a job for named nodes", () => {
-  it("starts on all of them without waiting for a timer, and any node knows the result", async () => {
+  it("starts on all of them without delay, and any node can report the result", async () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["/bin/echo", "a b"], placement: ALL });
     await mesh.clock.advance(50);
@@ -35,7 +35,7 @@ describe("a job for named nodes", () => {
     expect(mesh.problems).toEqual([]);
   });
 
-  it("leaves no trace on the other nodes, even when they are asked about it", async () => {
+  it("is not stored on other nodes, even when they are queried about it", async () => {
     const mesh = await TestMesh.start(ABC);
     mesh.node("pi-b").labels = { room: "garden" };
     await mesh.submit({ command: ["true"], placement: { kind: "selector", selector: "room=garden" } });
@@ -51,13 +51,13 @@ describe("a job for named nodes", () => {
     await mesh.kill("pi-c");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL });
     await mesh.clock.advance(500);
-    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: unreachable" });
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: not responding" });
     await mesh.boot("pi-c");
     await mesh.clock.advance(60_000);
     expect(await statesOf(mesh, id)).toEqual(["pi-a succeeded", "pi-b succeeded", "pi-c lost"]);
   });
 
-  it.each(["suspect", "unknown"] as const)("keeps trying a node that is only %s", async (state) => {
+  it.each(["suspect", "unknown"] as const)("keeps retrying a node whose state is %s", async (state) => {
     const mesh = await TestMesh.start(ABC);
     mesh.node("pi-c").seenAs = state;
     await mesh.kill("pi-c");
@@ -68,7 +68,7 @@ describe("a job for named nodes", () => {
     expect(await statesOf(mesh, id)).toEqual(["pi-c succeeded"]);
   });
 
-  it("waits its turn behind a node whose state is not known yet", async () => {
+  it("respects maxParallel when a node's state is still unknown", async () => {
     const mesh = await TestMesh.start(["pi-a", "pi-b"]);
     mesh.node("pi-a").seenAs = "unknown";
     await mesh.submit({ command: ["sleep", "10"], placement: ALL, maxParallel: 1 });
@@ -76,7 +76,7 @@ describe("a job for named nodes", () => {
     expect(mesh.started).toMatchObject([{ overlaps: 0 }, { overlaps: 0 }]);
   });
 
-  it("reaches a node that is back in time, and is reported lost on one that is not", async () => {
+  it("runs on a node that returns before the start deadline, and is lost on one that does not", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.kill("pi-b");
     await mesh.kill("pi-c");
@@ -84,17 +84,17 @@ describe("a job for named nodes", () => {
     await mesh.clock.advance(10_000);
     expect(await mesh.job(id)).toMatchObject({
       state: "waiting",
-      reason: "pi-b: unreachable; pi-c: unreachable",
+      reason: "pi-b: not responding; pi-c: not responding",
     });
     await mesh.boot("pi-b");
     await mesh.clock.advance(30_000);
     await mesh.boot("pi-c");
     await mesh.clock.advance(60_000);
     expect(await statesOf(mesh, id)).toEqual(["pi-a succeeded", "pi-b succeeded", "pi-c lost"]);
-    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: unreachable" });
+    expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: not responding" });
   });
 
-  it("does not take a peer that is still starting for a version without jobs", async () => {
+  it("does not mistake a starting peer for a version without job support", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.kill("pi-b");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 120_000 });
@@ -115,7 +115,7 @@ describe("a job for named nodes", () => {
     expect(mesh.started).toHaveLength(1);
   });
 
-  it("does not come back hours after its node lost power (nomad#1674)", async () => {
+  it("is not rerun hours after its node lost power (nomad#1674)", async () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "600"], placement: on(mesh, "pi-b"), retries: 3 });
     await mesh.clock.advance(1_000);
@@ -133,7 +133,7 @@ describe("a job for named nodes", () => {
     expect(mesh.started).toHaveLength(1);
   });
 
-  it("is retried with a doubling delay, as often as it asks for", async () => {
+  it("is retried the requested number of times with exponential backoff", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const { id } = await mesh.submit({
       command: ["false"],
@@ -154,7 +154,7 @@ describe("a job for named nodes", () => {
     expect((await mesh.runs(id)).map(runDurationMs)).toEqual([5_000]);
   });
 
-  it("runs on no more nodes at a time than it allows, also past a dead node", async () => {
+  it("respects maxParallel, and skips a node that is down", async () => {
     const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
     await mesh.kill("pi-c");
     await mesh.submit({ command: ["sleep", "40"], placement: ALL, maxParallel: 2 });
@@ -167,7 +167,7 @@ describe("a job for named nodes", () => {
     ]);
   });
 
-  it("waits for memory, says so, and is admitted by priority", async () => {
+  it("waits for memory, and starts in priority order", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const submit = (name: string, priority: number) =>
       mesh.submit({
@@ -192,7 +192,7 @@ describe("a job for named nodes", () => {
     ]);
   });
 
-  it("is signalled, cancelled and deleted from any node, also where a node was away", async () => {
+  it("can be signalled, cancelled and deleted from any node, even while a target is down", async () => {
     const mesh = await TestMesh.start([...ABC, "pi-d"]);
     const spec = { command: ["sleep", "infinity"], placement: on(mesh, "pi-b", "pi-c") };
     const first = await mesh.submit(spec);
@@ -235,7 +235,7 @@ describe("a job that runs anywhere", () => {
     return { mesh, id, node: mesh.started[0]?.node ?? "" };
   }
 
-  it("runs once, and many spread over the nodes", async () => {
+  it("runs once, with several such jobs spread evenly across the nodes", async () => {
     const mesh = await TestMesh.start(ABC);
     for (let count = 0; count < 6; count++) await mesh.submit(LONG);
     await mesh.clock.advance(200_000);
@@ -247,7 +247,7 @@ describe("a job that runs anywhere", () => {
   });
 
   it.each(["powerOff", "kill", "cut"] as const)(
-    "moves after %s, with a higher token and no overlap",
+    "moves to another node after %s, with a higher token and no overlap",
     async (fault) => {
       const { id, mesh, node } = await startLong();
       if (fault === "cut") mesh.setCutOff(node, true);
@@ -273,7 +273,7 @@ describe("a job that runs anywhere", () => {
     expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded", nodeName: node }]);
   });
 
-  it("is not moved if it asks not to be", async () => {
+  it("is not moved if rescheduling is off", async () => {
     const { id, mesh, node } = await startLong({ reschedule: false });
     await mesh.powerOff(node);
     await mesh.clock.advance(60_000);
@@ -281,7 +281,7 @@ describe("a job that runs anywhere", () => {
     expect(mesh.started).toHaveLength(1);
   });
 
-  it("does not run again once it has finished, whichever nodes missed that (nomad#4299)", async () => {
+  it("does not run again after finishing, even if other nodes missed the result (nomad#4299)", async () => {
     const { id, mesh, node } = await startLong();
     const others = ABC.filter((each) => each !== node);
     for (const other of others) await mesh.kill(other);
@@ -302,7 +302,7 @@ describe("a job that runs anywhere", () => {
     expect(await mesh.runs(id)).toMatchObject([{ state: "lost", exitCode: 0 }, { state: "succeeded" }]);
   });
 
-  it("is not repeated after it ended on a cut-off node, if it asks not to be moved", async () => {
+  it("is not repeated after finishing on a cut-off node if rescheduling is off", async () => {
     const { id, mesh, node } = await startLong({ command: ["sleep", "3"], reschedule: false });
     mesh.setCutOff(node, true);
     await mesh.clock.advance(60_000);
@@ -323,7 +323,7 @@ describe("a job that runs anywhere", () => {
     expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded" }]);
   });
 
-  it("waits and says why, starts when it fits, and outlives its submitter", async () => {
+  it("waits until a node meets its requirements, even if its submitter goes down", async () => {
     const mesh = await TestMesh.start(ABC);
     mesh.node("pi-b").labels = { gpu: "" };
     mesh.node("pi-c").labels = { gpu: "" };
@@ -346,7 +346,7 @@ describe("a job that runs anywhere", () => {
     expect(mesh.started).toMatchObject([{ node: "pi-c" }]);
   });
 
-  it("takes free room by priority", async () => {
+  it("starts in priority order as capacity becomes free", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     for (const priority of [0, 1, 3, 2])
       await mesh.submit({
@@ -359,16 +359,16 @@ describe("a job that runs anywhere", () => {
     expect(mesh.started.map(({ request }) => request.env?.["P"])).toEqual(["0", "3", "2", "1"]);
   });
 
-  it("fails with the reasons when it expires", async () => {
+  it("fails with each node's reason when it expires", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ image: "alpine", startWithinMs: 60_000 });
     await mesh.clock.advance(70_000);
-    const reason = "no node took it in time (pi-a: podman is not installed)";
+    const reason = "no node accepted it in time (pi-a: podman is not installed)";
     expect(await mesh.job(id)).toMatchObject({ state: "failed", reason });
     expect(mesh.events.at(-1)?.type).toBe("jobs.job.expired");
   });
 
-  it("is cancelled for good", async () => {
+  it("does not restart after it is cancelled", async () => {
     const { id, mesh } = await startLong();
     await mesh.call(cancelJob, { id });
     await mesh.clock.advance(60_000);
@@ -376,7 +376,7 @@ describe("a job that runs anywhere", () => {
     expect(mesh.started).toHaveLength(1);
   });
 
-  it("expires no later than a short login", async () => {
+  it("cannot have a start deadline after its submitter's login expires", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const context = testCall("admin", () => mesh.clock.now(), 600_000);
     await mesh.call(submitJob, { command: ["true"] }, { context });
@@ -389,7 +389,7 @@ describe("a job that runs anywhere", () => {
 });
 
 describe("the list of jobs", () => {
-  it("pages through the jobs of all nodes, newest first, after the standing ones", async () => {
+  it("lists schedules first, then pages through all nodes' jobs, newest first", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.submit({ name: "nightly", command: ["true"], placement: ALL, schedule: { cron: "@daily" } });
     for (const [index, node] of [...ABC, ...ABC].entries()) {
@@ -404,7 +404,7 @@ describe("the list of jobs", () => {
 });
 
 it.each([undefined, { cron: "1 * * * *" }])(
-  "moves a run whose node dies after the start deadline (schedule: %j)",
+  "moves a run whose node goes down after the start deadline (schedule: %j)",
   async (schedule) => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({
@@ -421,7 +421,7 @@ it.each([undefined, { cron: "1 * * * *" }])(
   },
 );
 
-it("delivers a job again to custodians that missed it, so that it survives its submitter", async () => {
+it("redelivers a job to custodians that missed it, so that it survives its submitter", async () => {
   const mesh = await TestMesh.start(ABC);
   const { network } = mesh.node("pi-a").peer ?? expect.unreachable();
   const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));

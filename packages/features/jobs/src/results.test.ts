@@ -17,7 +17,7 @@ describe("the result of a job on all nodes", () => {
     { submitter: "pi-a", durationMs: 0 },
     { submitter: "pi-b", durationMs: 0 },
     { submitter: "pi-b", durationMs: 20_000 },
-  ])("outlives pi-b (%j)", async ({ durationMs, submitter }) => {
+  ])("is still available after pi-b goes down (%j)", async ({ durationMs, submitter }) => {
     const mesh = await TestMesh.start(ABC);
     mesh.behaviourOf = () => ({ durationMs, exitCode: 0 });
     const { id } = await mesh.submit({ command: ["uptime"], placement }, submitter);
@@ -47,7 +47,7 @@ describe("the result of a job on all nodes", () => {
     expect([state, ...targets.map(({ name }) => name)]).toEqual(["succeeded", ...ABC]);
   });
 
-  it("is not called a failure while it is unknown", async () => {
+  it("is not reported as a failure while it is unknown", async () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "10"], placement }, "pi-b");
     await mesh.clock.advance(1_000);

@@ -48,7 +48,7 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
   });
 });
 
-it("says at once, and only once, that a revocation has suspended a nightly job", async () => {
+it("reports immediately, and only once, that a revocation suspended a nightly job", async () => {
   const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
   await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
   await mesh.clock.advance(60_000);
@@ -61,7 +61,7 @@ it("says at once, and only once, that a revocation has suspended a nightly job",
   expect(await mesh.job(id)).toMatchObject({ state: "scheduled", reason: null });
 });
 
-it("signs an active job again on resume only once its signature has ended", async () => {
+it("re-signs an active job on resume only if its signature is no longer valid", async () => {
   const mesh = await TestMesh.start(["pi-a"]);
   await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
   const first = mesh.records.get(id);

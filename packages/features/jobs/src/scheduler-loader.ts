@@ -99,6 +99,6 @@ export class SchedulerLoader implements Service {
   }
 
   #requireRunning(): void {
-    if (!this.#isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or stopping");
+    if (!this.#isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or shutting down");
   }
 }

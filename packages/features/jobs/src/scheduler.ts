@@ -3,14 +3,14 @@ import type { IncomingRequest } from "@pi-controller/mesh";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Admission } from "./admission.ts";
-import { Controls } from "./api/controls.ts";
+import { JobControls } from "./api/controls.ts";
 import { Followers } from "./api/followers.ts";
 import { LocalHistory } from "./api/local-history.ts";
 import type { JobsApi } from "./api/procedures.ts";
 import { Queries } from "./api/queries.ts";
 import { Submissions } from "./api/submissions.ts";
 import { Custodian } from "./custody/custodian.ts";
-import { Capacity } from "./execution/capacity.ts";
+import { CapacityTracker } from "./execution/capacity.ts";
 import { Executor } from "./execution/executor.ts";
 import { removeOrphans } from "./execution/orphans.ts";
 import { StartupCheck } from "./execution/startup-check.ts";
@@ -24,10 +24,10 @@ import { jobMetrics } from "./metrics.ts";
 import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
-import { type Handlers, Peers } from "./peers.ts";
 import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
 import { RevocationWatch } from "./revocation.ts";
 import type { Runner } from "./runner/runner.ts";
+import { type Handlers, SchedulerRpc } from "./scheduler-rpc.ts";
 import { StandingJobs } from "./standing-jobs.ts";
 
 export interface SchedulerPorts {
@@ -48,7 +48,7 @@ export class Scheduler implements Service {
   readonly api: JobsApi;
   readonly #context: SchedulerContext & SchedulerPorts;
   readonly #store: JobStore;
-  readonly #peers: Peers;
+  readonly #peers: SchedulerRpc;
   readonly #journal: Journal;
   readonly #retention: Retention;
   readonly #executor: Executor;
@@ -63,12 +63,12 @@ export class Scheduler implements Service {
     const sql = new Sql(ports.database);
     const store = new JobStore(sql);
     const members = new Members(context);
-    const peers = new Peers(context, () => handlers);
+    const peers = new SchedulerRpc(context, () => handlers);
     const base = { ...this.#context, members, peers, sql, store };
     const retention = new Retention(base);
     const journal = new Journal({ ...base, retention });
     const admission = new Admission({ ...base, onAccepted: (job, duties) => this.#attend(job, duties) });
-    const parts = { ...base, admission, capacity: new Capacity(base), journal, retention };
+    const parts = { ...base, admission, capacity: new CapacityTracker(base), journal, retention };
     this.#store = store;
     this.#peers = peers;
     this.#journal = journal;
@@ -93,7 +93,7 @@ export class Scheduler implements Service {
     const queries = new Queries({ ...parts, submissions });
     this.api = {
       capacity: parts.capacity,
-      controls: new Controls({ ...parts, queries, submissions }),
+      controls: new JobControls({ ...parts, queries, submissions }),
       executor: this.#executor,
       followers: new Followers({ ...parts, queries }),
       history: new LocalHistory(parts),
@@ -119,7 +119,7 @@ export class Scheduler implements Service {
 
   /** Runs keep going. */
   async stop(): Promise<void> {
-    this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is stopping"));
+    this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is shutting down"));
     this.#subscriptions.end();
     this.api.followers.stop();
     this.#revocations.stop();
@@ -185,7 +185,7 @@ export class Scheduler implements Service {
         const isForHere =
           job.state !== "active" || job.targets.includes(self) || job.custodians.includes(self);
         if (isStanding(job) || !isForHere)
-          throw new MeshError("PERMISSION_DENIED", "The job is not for this node");
+          throw new MeshError("PERMISSION_DENIED", "The job is not assigned to this node");
         return this.#executor.status(admission.accept(job).id);
       },
       "jobs.offer": (signed) => this.#executor.offer(signed),

@@ -34,7 +34,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     return mesh;
   }
 
-  it("runs once a night when daylight saving time begins (nomad#7289, nomad#7894)", async () => {
+  it("runs once on the night daylight saving time begins (nomad#7289, nomad#7894)", async () => {
     const mesh = await start(
       { cron: "30 2 * * *", timeZone: "Europe/Berlin" },
       { at: "2026-03-29T00:00:00Z" },
@@ -44,7 +44,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     expect(await mesh.job(id)).toMatchObject({ state: "scheduled", nextRunAt: "2026-03-30T00:30:00.000Z" });
   });
 
-  it("runs once a night when it ends, even if the peer restarts in the repeated hour (nomad#5410)", async () => {
+  it("runs once on the night daylight saving time ends, despite a restart (nomad#5410)", async () => {
     const mesh = await start(
       { cron: "30 2 * * *", timeZone: "Europe/Berlin" },
       { at: "2026-10-25T00:00:00Z" },
@@ -65,10 +65,10 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     ]);
     const skipped = (await mesh.runs(id)).filter(({ state }) => state === "skipped");
     expect(skipped).toHaveLength(20);
-    expect(skipped.at(-1)?.reason).toContain("all later times before 2026-06-01T12:00");
+    expect(skipped.at(-1)?.reason).toContain("all later runs before 2026-06-01T12:00");
   });
 
-  it("waits while the clock is back in 1970, and repeats nothing", async () => {
+  it("does not repeat a run after the clock temporarily resets to 1970", async () => {
     const mesh = await start({ cron: "*/5 * * * *" });
     await mesh.clock.advance(6 * MINUTE_MS);
     mesh.timeBasis = "unknown";
@@ -80,7 +80,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     expect(await history(mesh)).toEqual(["00:05 succeeded", "00:10 succeeded"]);
   });
 
-  it("continues, and says so, after a clock that was years ahead is corrected", async () => {
+  it("resumes after a clock that was years ahead is corrected", async () => {
     const mesh = await start({ cron: "*/5 * * * *" }, { at: "2036-01-01T00:00:00Z" });
     await mesh.clock.advance(6 * MINUTE_MS);
     mesh.clock.jumpTo(Date.parse("2026-06-01T12:01:00Z"));
@@ -116,7 +116,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     expect(mesh.started.filter(({ overlaps }) => overlaps > 0)).toEqual([]);
   });
 
-  it("is not blocked by a run that a power cut has ended (dkron#349)", async () => {
+  it("is not blocked by a run that was lost in a power cut (dkron#349)", async () => {
     const mesh = await start({ cron: "*/10 * * * *" }, { seconds: 120 });
     await mesh.clock.advance(11 * MINUTE_MS);
     await mesh.powerOff("pi-a");
@@ -157,7 +157,7 @@ describe("a schedule in a mesh", () => {
     expect(startTimes(mesh)).toEqual(["01-01T00:30", "01-01T01:30", "01-01T02:30"]);
   });
 
-  it("may overlap itself on named nodes", async () => {
+  it("allows overlapping runs on named nodes", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const schedule = { cron: "* * * * *", overlap: "allow" } as const;
     await mesh.submit({ name: id, command: ["sleep", "90"], placement: { kind: "all" }, schedule });
@@ -165,7 +165,7 @@ describe("a schedule in a mesh", () => {
     expect(await history(mesh)).toEqual(["00:01 succeeded", "00:02 running", "00:03 running"]);
   });
 
-  it("takes turns each time", async () => {
+  it("respects maxParallel on every scheduled run", async () => {
     const mesh = await TestMesh.start(ABC);
     const schedule = { cron: "*/5 * * * *" };
     await mesh.submit({
@@ -187,14 +187,14 @@ describe("a service", () => {
   const running = ({ nodes }: TestMesh) =>
     nodes.flatMap(({ name, runner }) => runner.running.map(({ env }) => `${name}${env?.["V"] ?? ""}`));
 
-  it("restarts with a growing delay", async () => {
+  it("restarts with exponential backoff", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     await mesh.submit({ ...SERVICE, command: ["true"], retryDelayMs: 0 });
     await mesh.clock.advance(20_000);
     expect(mesh.started.map(({ at }) => at.slice(17, 19))).toEqual(["00", "01", "03", "07", "15"]);
   });
 
-  it("follows labels, changes, a pause and a reboot", async () => {
+  it("runs on the right nodes after label changes, updates, a pause and a reboot", async () => {
     const mesh = await TestMesh.start(ABC);
     const spec = { ...SERVICE, placement: { kind: "selector", selector: "pump" } } as const;
     const after = async (change: Promise<unknown> | undefined) => {
@@ -219,7 +219,7 @@ describe("a service", () => {
     expect(mesh.problems).toEqual([]);
   });
 
-  it("runs on one node at a time through a change and a failure", async () => {
+  it("never runs on two nodes at once during an update or a failover", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.submit(SERVICE);
     await mesh.clock.advance(MINUTE_MS);
@@ -233,7 +233,7 @@ describe("a service", () => {
   });
 });
 
-it("lets a member that was away catch up on a schedule, but not a node that has just joined", async () => {
+it("catches up on missed runs on a node that was down, but not on one that just joined", async () => {
   const mesh = await TestMesh.start(["pi-a", "away", "new"]);
   await mesh.kill("away");
   await mesh.kill("new");

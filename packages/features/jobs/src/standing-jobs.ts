@@ -77,7 +77,7 @@ export class StandingJobs {
       } catch (error) {
         refused.add(record.signature);
         if (!this.#refused.has(record.signature))
-          logger.warn({ reason: errorMessage(error) }, "Ignoring a job");
+          logger.warn({ reason: errorMessage(error) }, "Ignoring a job that failed verification");
       }
     }
     this.#refused = refused;

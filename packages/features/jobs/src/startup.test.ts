@@ -30,11 +30,11 @@ async function missChange(mesh: TestMesh, change: () => Promise<unknown>): Promi
 describe.each([
   ["schedule", SCHEDULE],
   ["service", SERVICE],
-])("a %s whose node was off", (_, spec) => {
+])("a %s whose node was down", (_, spec) => {
   it.each([
     ["deleted", (mesh: TestMesh) => mesh.call(deleteJob, { id })],
     ["paused", (mesh: TestMesh) => mesh.call(pauseJob, { id })],
-  ])("does not start if it was %s meanwhile", async (_change, change) => {
+  ])("does not start if it was %s in the meantime", async (_change, change) => {
     const mesh = await TestMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, () => change(mesh));
@@ -42,7 +42,7 @@ describe.each([
     expect([mesh.started, mesh.problems]).toEqual([[], []]);
   });
 
-  it("does not start there if it has moved meanwhile", async () => {
+  it("does not start on that node if it was moved in the meantime", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, () => mesh.submit({ ...spec, ...on(mesh, "pi-c") }));
@@ -50,7 +50,7 @@ describe.each([
     expect(mesh.started).toEqual([]);
   });
 
-  it("starts only in its new version", async () => {
+  it("starts only in its updated version", async () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, () => mesh.submit({ ...spec, ...on(mesh, "pi-b"), env: { V: "2" } }));
@@ -76,7 +76,7 @@ describe("a node that is catching up", () => {
     await mesh.boot("pi-b");
   }
 
-  it("keeps a run that is under way, and its lock", async () => {
+  it("keeps a running job and its lock", async () => {
     const mesh = await TestMesh.start(ABC);
     mesh.node("pi-b").labels = { chosen: "" };
     await mesh.submit({ ...SERVICE, needs: { labels: "chosen" }, leaseMs: 5_000 });
@@ -94,7 +94,7 @@ describe("a node that is catching up", () => {
     expect(mesh.started).toHaveLength(1);
   });
 
-  it("lets no rule trigger a schedule that was deleted meanwhile", async () => {
+  it("does not let a rule trigger a schedule that was deleted while it was down", async () => {
     const mesh = await TestMesh.start(ABC);
     const submissions = () => mesh.node("pi-b").peer?.scheduler.api.submissions ?? expect.unreachable();
     await mesh.submit({ ...SCHEDULE, ...on(mesh, "pi-b"), paused: true });
@@ -108,7 +108,7 @@ describe("a node that is catching up", () => {
   });
 });
 
-describe("a run that was waiting when its node went off", () => {
+describe("a run that was waiting when its node went down", () => {
   /** Fills pi-b's memory until its power is cut. */
   async function busyMesh() {
     const mesh = await TestMesh.start(ABC);
@@ -118,7 +118,7 @@ describe("a run that was waiting when its node went off", () => {
     return { large, mesh };
   }
 
-  it("does not start if its job was cancelled meanwhile", async () => {
+  it("does not start if its job was cancelled in the meantime", async () => {
     const { large, mesh } = await busyMesh();
     const job = await mesh.submit({ command: ["true"], ...large });
     await missChange(mesh, async () => {
@@ -130,7 +130,7 @@ describe("a run that was waiting when its node went off", () => {
     expect(mesh.started).toEqual([]);
   });
 
-  it("does not start if its schedule was paused meanwhile", async () => {
+  it("does not start if its schedule was paused in the meantime", async () => {
     const { large, mesh } = await busyMesh();
     await mesh.submit({ ...SCHEDULE, ...large });
     await mesh.clock.advance(11 * MINUTE_MS);
@@ -140,7 +140,7 @@ describe("a run that was waiting when its node went off", () => {
     expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled" }]);
   });
 
-  it("is lost if the card is known to be a copy", async () => {
+  it("is marked as lost if the SD card is known to be a copy", async () => {
     const { large, mesh } = await busyMesh();
     const job = await mesh.submit({ command: ["true"], ...large });
     mesh.node("pi-b").ports = { oldCopy: { forgottenUntilMs: () => mesh.clock.now() } };
@@ -152,7 +152,7 @@ describe("a run that was waiting when its node went off", () => {
     ]);
   });
 
-  it("is not repeated by an old copy of the card", async () => {
+  it("is not repeated after booting from an old copy of the SD card", async () => {
     const { large, mesh } = await busyMesh();
     const job = await mesh.submit({ command: ["true"], ...large });
     await mesh.clock.advance(1_000);
@@ -168,7 +168,7 @@ describe("a run that was waiting when its node went off", () => {
   });
 });
 
-describe("an old copy of a card", () => {
+describe("a node on an old copy of its SD card", () => {
   async function restoredAt(minutes: number, isCopiedFirst = false): Promise<TestMesh> {
     const mesh = await TestMesh.start(ABC);
     const empty = mesh.copyCard("pi-b");
@@ -183,9 +183,9 @@ describe("an old copy of a card", () => {
   }
 
   it.each([
-    ["has the schedule", false],
-    ["is older than the schedule", true],
-  ])("that %s does not repeat its latest run", async (_, isCopiedFirst) => {
+    ["contains the schedule", false],
+    ["predates the schedule", true],
+  ])("does not repeat its latest run if the copy %s", async (_, isCopiedFirst) => {
     const mesh = await restoredAt(23, isCopiedFirst);
     await mesh.boot("pi-b");
     await mesh.clock.advance(8 * MINUTE_MS);
@@ -193,14 +193,14 @@ describe("an old copy of a card", () => {
     expect((await mesh.runs(id)).map(({ state }) => state)).toEqual(["succeeded"]);
   });
 
-  it("catches up on a time that was really missed", async () => {
+  it("catches up on a run that was really missed", async () => {
     const mesh = await restoredAt(35);
     await mesh.boot("pi-b");
     await mesh.clock.advance(MINUTE_MS);
     expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
   });
 
-  it("that is known to be one repeats nothing without a witness, even after another restart", async () => {
+  it("does not repeat a run on a known copy while all other nodes are down, across restarts", async () => {
     const mesh = await restoredAt(23);
     const node = mesh.node("pi-b");
     const startedAtMs = mesh.clock.now();
@@ -215,7 +215,7 @@ describe("an old copy of a card", () => {
     expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
   });
 
-  it("waits for a witness that is starting too", async () => {
+  it("waits for a starting node that can confirm its latest run", async () => {
     const mesh = await restoredAt(23);
     await mesh.powerOff("pi-a");
     await mesh.powerOff("pi-c");

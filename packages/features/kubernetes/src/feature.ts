@@ -1,7 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { NodeId } from "@pi-controller/schema";
 import { electedController } from "./controller/elected-controller.ts";
-import { LeftCluster } from "./controller/left-cluster.ts";
+import { FormerClusterPinReleaser } from "./controller/former-cluster-pin-releaser.ts";
 import { PinDriver, type PinDriverComponents } from "./driver/pin-driver.ts";
 import type { NodeHostPort } from "./driver/ports.ts";
 import { ClusterEvidence } from "./evidence/cluster-evidence.ts";
@@ -70,7 +70,7 @@ export function kubernetesFeature(
     procedures: overviewProcedures(components),
     services: [
       guest,
-      new LeftCluster(components, options),
+      new FormerClusterPinReleaser(components, options),
       electedController({ ...components, onProblem }, options),
       new PinDriver({ ...components, host: nodeHost, openSocket, pins: ownPins }),
     ],

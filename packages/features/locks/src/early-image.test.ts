@@ -48,27 +48,30 @@ async function meet(mesh: TestMesh): Promise<void> {
   await mesh.clock.advance(100);
 }
 
-describe.each(HISTORIES)("an early image that meets a mesh whose first lock was used %s", (firstLock) => {
-  it.each([1, 2, 3, 4])("ends only its own leases (seed %i)", async (seed) => {
-    const { lone, mesh, real } = await split(firstLock, seed);
-    await meet(mesh);
-    expect(await mesh.renew("a", lone)).toBeUndefined();
-    await mesh.clock.advance(40_000);
-    expect(await mesh.renew("a", real)).toMatchObject({ token: real.token });
-    expect(await mesh.acquire("a")).toBeUndefined();
-  });
+describe.each(HISTORIES)(
+  "a node restored from an early image rejoins a mesh whose first lock was used %s",
+  (firstLock) => {
+    it.each([1, 2, 3, 4])("invalidates only the restored node's leases (seed %i)", async (seed) => {
+      const { lone, mesh, real } = await split(firstLock, seed);
+      await meet(mesh);
+      expect(await mesh.renew("a", lone)).toBeUndefined();
+      await mesh.clock.advance(40_000);
+      expect(await mesh.renew("a", real)).toMatchObject({ token: real.token });
+      expect(await mesh.acquire("a")).toBeUndefined();
+    });
 
-  it("makes the mesh wait with new grants until the leases of the image have ended", async () => {
-    const { lone, mesh } = await split(firstLock);
-    await meet(mesh);
-    const next = await mesh.hold("c", { name: "gate", waitMs: LONE_TTL_MS + 3_000 });
-    expect(mesh.machine("a").clock.monotonic()).toBeGreaterThan(lone.validUntilMs);
-    expect(next.token).toBeGreaterThan(lone.token);
-  });
-});
+    it("delays new grants until the restored node's leases have expired", async () => {
+      const { lone, mesh } = await split(firstLock);
+      await meet(mesh);
+      const next = await mesh.hold("c", { name: "gate", waitMs: LONE_TTL_MS + 3_000 });
+      expect(mesh.machine("a").clock.monotonic()).toBeGreaterThan(lone.validUntilMs);
+      expect(next.token).toBeGreaterThan(lone.token);
+    });
+  },
+);
 
-describe("a set that has won against a rival", () => {
-  it("waits for the longest TTL if the rival's voters say nothing, even after a restart", async () => {
+describe("a voter set that supersedes a conflicting set", () => {
+  it("waits for the longest TTL if the other set's voters do not respond, even after a restart", async () => {
     const { mesh } = await split("after the others joined");
     mesh.crash("a");
     mesh.shareSets();
@@ -81,21 +84,18 @@ describe("a set that has won against a rival", () => {
     expect(await mesh.acquire("b", { name: "gate" })).toBeDefined();
   });
 
-  it.each([1, 2, 3, 4])(
-    "grants no lock that a rival of several voters has granted (seed %i)",
-    async (seed) => {
-      const mesh = new TestMesh(6, { seed });
-      const [left, right] = [
-        ["a", "b", "c"],
-        ["d", "e", "f"],
-      ];
-      for (const side of [left, right]) for (const id of side) mesh.machine(id).members = side;
-      const leases = [await mesh.hold("a", { name: "a" }), await mesh.hold("d", { name: "d" })];
-      const [lost] = isNewer(mesh.at("a").set, mesh.at("d").set) ? leases.toReversed() : leases;
-      for (const machine of mesh.machines.values()) machine.members = undefined;
-      mesh.shareSets();
-      await mesh.hold("b", { name: lost?.name ?? "", waitMs: 15_000 });
-      expect(mesh.clock.monotonic()).toBeGreaterThan(lost?.validUntilMs ?? Number.NaN);
-    },
-  );
+  it.each([1, 2, 3, 4])("does not grant a lock that the other set has granted (seed %i)", async (seed) => {
+    const mesh = new TestMesh(6, { seed });
+    const [left, right] = [
+      ["a", "b", "c"],
+      ["d", "e", "f"],
+    ];
+    for (const side of [left, right]) for (const id of side) mesh.machine(id).members = side;
+    const leases = [await mesh.hold("a", { name: "a" }), await mesh.hold("d", { name: "d" })];
+    const [lost] = isNewer(mesh.at("a").set, mesh.at("d").set) ? leases.toReversed() : leases;
+    for (const machine of mesh.machines.values()) machine.members = undefined;
+    mesh.shareSets();
+    await mesh.hold("b", { name: lost?.name ?? "", waitMs: 15_000 });
+    expect(mesh.clock.monotonic()).toBeGreaterThan(lost?.validUntilMs ?? Number.NaN);
+  });
 });

@@ -25,8 +25,8 @@ import type { VoterStorage } from "./storage/storage.ts";
 import { parseRequest, Voter } from "./voter/voter.ts";
 import type { Admission } from "./voters/founding.ts";
 import { SetChanger } from "./voters/set-changer.ts";
-import { SetKeeper } from "./voters/set-keeper.ts";
 import { describeVoters, surveyVoters } from "./voters/survey.ts";
+import { VoterSetReconciler } from "./voters/voter-set-reconciler.ts";
 
 export interface EngineComponents
   extends Pick<
@@ -59,7 +59,7 @@ export class LockEngine {
   readonly #voter: Voter;
   readonly #waiters: Waiters;
   readonly #changer: SetChanger;
-  readonly #keeper: SetKeeper;
+  readonly #setReconciler: VoterSetReconciler;
   readonly #announcer: SingleTimer;
   readonly #subscriptions = new Subscriptions();
 
@@ -81,7 +81,7 @@ export class LockEngine {
     this.#waiters = new Waiters(components.clock);
     this.acquirer = new Acquirer({ ...shared, quorum, waiters: this.#waiters });
     this.leases = new Leases({ ...shared, quorum });
-    this.#keeper = new SetKeeper({ ...shared, changer }, timing);
+    this.#setReconciler = new VoterSetReconciler({ ...shared, changer }, timing);
     this.#announcer = new SingleTimer(components.clock, () => {
       if (this.#isReporter()) components.announceChange();
     });
@@ -106,7 +106,7 @@ export class LockEngine {
   start(): void {
     this.#subscriptions.add(this.#known.follow(), this.#announcer);
     this.#voter.start();
-    this.#keeper.start();
+    this.#setReconciler.start();
   }
 
   /** Tells the voter that this node has started from a copy of its card. @throws the storage's errors */
@@ -115,7 +115,7 @@ export class LockEngine {
   }
 
   async stop(): Promise<void> {
-    this.#keeper.stop();
+    this.#setReconciler.stop();
     await this.#voter.stop();
     this.#subscriptions.end();
   }

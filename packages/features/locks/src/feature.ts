@@ -75,7 +75,7 @@ export function locksFeature(
   async function noteOldCopy(): Promise<void> {
     isOldCopy = true;
     await loaded?.noteOldCopy().catch((error: unknown) => {
-      logger.warn({ error }, "Could not store that the lock voter's data is from a copy");
+      logger.warn({ error }, "Could not record that the lock voter's data was restored from a copy");
     });
   }
 
@@ -137,5 +137,5 @@ export function locksFeature(
 }
 
 function notRunning(): MeshError {
-  return new MeshError("UNAVAILABLE", "This peer is starting or stopping");
+  return new MeshError("UNAVAILABLE", "This peer is starting or shutting down");
 }

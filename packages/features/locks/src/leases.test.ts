@@ -15,7 +15,7 @@ describe("a lock", () => {
     expect(await mesh.renew("a", first)).toBeUndefined();
   });
 
-  it("takes one round trip and no write when it is free, from any peer", async () => {
+  it("is acquired from any node in one round trip, with no disk write", async () => {
     const mesh = new TestMesh(3, { links: { latencyMs: 10 } });
     for (const id of ["a", "b", "c"]) await mesh.release(id, await mesh.hold(id));
     await mesh.clock.advance(1_000);
@@ -31,7 +31,7 @@ describe("a lock", () => {
     expect(writesOf(mesh)).toBe(writes);
   });
 
-  it("causes no write when it changes hands quickly, after a long hold", async () => {
+  it("causes no disk writes when it changes hands quickly after a long hold", async () => {
     const mesh = new TestMesh(3);
     const long = await mesh.hold("a");
     await mesh.clock.advance(1_000);
@@ -43,7 +43,7 @@ describe("a lock", () => {
     expect(writesOf(mesh)).toBe(writes);
   });
 
-  it("is renewed through any peer without a write, and expires when that stops", async () => {
+  it("can be renewed through any node without a disk write, and expires otherwise", async () => {
     const mesh = new TestMesh(3);
     const lease = await mesh.hold("a");
     await mesh.clock.advance(1_000);
@@ -75,7 +75,7 @@ describe("a lock", () => {
     expect(mesh.clock.monotonic() - releasedAtMs).toBeLessThan(50);
   });
 
-  it("goes to exactly one of several peers that ask at the same moment", async () => {
+  it("goes to exactly one of several nodes that request it concurrently", async () => {
     const mesh = new TestMesh(5);
     const leases = await mesh.run(
       Promise.all(
@@ -88,7 +88,7 @@ describe("a lock", () => {
     expect(mesh.set?.epoch).toBe(1);
   });
 
-  it("stops waiting at the deadline, or when the caller gives up", async () => {
+  it("is no longer waited for after the timeout, or once the caller aborts", async () => {
     const mesh = new TestMesh(1);
     await mesh.hold("a");
     expect(await mesh.acquire("a", { waitMs: 2_500 })).toBeUndefined();
@@ -97,7 +97,7 @@ describe("a lock", () => {
     await expect(mesh.acquire("a", { waitMs: 5_000, signal: caller.signal })).rejects.toThrow("left");
   });
 
-  it("is neither granted nor renewed on the small side of a partition", async () => {
+  it("is neither granted nor renewed on the minority side of a partition", async () => {
     const mesh = new TestMesh(3);
     const lease = await mesh.hold("a");
     mesh.network.partition([["a"], ["b", "c"]]);
@@ -110,7 +110,7 @@ describe("a lock", () => {
     expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
   });
 
-  it("is refused after two rounds if a voter that has promised it is cut off", async () => {
+  it("is denied within two rounds if a voter that granted it is cut off", async () => {
     const mesh = new TestMesh(3);
     await mesh.release("a", await mesh.hold("a"));
     await mesh.stop("c");
@@ -122,7 +122,7 @@ describe("a lock", () => {
     expect(mesh.clock.monotonic() - startMs).toBeLessThan(2.5 * mesh.timing.requestTimeoutMs);
   });
 
-  it("is released again if the grant comes after the caller's deadline", async () => {
+  it("is released if the grant arrives after the caller's deadline", async () => {
     const mesh = new TestMesh(3, { links: { latencyMs: 500 } });
     await mesh.release("a", await mesh.hold("a"));
     const { acquirer, leases } = mesh.at("a");
@@ -134,7 +134,7 @@ describe("a lock", () => {
     expect(await mesh.acquire("b")).toBeDefined();
   });
 
-  it("cannot be renewed once revoked, and stays closed until its lease has run out", async () => {
+  it("cannot be renewed once revoked, and stays blocked until its lease expires", async () => {
     const mesh = new TestMesh(3);
     const lease = await mesh.hold("a");
     expect(await mesh.run(mesh.at("b").leases.revoke("door"))).toMatchObject({
@@ -156,8 +156,8 @@ describe("a lock", () => {
   });
 });
 
-describe("a note", () => {
-  it("reaches the next holder after all voters have crashed, until its time is up", async () => {
+describe("a lock's note", () => {
+  it("survives a crash of all voters until it expires", async () => {
     const mesh = new TestMesh(3);
     const lease = await mesh.hold("a");
     await mesh.run(mesh.at("a").leases.setNote(lease, "started", 60_000));
@@ -169,7 +169,7 @@ describe("a note", () => {
     expect((await mesh.hold("b")).note).toBeUndefined();
   });
 
-  it("is refused from a former holder", async () => {
+  it("cannot be set by a former holder", async () => {
     const mesh = new TestMesh(3);
     const lease = await mesh.hold("a");
     await mesh.hold("b", { waitMs: 20_000 });
@@ -190,7 +190,7 @@ describe("a voter that restarts", () => {
     expect(await mesh.acquire("a")).toBeUndefined();
   });
 
-  it("outwaits the promises that it has forgotten, and then grants a higher token, even in 1970", async () => {
+  it("waits for unrecorded leases to expire, then grants a higher token, even in 1970", async () => {
     const mesh = new TestMesh(1);
     await mesh.release("a", await mesh.hold("a"));
     const lease = await mesh.hold("a");
@@ -213,7 +213,7 @@ describe("a voter that restarts", () => {
     expect(await mesh.renew("a", first)).toBeUndefined();
   });
 
-  it("grants at once after a clean stop", async () => {
+  it("grants locks immediately after a clean shutdown", async () => {
     const mesh = new TestMesh(1);
     const lease = await mesh.hold("a");
     await mesh.stop("a");
@@ -222,7 +222,7 @@ describe("a voter that restarts", () => {
     expect(await mesh.renew("a", lease)).toBeDefined();
   });
 
-  it("adopts a lease that was granted while it was off, so that another voter may fail next", async () => {
+  it("adopts a lease granted while it was down, so that another voter can fail", async () => {
     const mesh = new TestMesh(3);
     await mesh.release("a", await mesh.hold("a"));
     await mesh.stop("c");

@@ -22,7 +22,7 @@ const keySchema = z.object({ name: lockNameSchema, id: leaseIdSchema });
 const noteSchema = z.object({
   note: z
     .string()
-    .refine((text) => Buffer.byteLength(text) <= MAX_NOTE_BYTES, `must have at most ${MAX_NOTE_BYTES} bytes`),
+    .refine((text) => Buffer.byteLength(text) <= MAX_NOTE_BYTES, `must be at most ${MAX_NOTE_BYTES} bytes`),
   keepMs: z
     .number()
     .min(0)
@@ -50,7 +50,7 @@ export class MeshLocks implements Locks {
 
   constructor(components: MeshLocksComponents, { maxTtlMs }: LockTiming) {
     this.#components = components;
-    this.#changes = new Emitter((error) => components.logger.error({ error }, "A listener for locks failed"));
+    this.#changes = new Emitter((error) => components.logger.error({ error }, "A lock listener failed"));
     this.#requestSchema = z.object({
       name: lockNameSchema,
       ttlMs: z.int().min(MIN_TTL_MS).max(maxTtlMs),
@@ -113,7 +113,7 @@ export class MeshLocks implements Locks {
     this.#changes.emit();
     gossip
       .publish(CHANGES_TOPIC, new Uint8Array())
-      .catch((error: unknown) => logger.debug({ error }, "Could not announce a change of locks"));
+      .catch((error: unknown) => logger.debug({ error }, "Could not announce a lock change"));
   }
 
   /** Unlike `inspect`, it forms no set of voters. */

@@ -20,7 +20,7 @@ async function meshInUse(size: number): Promise<{ mesh: TestMesh; set: VoterSet;
 }
 
 describe("an interrupted change of voters", () => {
-  it("binds later proposers once a majority has accepted it", async () => {
+  it("is completed by later proposers once a majority has accepted it", async () => {
     const { mesh, next, set } = await meshInUse(3);
     const body = { ballot: { round: 1, proposer: RANDOM_ID }, next };
     for (const id of ["a", "b"]) await send(mesh, id, { operation: "accept", set, body });
@@ -31,7 +31,7 @@ describe("an interrupted change of voters", () => {
     expect(second?.data).toEqual({ epoch: 2, voters: [next.voters[0]?.node] });
   });
 
-  it("keeps a sealed voter from voting, also after a crash, and is finished by the next caller", async () => {
+  it("keeps a sealed voter from voting, even after a crash, until the next caller finishes it", async () => {
     const { mesh, next, set } = await meshInUse(1);
     await send(mesh, "a", { operation: "seal", set: next, body: { next } });
     mesh.crash("a");
@@ -41,7 +41,7 @@ describe("an interrupted change of voters", () => {
   });
 });
 
-it("refuses invalid and unknown requests, and tokens of another generation", async () => {
+it("rejects invalid requests, unknown operations and tokens from another generation", async () => {
   const { mesh, set } = await meshInUse(1);
   const codeOf = (operation: string, body: unknown) =>
     send(mesh, "a", { operation, set, body }).catch((error: { code: string }) => error.code);

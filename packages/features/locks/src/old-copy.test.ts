@@ -33,8 +33,8 @@ async function forgottenLease(): Promise<TestMesh> {
   return mesh;
 }
 
-describe("a voter that starts", () => {
-  it("casts no vote until it has caught up with the mesh", async () => {
+describe("a voter at startup", () => {
+  it("does not vote until it has caught up with the mesh", async () => {
     const mesh = new TestMesh(3);
     await mesh.release("a", await mesh.hold("a"));
     await mesh.stop("b");
@@ -45,7 +45,7 @@ describe("a voter that starts", () => {
     expect(await mesh.acquire("a")).toBeDefined();
   });
 
-  it("renews leases meanwhile if it is the only voter", async () => {
+  it("renews leases while catching up if it is the only voter", async () => {
     const mesh = new TestMesh(1);
     const lease = await mesh.hold("a");
     await mesh.stop("a");
@@ -53,7 +53,7 @@ describe("a voter that starts", () => {
     expect(await mesh.renew("a", lease)).toMatchObject({ token: lease.token });
   });
 
-  it("keeps its seat if its disk is intact", async () => {
+  it("remains a voter if its disk is intact", async () => {
     const mesh = new TestMesh(3);
     await mesh.hold("a", { ttlMs: TTL_MS });
     for (const id of ["a", "b", "c"]) await mesh.stop(id);
@@ -65,7 +65,7 @@ describe("a voter that starts", () => {
 });
 
 describe("a voter on an old copy of its disk", () => {
-  it("asks the other voters before it votes, and so grants no lock twice", async () => {
+  it("checks with the other voters before voting, so that no lock is granted twice", async () => {
     const mesh = await forgottenLease();
     mesh.start("b");
     mesh.start("c");
@@ -74,7 +74,7 @@ describe("a voter on an old copy of its disk", () => {
     await expect(mesh.acquire("c")).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("is exposed by a voter that has restarted since", async () => {
+  it("is detected by another voter, even if that one has restarted", async () => {
     const mesh = await forgottenLease();
     await mesh.stop("a");
     for (const id of ["a", "b", "c"]) mesh.start(id, 500);
@@ -82,7 +82,7 @@ describe("a voter on an old copy of its disk", () => {
     expect(await statesOf(mesh, "c")).toMatchObject({ b: "data lost" });
   });
 
-  it("grants no lock twice without a witness, if its card is known to be a copy", async () => {
+  it("does not grant a lock twice if its card is a known copy and no other voter can tell", async () => {
     const mesh = await forgottenLease();
     mesh.crash("a");
     mesh.start("b", 1_000);
@@ -94,7 +94,7 @@ describe("a voter on an old copy of its disk", () => {
     await expect(mesh.acquire("c")).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("is seated anew, and keeps that seat when it hears of the copy again", async () => {
+  it("rejoins the voter set, and stays in it if the copy is reported again", async () => {
     const mesh = await forgottenLease();
     mesh.start("b");
     mesh.start("c");
@@ -105,7 +105,7 @@ describe("a voter on an old copy of its disk", () => {
     expect(await mesh.acquire("b")).toBeUndefined();
   });
 
-  it("that was the only voter then gives up its seat if the set has grown since", async () => {
+  it("steps down if it was the only voter when copied and the set has since grown", async () => {
     const mesh = new TestMesh(1);
     await mesh.release("a", await mesh.hold("a"));
     const restore = await copyDisk(mesh, "a");
@@ -121,7 +121,7 @@ describe("a voter on an old copy of its disk", () => {
 });
 
 describe("the only voter", () => {
-  it("carries on with higher tokens when its card is a copy", async () => {
+  it("continues with higher tokens when its SD card is a copy", async () => {
     const mesh = new TestMesh(1);
     await mesh.release("a", await mesh.hold("a"));
     const restore = await copyDisk(mesh, "a");
@@ -133,7 +133,7 @@ describe("the only voter", () => {
     expect((await mesh.hold("a")).token).toBeGreaterThan(forgotten.token);
   });
 
-  it("waits for every possible lease when another node proves that it has lost votes", async () => {
+  it("waits for the longest TTL when another node proves that it has lost votes", async () => {
     const mesh = new TestMesh(2, { timing: { maxTtlMs: TTL_MS } });
     await mesh.release("a", await mesh.hold("a"));
     const [voter = ""] = mesh.voters;

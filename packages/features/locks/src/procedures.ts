@@ -32,7 +32,7 @@ export function lockProcedures(components: ProcedureComponents): readonly Implem
   function backendOf(cluster: string | undefined, call: CallContext): LockBackend {
     if (cluster === undefined) return mesh;
     if (clusterLocks === undefined)
-      throw new MeshError("UNIMPLEMENTED", "This peer keeps no locks in clusters");
+      throw new MeshError("UNIMPLEMENTED", "This node does not support locks in clusters");
     return clusterLocks(cluster, call);
   }
 
@@ -56,14 +56,17 @@ export function lockProcedures(components: ProcedureComponents): readonly Implem
       const leftMs = Math.max(arrivedMs + timeoutMs - clock.monotonic(), 0);
       const held = await within(clock, leftMs, "Reading the lock", backend.get(name)).catch(() => undefined);
       const isVisible = call.requester.refusal({ verb: "get", resource: "locks", name }) === undefined;
-      throw new MeshError("ABORTED", `Lock ${name} is held by ${(isVisible && held?.holder) || "another"}`);
+      throw new MeshError(
+        "ABORTED",
+        `Lock ${name} is held by ${(isVisible && held?.holder) || "someone else"}`,
+      );
     }),
     implement(renewLock, async ({ cluster, lease: id, name }, call) => {
       const arrivedMs = clock.monotonic();
       requireUnreserved(name);
       const lease = await backendOf(cluster, call).renew({ name, id });
       if (lease !== undefined) return grantOf(lease, arrivedMs);
-      throw new MeshError("ABORTED", `The lease of lock ${name} has expired, or was released or revoked`);
+      throw new MeshError("ABORTED", `The lease on lock ${name} has expired, or was released or revoked`);
     }),
     implement(releaseLock, ({ cluster, lease: id, name }, call) => {
       requireUnreserved(name);

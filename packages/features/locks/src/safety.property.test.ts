@@ -165,24 +165,27 @@ class Scenario {
 }
 
 describe("under random faults", () => {
-  it.each(seeds)("a lock never has two holders, a falling token or a lost note (seed %i)", async (seed) => {
-    const scenario = new Scenario(seed);
-    const { history, mesh } = scenario;
-    const running = Promise.all([
-      scenario.faults(),
-      ...Array.from({ length: CLIENTS }, () => scenario.client()),
-    ]);
-    await mesh.clock.advance(FAULTY_MS);
-    scenario.isRunning = false;
-    mesh.network.links.change({ lossFraction: 0, reorderFraction: 0 });
-    await mesh.run(running);
-    await mesh.clock.advance(15_000);
+  it.each(seeds)(
+    "a lock never has two holders, a decreasing token or a lost note (seed %i)",
+    async (seed) => {
+      const scenario = new Scenario(seed);
+      const { history, mesh } = scenario;
+      const running = Promise.all([
+        scenario.faults(),
+        ...Array.from({ length: CLIENTS }, () => scenario.client()),
+      ]);
+      await mesh.clock.advance(FAULTY_MS);
+      scenario.isRunning = false;
+      mesh.network.links.change({ lossFraction: 0, reorderFraction: 0 });
+      await mesh.run(running);
+      await mesh.clock.advance(15_000);
 
-    const last = await mesh.hold("a", { waitMs: 30_000 });
-    history.held(last, mesh.clock.monotonic(), mesh.clock.monotonic());
-    expect(history.violations).toEqual([]);
-    expect(history.grants).toBeGreaterThan(1);
-    const { items } = await mesh.run(mesh.at("a").voters());
-    expect(items.filter(({ state }) => state !== "ready")).toEqual([]);
-  });
+      const last = await mesh.hold("a", { waitMs: 30_000 });
+      history.held(last, mesh.clock.monotonic(), mesh.clock.monotonic());
+      expect(history.violations).toEqual([]);
+      expect(history.grants).toBeGreaterThan(1);
+      const { items } = await mesh.run(mesh.at("a").voters());
+      expect(items.filter(({ state }) => state !== "ready")).toEqual([]);
+    },
+  );
 });

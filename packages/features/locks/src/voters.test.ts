@@ -13,7 +13,7 @@ async function keep(mesh: TestMesh, lease: Lease, forMs: number): Promise<void> 
 const describeAt = (mesh: TestMesh, id: string) => mesh.run(mesh.at(id).voters());
 
 describe("the first set of voters", () => {
-  it("is not formed, and nothing is written or scheduled, until a lock is used", async () => {
+  it("is not formed until a lock is used", async () => {
     const mesh = new TestMesh(3);
     expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 0, items: [] });
     expect(mesh.clock.pendingTimers).toBe(0);
@@ -26,7 +26,7 @@ describe("the first set of voters", () => {
     [3, 3],
     [4, 3],
     [7, 5],
-  ])("has, among %i nodes, %i voters", async (size, voters) => {
+  ])("in a mesh of %i nodes has %i voters", async (size, voters) => {
     const mesh = new TestMesh(size);
     await mesh.hold("a");
     expect(mesh.voters).toHaveLength(voters);
@@ -35,7 +35,7 @@ describe("the first set of voters", () => {
     expect(summary.includes("no failover")).toBe(size < 3);
   });
 
-  it("is formed without the founder", async () => {
+  it("can be formed while the founding node is down", async () => {
     const mesh = new TestMesh(3);
     mesh.crash("a");
     expect(await mesh.acquire("b")).toBeDefined();
@@ -44,7 +44,7 @@ describe("the first set of voters", () => {
   it.each([
     { left: ["a", "b"], right: ["c", "d", "e", "f", "g"], leftKnows: ["a", "b", "c"], rightKnows: undefined },
     { left: ["a", "d"], right: ["b", "c"], leftKnows: ["a", "b", "d"], rightKnows: ["a", "b", "c"] },
-  ])("is formed on one side only, though $right were partly admitted behind the partition", async (sides) => {
+  ])("is formed on only one side of a partition, even if some of $right joined during it", async (sides) => {
     const { left, leftKnows, right, rightKnows } = sides;
     const mesh = new TestMesh(left.length + right.length);
     for (const id of left) mesh.machine(id).members = leftKnows;
@@ -56,7 +56,7 @@ describe("the first set of voters", () => {
 });
 
 describe("the set of voters", () => {
-  it("grows with the mesh, and takes leases and notes along", async () => {
+  it("grows with the mesh, and preserves leases and notes", async () => {
     const mesh = new TestMesh(1);
     const lease = await mesh.hold("a");
     await mesh.run(mesh.at("a").leases.setNote(lease, "kept", 600_000));
@@ -73,19 +73,22 @@ describe("the set of voters", () => {
     expect(next.note).toBe("kept");
   });
 
-  it.each(["is dead", "has a broken disk"])("replaces a voter that %s, but not at once", async (fate) => {
-    const mesh = new TestMesh(4, { timing: { replaceAfterMs: 30_000 } });
-    await mesh.release("a", await mesh.hold("a"));
-    const lost = mesh.voters.find((id) => id !== "a") ?? "";
-    if (fate === "is dead") mesh.crash(lost);
-    else mesh.machine(lost).isDiskBroken = true;
-    const lease = await mesh.hold("a");
-    await keep(mesh, lease, 27_000);
-    expect(mesh.voters).toContain(lost);
-    await keep(mesh, lease, 36_000);
-    expect(mesh.voters).not.toContain(lost);
-    expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 2, toleratedFailures: 1 });
-  });
+  it.each(["is down", "has a broken disk"])(
+    "replaces a voter that %s, after a grace period",
+    async (fate) => {
+      const mesh = new TestMesh(4, { timing: { replaceAfterMs: 30_000 } });
+      await mesh.release("a", await mesh.hold("a"));
+      const lost = mesh.voters.find((id) => id !== "a") ?? "";
+      if (fate === "is down") mesh.crash(lost);
+      else mesh.machine(lost).isDiskBroken = true;
+      const lease = await mesh.hold("a");
+      await keep(mesh, lease, 27_000);
+      expect(mesh.voters).toContain(lost);
+      await keep(mesh, lease, 36_000);
+      expect(mesh.voters).not.toContain(lost);
+      expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 2, toleratedFailures: 1 });
+    },
+  );
 
   it("shrinks to one when a voter leaves a mesh of three", async () => {
     const mesh = new TestMesh(3);
@@ -97,7 +100,7 @@ describe("the set of voters", () => {
   });
 
   it.each(["lost", "rolled back"])(
-    "does not count a voter whose disk was %s, and seats it anew",
+    "ignores a voter whose disk was %s until it has rejoined the set",
     async (fate) => {
       const mesh = new TestMesh(3);
       await mesh.release("a", await mesh.hold("a"));
@@ -123,15 +126,15 @@ describe("the set of voters", () => {
   );
 });
 
-describe("forcing a new set", () => {
-  it("is refused while a majority works", async () => {
+describe("forcing a new set of voters", () => {
+  it("is rejected while a majority is available", async () => {
     const mesh = new TestMesh(3);
     await mesh.hold("a");
     mesh.crash("c");
     await expect(mesh.run(mesh.at("a").resetVoters())).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("resumes grants after the longest TTL, with higher tokens, and returning voters follow it", async () => {
+  it("resumes grants after the longest TTL, with higher tokens", async () => {
     const mesh = new TestMesh(3, { timing: { maxTtlMs: 60_000 } });
     await mesh.release("a", await mesh.hold("a"));
     mesh.crash("a");

@@ -37,7 +37,7 @@ function node(journal?: Awaited<ReturnType<Host["readLog"]>>["lines"], lines = n
 }
 
 describe("the log of a peer", () => {
-  it("is told with its fields, oldest first, by level, age and text", async () => {
+  it("returns entries oldest first, filtered by level, age and text", async () => {
     const { lines, messages, read } = node();
     lines.write(line(1, { msg: "Found a peer", peer: "pi-b" }));
     lines.write(line(50, { level: "warn", msg: "Slow disk" }));
@@ -56,7 +56,7 @@ describe("the log of a peer", () => {
     expect(await messages({ limit: 1 })).toEqual(["No disk"]);
   });
 
-  it("goes on where it stopped, and says what was missed", async () => {
+  it("resumes from a cursor, and reports missed entries", async () => {
     const { lines, messages, read } = node(undefined, new RecentLines({ maxCharacters: 2_000 }));
     lines.write(line(1, { msg: "one" }));
     const { cursor } = await read();
@@ -72,7 +72,7 @@ describe("the log of a peer", () => {
     expect((await read({ after: "6.999999" })).items.length).toBe(later.items.length);
   });
 
-  it("begins with what the journal has of the runs before, without their set-up codes", async () => {
+  it("includes earlier runs from the journal, without their set-up codes", async () => {
     const atMs = NOW_MS - 7_200_000;
     const { lines, messages } = node([
       { atMs, text: line(-90, { msg: "This node is ready", setupCode: "AAAAA-BBBBB" }) },
@@ -86,7 +86,7 @@ describe("the log of a peer", () => {
 });
 
 describe("the log of K3s", () => {
-  it("is read from the journal, with levels as K3s and Kubernetes write them", async () => {
+  it("is read from the journal, with K3s and Kubernetes log levels parsed", async () => {
     const texts = [
       'time="2026-12-24T09:00:00Z" level=info msg="Starting \\"k3s\\""',
       'time="2026-12-24T09:00:00Z" level=fatal msg="no default route" error=none',
@@ -105,12 +105,12 @@ describe("the log of K3s", () => {
     ]);
   });
 
-  it("is missing where there is no root helper", async () => {
+  it("is unavailable without a root helper", async () => {
     await expect(node().read({ source: "k3s" })).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 });
 
-it("refuses a time that is none", () => {
+it("rejects an invalid time", () => {
   const parsed = logQuerySchema.safeParse({ id: NODE, since: "yesterday" });
   expect(parsed.error?.issues[0]?.message).toContain("or an age such as 90s");
 });

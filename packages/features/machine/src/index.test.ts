@@ -5,7 +5,7 @@ import { showProtection } from "./contract/index.ts";
 import { machineFeature } from "./index.ts";
 
 it.each([true, false])(
-  "says beforehand whether the machine can be changed (root helper: %s)",
+  "reports in advance whether the machine can be changed (root helper: %s)",
   async (has) => {
     const protection = { available: true, protected: false, afterRestart: false, problem: null };
     const refuse = () => Promise.reject(new Error("nobody asked for that"));

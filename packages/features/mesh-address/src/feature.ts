@@ -5,9 +5,9 @@ import type { NodeId } from "@pi-controller/schema";
 import { findAddressOwner } from "./address-check.ts";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork } from "./networks.ts";
-import { OwnAddress } from "./own-address.ts";
 import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
 import { addressActions } from "./root/index.ts";
+import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
 
 export interface MeshAddressFeature extends Feature {
   /** The addresses of the other machines that share the mesh address. */
@@ -27,7 +27,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       .flatMap((node) => apiUrlsOf(node))
       .map((url) => new URL(url).hostname)
       .filter((address) => !address.startsWith("["));
-  const own = new OwnAddress({
+  const reconciler = new VirtualAddressReconciler({
     ...context,
     host: context.rootClient(addressActions),
     self: nodes.self,
@@ -43,7 +43,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
   const records = documents.mesh.collection(meshAddressesCollection);
 
   const view = (): MeshAddress => {
-    const address = own.current();
+    const address = reconciler.current();
     if (address === null) return { address, nodes: [] };
     const views = nodes.all().map((id) => nodeView(id, address));
     return {
@@ -65,33 +65,33 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       implement(getMeshAddress, view),
       implement(setMeshAddress, async ({ address }, call) => {
         const signature = await call.signIntent(addressDigest(address), SIGNED_FOR_MS);
-        if (address !== own.current()) await requireFree(address);
+        if (address !== reconciler.current()) await requireFree(address);
         await records.put(MESH, { address, signature });
-        await own.refresh();
+        await reconciler.refresh();
         return view();
       }),
       implement(removeMeshAddress, async () => {
         await records.delete(MESH);
-        await own.refresh();
+        await reconciler.refresh();
         return null;
       }),
     ],
-    services: [own],
+    services: [reconciler],
     sharedAddresses() {
-      const address = own.current();
+      const address = reconciler.current();
       return address === null ? [] : [address];
     },
-    peers: () => own.peers(),
+    peers: () => reconciler.peers(),
   };
 
   /** @throws MeshError INVALID_ARGUMENT if the address is outside this node's networks, or in use */
   async function requireFree(address: string): Promise<void> {
     const network = requireNetwork(address, ownNetworks(networkInterfaces()));
     if (address === network.own || otherAddresses().includes(address)) {
-      throw invalidAddress("is the address of a node: choose one that nobody has");
+      throw invalidAddress("is the address of a node: choose an unused one");
     }
     const holder = isSimulated ? undefined : await findAddressOwner(address, clock);
     if (holder === undefined) return;
-    throw invalidAddress(`is in use by another machine (${holder}): choose one that nobody has`);
+    throw invalidAddress(`is in use by another machine (${holder}): choose an unused one`);
   }
 }

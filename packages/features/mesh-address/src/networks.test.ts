@@ -18,7 +18,7 @@ const networks = ownNetworks({
 });
 
 describe("the network of a virtual address", () => {
-  it("is one that this node is in with an address of its own", () => {
+  it("is a network in which this node has an address", () => {
     expect(networks.map(({ own }) => own)).toEqual(["192.168.1.20", "10.1.2.3"]);
     expect(networkWith("192.168.1.50", networks)?.interface).toBe("eth0");
     expect(networkWith("10.1.255.254", networks)?.interface).toBe("wlan0");
@@ -27,12 +27,12 @@ describe("the network of a virtual address", () => {
     }
   });
 
-  it("is named when an address is in none", () => {
+  it("must exist, or the error lists this node's networks", () => {
     expect(() => requireNetwork("192.168.2.1", networks)).toThrow("192.168.1.0/24, 10.1.0.0/16");
-    expect(() => requireNetwork("192.168.2.1", [])).toThrow("this node has none");
+    expect(() => requireNetwork("192.168.2.1", [])).toThrow("this node is not connected to a network");
   });
 
-  it("has ids as VRRP takes them", () => {
+  it("gets a VRRP router id from 1 to 255", () => {
     for (const address of ["10.0.0.0", "192.168.1.50", "255.255.255.254"]) {
       expect(routerIdOf(address)).toBeGreaterThanOrEqual(1);
       expect(routerIdOf(address)).toBeLessThanOrEqual(255);
@@ -40,8 +40,8 @@ describe("the network of a virtual address", () => {
   });
 });
 
-describe("who has an address", () => {
-  it("is who has answered the kernel", () => {
+describe("neighbourIn", () => {
+  it("returns the MAC address only for a complete ARP entry", () => {
     const table = `IP address       HW type     Flags       HW address            Mask     Device
 192.168.1.50     0x1         0x0         00:00:00:00:00:00     *        eth0
 192.168.1.5      0x1         0x2         dc:a6:32:01:02:03     *        eth0

@@ -40,8 +40,8 @@ export function requireNetwork(address: string, networks: readonly OwnNetwork[])
   const known = networks.map(({ cidr }) => textOf(cidr)).join(", ");
   throw invalidAddress(
     known === ""
-      ? "needs a network: this node has none"
-      : `must be an address in a network of this node: ${known}`,
+      ? "cannot be used: this node is not connected to a network"
+      : `must be in one of this node's networks: ${known}`,
   );
 }
 

@@ -13,7 +13,7 @@ async function compareWith(current: MqttConnection | undefined) {
   return { call, differences: comparison?.differences ?? [] };
 }
 
-it("restores a missing connection as the user, and says that the password is not included", async () => {
+it("restores a missing connection, and warns that the password is not included", async () => {
   const { call, differences } = await compareWith(undefined);
   expect(differences[0]?.change).toBe(
     "Connect to mqtt://broker (backups do not contain the broker's password)",

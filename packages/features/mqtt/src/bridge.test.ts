@@ -25,7 +25,7 @@ describe("publishing", () => {
     expect(bridge.status()).toMatchObject({ state: "connected", devices: 1 });
   });
 
-  it("publishes every change, and nothing while nothing changes", async () => {
+  it("publishes states only when they change", async () => {
     const mesh = new TestMesh(device("bell"));
     await mesh.start();
     mesh.broker.log.length = 0;
@@ -34,7 +34,7 @@ describe("publishing", () => {
     expect(mesh.broker.log.map(([, payload]) => payload)).toEqual(["ON", "OFF"]);
   });
 
-  it("makes a failed sensor unavailable, and leaves no number behind", async () => {
+  it("marks a failed sensor as unavailable, and clears its value", async () => {
     const mesh = new TestMesh(device("air", { kind: "sensor", channels: [temperature] }));
     await mesh.start();
     mesh.report("air", { status: "ok", values: { temperature: 0.1 + 0.2 } });
@@ -46,7 +46,7 @@ describe("publishing", () => {
     ]);
   });
 
-  it("removes an entity that a device has lost, by sending only its platform first", async () => {
+  it("removes a device's former entity by first sending only its platform", async () => {
     const mesh = new TestMesh(device("air", { kind: "sensor", channels: [temperature, humidity] }));
     await mesh.start();
     mesh.devices = [device("air", { kind: "sensor", channels: [temperature] })];
@@ -58,7 +58,7 @@ describe("publishing", () => {
     expect(mesh.topicsWith("humidity")).toEqual([]);
   });
 
-  it("follows the role: it hides devices and nodes, and shows an output that it may not operate as a sensor", async () => {
+  it("publishes only what the role may see, with read-only outputs as sensors", async () => {
     const mesh = new TestMesh(device("pump"), device("gate"));
     await mesh.start();
     mesh.rules = [{ verbs: ["get"], resources: ["devices"], names: ["pump"] }];
@@ -68,7 +68,7 @@ describe("publishing", () => {
     expect(Object.keys(componentsOf(mesh, "pump"))).toEqual(["binary_sensor_on"]);
   });
 
-  it("repairs a discovery message that somebody has overwritten with garbage", async () => {
+  it("repairs a discovery message that was overwritten with garbage", async () => {
     const mesh = new TestMesh(device("pump"));
     await mesh.start();
     for (const garbage of ["{", "null", '{"components":{"a/#":{"platform":"+"}}}', '{"components":7}']) {
@@ -78,7 +78,7 @@ describe("publishing", () => {
     }
   });
 
-  it("queues nothing during an hour without the broker, and then publishes the current state", async () => {
+  it("publishes only the current state after an hour without the broker", async () => {
     const mesh = new TestMesh(device("pump"));
     const bridge = await mesh.start();
     mesh.broker.isDown = true;
@@ -101,7 +101,7 @@ describe("publishing", () => {
   });
 });
 
-describe("removing", () => {
+describe("removing entities", () => {
   async function withStoppedNodeB(): Promise<TestMesh> {
     const mesh = new TestMesh(device("pump"), device("lamp", { node: "b" }));
     await (await mesh.start("b")).stop({ withdraw: false });
@@ -116,7 +116,7 @@ describe("removing", () => {
     expect(mesh.topicsWith("lamp")).toEqual([]);
   });
 
-  it("keeps what a dead node has published, until that node is removed", async () => {
+  it("keeps the messages of a node that is down until the node is removed", async () => {
     const mesh = await withStoppedNodeB();
     await mesh.start();
     expect(mesh.topicsWith("lamp")).toHaveLength(3);
@@ -125,7 +125,7 @@ describe("removing", () => {
     expect([...mesh.topicsWith("lamp"), ...mesh.topicsWith("node-b"), ...mesh.topicsWith("/b/")]).toEqual([]);
   });
 
-  it("reports a dead node as offline if the broker has lost its last will in a power cut", async () => {
+  it("marks a node that is down as offline if the broker lost its last will", async () => {
     const mesh = await withStoppedNodeB();
     mesh.broker.retained.set("pis/nodes/b/status", "online");
     mesh.dead.add("b");
@@ -134,7 +134,7 @@ describe("removing", () => {
     expect(mesh.broker.retained.get("pis/nodes/b/status")).toBe("offline");
   });
 
-  it("does not keep contradicting a node that is cut off from the mesh, but not from the broker", async () => {
+  it("does not repeatedly mark a node as offline that is still connected to the broker", async () => {
     const mesh = new TestMesh();
     mesh.dead.add("b");
     await mesh.start("b");
@@ -144,7 +144,7 @@ describe("removing", () => {
     expect(statuses.map(([, status]) => status)).toEqual(["online", "offline", "online"]);
   });
 
-  it("clears a dead node's deleted device, but not before it knows that node's devices", async () => {
+  it("clears the deleted device of a node that is down only once its devices are known", async () => {
     const mesh = await withStoppedNodeB();
     mesh.devices = [];
     mesh.knowsOthers = false;
@@ -165,7 +165,7 @@ describe("removing", () => {
     expect(mesh.broker.retained.get("ha/device/pis/device-pump/config")).toContain("pis/nodes/b/status");
   });
 
-  it("leaves nothing when the connection is removed, not even of a dead node", async () => {
+  it("clears all messages when the connection is removed, even those of a node that is down", async () => {
     const mesh = await withStoppedNodeB();
     await (await mesh.start()).stop({ withdraw: true });
     expect(mesh.topicsWith("")).toEqual([]);
@@ -196,7 +196,7 @@ describe("commands", () => {
   });
 
   it.each([" ", "NaN", "Infinity", "0x1", "1e0", "-1", "{}", "ON\0", "9".repeat(30_000)])(
-    "are refused if the payload is garbage (%#)",
+    "are rejected if the payload is invalid (%#)",
     async (payload) => {
       const mesh = new TestMesh(device("pump"));
       const bridge = await mesh.start();
@@ -206,7 +206,7 @@ describe("commands", () => {
     },
   );
 
-  it("are refused if they are retained, whether from before the connection or not", async () => {
+  it("are rejected if they are retained, whenever they were published", async () => {
     const mesh = new TestMesh(device("pump"));
     await mesh.command("pump", "ON", true);
     await mesh.start();
@@ -214,7 +214,7 @@ describe("commands", () => {
     expect(mesh.operated).toEqual([]);
   });
 
-  it("are refused as soon as the role loses the right", async () => {
+  it("are rejected as soon as the role loses the right", async () => {
     const mesh = new TestMesh(device("pump"));
     const bridge = await mesh.start();
     mesh.rules = [];
@@ -223,7 +223,7 @@ describe("commands", () => {
     expect(bridge.status().lastRefusal).toMatchObject({ device: "pump", reason: "no permission" });
   });
 
-  it("are refused if they waited in a frozen connection, even if they come after the heartbeats", async () => {
+  it("are rejected if a stalled connection delayed them, even if heartbeats arrive first", async () => {
     const mesh = new TestMesh(device("pump"));
     await mesh.start();
     mesh.broker.freeze();
@@ -237,7 +237,7 @@ describe("commands", () => {
     expect(mesh.operated).toEqual(["pump=0"]);
   });
 
-  it("are not made fresh by a forged heartbeat", async () => {
+  it("stay stale despite a forged heartbeat", async () => {
     const mesh = new TestMesh(device("pump"));
     await mesh.start();
     mesh.broker.freeze();
@@ -249,7 +249,7 @@ describe("commands", () => {
     expect(mesh.operated).toEqual([]);
   });
 
-  it.each(["OFF", "0"])("that end a flood with %s leave the output off, with bounded work", async (off) => {
+  it.each(["OFF", "0"])("leave the output off when a flood ends with %s", async (off) => {
     const mesh = new TestMesh(device("pump"));
     await mesh.start();
     for (let count = 0; count < 5_000; count++)
@@ -258,7 +258,7 @@ describe("commands", () => {
     expect(mesh.operated.slice(199)).toEqual(["pump=1", "pump=0"]);
   });
 
-  it("that follow a flood are not undone by its last OFF", async () => {
+  it("sent after a flood are not overridden by its last OFF", async () => {
     const mesh = new TestMesh(device("pump"));
     await mesh.start();
     for (let count = 0; count < 200; count++) mesh.broker.publish("pis/devices/pump/set", "ON");
@@ -270,7 +270,7 @@ describe("commands", () => {
     expect(mesh.operated.slice(200)).toEqual(["pump=0", "pump=1"]);
   });
 
-  it("that flood one device do not block another", async () => {
+  it("for one device are not blocked by a flood for another", async () => {
     const mesh = new TestMesh(device("pump"), device("lamp"));
     await mesh.start();
     for (let count = 0; count < 5_000; count++) mesh.broker.publish("pis/devices/pump/set", "ON");
@@ -287,7 +287,7 @@ it("reconnects when its heartbeats stop coming back", async () => {
   await mesh.clock.advance(17_000);
   expect(bridge.status()).toMatchObject({
     state: "failed",
-    problem: "nothing comes back on pis/nodes/a/heartbeat",
+    problem: "no heartbeat was received on pis/nodes/a/heartbeat",
   });
   mesh.broker.thaw();
   await mesh.clock.advance(5_000);
@@ -295,7 +295,7 @@ it("reconnects when its heartbeats stop coming back", async () => {
   expect(mesh.broker.retained.get("pis/nodes/a/status")).toBe("online");
 });
 
-it("only switches outputs off until the node has caught up with the mesh", async () => {
+it("accepts only OFF commands until the node has caught up with the mesh", async () => {
   const mesh = new TestMesh(device("pump"));
   mesh.isCaughtUp = false;
   const bridge = await mesh.start();

@@ -8,7 +8,7 @@ import {
 } from "./broker/broker.ts";
 import { Heartbeat } from "./broker/heartbeat.ts";
 import { openSession } from "./broker/open-session.ts";
-import { Commands } from "./commands.ts";
+import { CommandHandler } from "./commands.ts";
 import type { BrokerAccess } from "./connection/connection-store.ts";
 import type { BridgeStatus } from "./contract/index.ts";
 import { type MeshFacts, Publisher } from "./discovery/publisher.ts";
@@ -42,7 +42,7 @@ export class Bridge {
   readonly #components: BridgeComponents;
   readonly #access: BrokerAccess;
   readonly #topics: Topics;
-  readonly #commands: Commands;
+  readonly #commands: CommandHandler;
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
   #ready: ReadySession | undefined;
@@ -57,7 +57,7 @@ export class Bridge {
     this.#access = access;
     this.#topics = new Topics(access.settings);
     const caller = { requester, address: brokerAddress(access.settings.url).host };
-    this.#commands = new Commands({ ...components, caller, self: mesh.self });
+    this.#commands = new CommandHandler({ ...components, caller, self: mesh.self });
   }
 
   start(): void {
@@ -85,7 +85,7 @@ export class Bridge {
       session.close();
       await unlessLate<unknown>(clock, CLOSE_TIMEOUT_MS, session.closed, giveUp);
     } else if (withdraw)
-      logger.warn({}, "The MQTT broker is unreachable, so this node's entities stay there");
+      logger.warn({}, "The MQTT broker is unreachable, so this node's entities could not be removed from it");
     this.#stopped.abort(new Error("the connection was stopped"));
     await this.#running;
   }
@@ -127,7 +127,7 @@ export class Bridge {
       send: (payload) => session?.publish(topics.heartbeat(mesh.self), payload, { retain: false }),
       // The retained messages have arrived by then, and commands are accepted from then on.
       onFresh: () => session && this.#becomeReady({ session, publisher }),
-      onLost: () => lost.abort(new Error(`nothing comes back on ${topics.heartbeat(mesh.self)}`)),
+      onLost: () => lost.abort(new Error(`no heartbeat was received on ${topics.heartbeat(mesh.self)}`)),
     });
     try {
       session = await openSession(this.#components, {

@@ -11,7 +11,8 @@ const COMMAND_RATE = { perSecond: 20, burst: 200, maxSenders: 1_024 };
 const HOLD_OFF_MS = 1_000 / COMMAND_RATE.perSecond;
 const LOG_EVERY_MS = 60_000;
 
-export interface CommandsComponents extends Pick<MqttComponents, "clock" | "logger" | "now" | "runCommand"> {
+export interface CommandHandlerComponents
+  extends Pick<MqttComponents, "clock" | "logger" | "now" | "runCommand"> {
   readonly devices: Pick<MqttComponents["devices"], "get" | "operate">;
   /** Until then, the connection may be one that was removed or restricted while this node was off. */
   readonly isCaughtUp: () => boolean;
@@ -20,15 +21,15 @@ export interface CommandsComponents extends Pick<MqttComponents, "clock" | "logg
 }
 
 /** Runs the commands that arrive for this node's devices. */
-export class Commands {
-  readonly #components: CommandsComponents;
+export class CommandHandler {
+  readonly #components: CommandHandlerComponents;
   readonly #rate = new RateLimiter(COMMAND_RATE);
   readonly #logger: Logger;
   /** By device: an OFF that came over the limit, and waits for its turn. */
   readonly #heldOffs = new Map<string, SingleTimer>();
   #lastRefusal: BridgeStatus["lastRefusal"] = null;
 
-  constructor(components: CommandsComponents) {
+  constructor(components: CommandHandlerComponents) {
     this.#components = components;
     this.#logger = limitedLogger(components, LOG_EVERY_MS);
   }
@@ -49,11 +50,14 @@ export class Commands {
         const limit = `${MAX_COMMAND_AGE_MS / 1_000} seconds`;
         throw new MeshError(
           "DEADLINE_EXCEEDED",
-          `The connection had stalled, so it may be over ${limit} old`,
+          `The connection stalled, so the command may be more than ${limit} old`,
         );
       }
       if (!isCaughtUp() && !isOff(device, payload))
-        throw new MeshError("UNAVAILABLE", "This node has just started, and is still waiting for the others");
+        throw new MeshError(
+          "UNAVAILABLE",
+          "This node has just started, and is still catching up with the mesh",
+        );
       const waitMs = this.#rate.take(name, clock.monotonic());
       if (waitMs > 0 && isOff(device, payload)) return this.#holdOff(device);
       requireNoWait(waitMs, "Too many commands for this device");
@@ -90,7 +94,7 @@ export class Commands {
   #refuse(name: string, error: unknown): void {
     const reason = errorMessage(error).slice(0, 500);
     this.#lastRefusal = { at: new Date(this.#components.now()).toISOString(), device: name, reason };
-    this.#logger.warn({ device: name, reason }, "An MQTT command was refused");
+    this.#logger.warn({ device: name, reason }, "Rejected an MQTT command");
   }
 }
 

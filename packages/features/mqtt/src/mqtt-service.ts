@@ -25,7 +25,7 @@ const STATUS_TIMEOUT_MS = 3_000;
 
 const NO_PASSWORD = "Waiting for the password from another node. If none has it any more, enter it again";
 const UNVERIFIED =
-  "The latest settings are not signed by a user who may still change them, so they are ignored. Save them again on a node that has them";
+  "The latest settings are ignored, because they are not signed by a user who still has the right to change them. Save them again on a node that has them";
 
 interface MqttServiceComponents extends MqttComponents {
   readonly records: Collection<ConnectionRecord>;
@@ -144,7 +144,7 @@ export class MqttService implements Service {
 
   async #statusOf(node: NodeId, call: CallContext): Promise<BridgeStatus> {
     const { calls, nodes } = this.#components;
-    if (!nodes.isAlive(node)) return idleStatus("unknown", "The node is offline");
+    if (!nodes.isAlive(node)) return idleStatus("unknown", "The node is down");
     try {
       return await calls.call(getBridgeStatus, { node }, { ...call, timeoutMs: STATUS_TIMEOUT_MS });
     } catch (error) {

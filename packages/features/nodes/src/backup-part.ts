@@ -48,7 +48,7 @@ function compareNode(
   { calls, context }: PartRestoreRequest,
 ): Difference | undefined {
   if (current === undefined) {
-    const problem = "This node is not in the mesh any more: add a machine, and give it this name yourself";
+    const problem = "This node is no longer in the mesh: add a machine, and give it this name manually";
     return { name, change: "Give the node its name and labels", problem };
   }
   const saved = { name, displayName: displayName ?? null, labels };

@@ -29,7 +29,7 @@ function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
     gauge("node_simulated", "1 if the node's board, and so its metrics, are simulated", views, ({ board }) =>
       one(board === null ? null : Number(board.simulated)),
     ),
-    gauge("node_membership", "1 for the state that this peer believes a node to be in", views, (view) =>
+    gauge("node_membership", "1 for the node's current state, as seen by this peer", views, (view) =>
       membershipStateSchema.options.map((state) => ({
         labels: { state },
         value: view.membership.state === state ? 1 : 0,
@@ -92,7 +92,7 @@ function meshFamilies(mesh: MeshView): MetricFamily[] {
   return [
     family(
       "mesh_nodes",
-      "Nodes by the state that this peer believes them to be in",
+      "Number of nodes in each state, as seen by this peer",
       Object.entries(mesh.counts).map(([state, value]) => ({ labels: { state }, value })),
     ),
     family("mesh_partitioned", "1 while this peer cannot reach several members at once", [

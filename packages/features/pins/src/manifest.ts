@@ -54,7 +54,7 @@ export const manifest = defineManifest({
       info(`handed ${pinLabel(data)} over from ${data.from} to ${data.holder}`),
     ),
     "gpio.desired.discarded": meshEvent({ ...reservationData, reason: z.string() }, (data) =>
-      warning(`discarded the value set for ${pinLabel(data)} while it was offline: ${data.reason}`),
+      warning(`discarded the value set for ${pinLabel(data)} while the node was down: ${data.reason}`),
     ),
     "gpio.hardware.failed": meshEvent(
       { resource: z.string(), problem: z.string() },

@@ -107,7 +107,7 @@ export function remotePins({
       const writes = [{ id, token: token ?? "", value }];
       const [result] = await calls.call(pinOwner.write, { node, writes }, context);
       if (result === undefined)
-        throw new MeshError("UNAVAILABLE", "The node did not say what it has written");
+        throw new MeshError("UNAVAILABLE", "The node returned no result for the write");
       if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
       return result.observed;
     },

@@ -78,7 +78,7 @@ function nameOf({ id, resource, nodeName, namespace }: GpioView): string {
 /** Finds a refusal in a batch, which is audited even if other writes succeeded. */
 function refusalIn({ results }: GpioBatchResult): MeshError | undefined {
   const refused = results.find(({ error }) => error?.code === "PERMISSION_DENIED");
-  return refused && new MeshError("PERMISSION_DENIED", `It may not write to ${refused.id}`);
+  return refused && new MeshError("PERMISSION_DENIED", `Not allowed to write to ${refused.id}`);
 }
 
 const MAX_NAMED = 8;

@@ -104,7 +104,7 @@ export class LocalMachine implements Service {
       if (downtime !== undefined) await records.put(nodes.self, downtime);
       else if (records.get(nodes.self) !== undefined) await records.delete(nodes.self);
     } catch (error) {
-      logger.warn({ error }, "Could not tell the other nodes about this node's power state");
+      logger.warn({ error }, "Failed to announce this node's power state");
     }
   }
 }

@@ -32,7 +32,7 @@ const plan = (options: Partial<PlanOptions>) =>
   });
 
 describe("a plan", () => {
-  it("takes one node at a time, and the user's own node last", () => {
+  it("handles one node at a time, and the user's own node last", () => {
     const { steps, title } = toOperation(plan({ ready: [ready("me"), ready("k1"), ready("k2")] }));
     expect(title).toBe("Restart 3 nodes");
     expect(steps.map((step) => step.title)).toEqual([
@@ -58,16 +58,16 @@ describe("a plan", () => {
     expect(remarks).toEqual(["About the cluster.", expect.stringContaining("safe states")]);
   });
 
-  it("tells the cluster which nodes go off together", () => {
+  it("tells the cluster which nodes shut down together", () => {
     const { nodes } = plan({ action: "shutdown", ready: [ready("k1"), ready("k-server")] });
     expect(nodes).toMatchObject([{ isDrained: false }, { isDrained: false }]);
   });
 
-  it("records the skipped nodes in the operation, and cannot start without any other", () => {
-    const skipped = ["a", "b"].map((name) => ({ id: name, name, reason: "offline" }));
-    expect(toOperation(plan({ ready: [ready("c")], skipped })).remarks).toEqual(["Skipped a, b: offline."]);
+  it("records the skipped nodes, and cannot start if all are skipped", () => {
+    const skipped = ["a", "b"].map((name) => ({ id: name, name, reason: "down" }));
+    expect(toOperation(plan({ ready: [ready("c")], skipped })).remarks).toEqual(["Skipped a, b: down."]);
     expect(() => toOperation(plan({ skipped }))).toThrow(
-      "All selected nodes are skipped. Skipped a, b: offline.",
+      "All selected nodes are skipped. Skipped a, b: down.",
     );
   });
 });

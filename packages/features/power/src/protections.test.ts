@@ -15,7 +15,7 @@ function createProtections() {
 }
 
 describe("protections", () => {
-  it("count only for the node that a user has signed", async () => {
+  it("apply only to the node that the user signed for", async () => {
     const { protections, records } = createProtections();
     await protections.add("a", "runs the heating", user);
     await records.put("b", {

@@ -54,7 +54,7 @@ function createNode() {
 }
 
 describe("the restart step", () => {
-  it("makes the pins safe and tells the mesh before it reboots, and is done with the next boot", async () => {
+  it("makes the pins safe and notifies the mesh before rebooting, and finishes after boot", async () => {
     const { calls, clock, records, root, run } = createNode();
     const result = run("power.restart");
     await clock.advance(30_000);
@@ -90,7 +90,7 @@ describe("the restart step", () => {
     expect(calls).toEqual([]);
   });
 
-  it("fails, and gives the pins back, if the machine keeps running", async () => {
+  it("fails and resumes the pins if the machine keeps running", async () => {
     const { calls, clock, run } = createNode();
     const result = run("power.restart");
     await clock.advance(DOWN_WITHIN_MS + 2_000);
@@ -105,7 +105,7 @@ describe("the restart step", () => {
     expect(calls).toEqual(["resume pins"]);
   });
 
-  it("reboots although the disk is full", async () => {
+  it("reboots even if the disk is full", async () => {
     const { calls, clock, records, run } = createNode();
     vi.spyOn(records, "put").mockRejectedValue(new MeshError("RESOURCE_EXHAUSTED", "The disk is full"));
     void run("power.restart");

@@ -45,10 +45,10 @@ describe("a survey", () => {
     expect(skipped.map(({ name, reason }) => `${name}: ${reason}`)).toEqual([
       "protected: protected (runs the heating)",
       "no-peer: does not run Pi-Controller",
-      "offline: offline",
+      "offline: down",
       "busy: busy with “Upgrade”",
       "old: runs an older version of Pi-Controller",
-      "silent: did not answer (Timed out)",
+      "silent: did not respond (Timed out)",
       "rootless: has no root helper",
     ]);
   });

@@ -52,7 +52,7 @@ export async function surveyNodes(
     const protection = protectedNodes.get(id);
     if (protection !== undefined) return protection === "" ? "protected" : `protected (${protection})`;
     if (!nodes.all().includes(id)) return "does not run Pi-Controller";
-    if (!nodes.isAlive(id)) return "offline";
+    if (!nodes.isAlive(id)) return "down";
     return busyNodes.has(id) ? `busy with “${busyNodes.get(id)}”` : undefined;
   };
   const results = await Promise.all(
@@ -114,7 +114,7 @@ async function inspect(
     const isOld = error.code === "UNIMPLEMENTED";
     return {
       ...node,
-      reason: isOld ? "runs an older version of Pi-Controller" : `did not answer (${error.message})`,
+      reason: isOld ? "runs an older version of Pi-Controller" : `did not respond (${error.message})`,
     };
   }
 }

@@ -4,13 +4,13 @@ import { implement } from "@pi-controller/procedures";
 import type { CertificateFacts, Enrolment } from "@pi-controller/trust";
 import { deprovisionNode, findMachines, getInstallation, provisionNode } from "./contract/index.ts";
 import { installationPage } from "./installation-page.ts";
-import { Logins, withRootBySsh } from "./logins.ts";
 import { machineFinder } from "./machine-finder.ts";
 import { enrolmentMesh, rosterMachines } from "./mesh-adapters.ts";
 import type { ClustersPort, ProvisioningPorts } from "./ports.ts";
 import { deprovision, provision } from "./provisioning.ts";
 import { provisioningActions } from "./root/index.ts";
 import { SelfInstallation } from "./self-installation.ts";
+import { SshLoginStore, withRootBySsh } from "./ssh-login-store.ts";
 import { provisioningSteps } from "./steps.ts";
 
 /** The dependencies of provisioning, beyond its context. */
@@ -34,7 +34,13 @@ export function provisioningFeature(
     mesh: enrolmentMesh(enrolment, context.trust),
     page: () => installationPage(apiUrls(), certificate()),
   };
-  const parts = { ...context, ...ports, logins: new Logins(context), fetchHostKey, withRoot: withRootBySsh };
+  const parts = {
+    ...context,
+    ...ports,
+    logins: new SshLoginStore(context),
+    fetchHostKey,
+    withRoot: withRootBySsh,
+  };
   const find = machineFinder({ ...parts, host: context.rootClient(provisioningActions) });
   return {
     procedures: [

@@ -40,7 +40,7 @@ const installation = (steps: string[] = []) => ({
 });
 
 describe("installing the peer on another machine", () => {
-  it("goes step by step, and leaves the token where the new peer finds it", async () => {
+  it("runs each stage in order and leaves the join token for the new peer", async () => {
     const { access, files, isInstalled } = machine();
     const steps: string[] = [];
     await installPeer(access, installation(steps));
@@ -49,7 +49,7 @@ describe("installing the peer on another machine", () => {
     expect([...files]).toEqual([["/boot/join-token", "a secret"]]);
   });
 
-  it.each(["apt-get", "systemctl"])("takes everything off again when %s fails", async (program) => {
+  it.each(["apt-get", "systemctl"])("uninstalls everything when %s fails", async (program) => {
     const { access, files, isInstalled } = machine({ [program]: { exitCode: 100, stderr: "E: no\n" } });
     await expect(installPeer(access, installation())).rejects.toThrow("E: no");
     expect(isInstalled()).toBe(false);
@@ -58,9 +58,9 @@ describe("installing the peer on another machine", () => {
 
   it.each([
     ["a 32-bit system", { dpkg: { stdout: "armhf\n" } }, "64-bit"],
-    ["a peer", { "dpkg-query": { stdout: "installed" } }, "already installed"],
+    ["a peer already installed", { "dpkg-query": { stdout: "installed" } }, "already installed"],
     [
-      "another program at its port",
+      "another program on its port",
       { ss: { stdout: 'tcp LISTEN 0 9 *:8080 *:* users:(("nginx",pid=1,fd=3))' } },
       "nginx",
     ],

@@ -76,7 +76,7 @@ async function checkMachine(
   if (architecture !== "arm64" && architecture !== "amd64") {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `The machine needs a 64-bit Debian or Raspberry Pi OS; it has ${architecture === "" ? "another system" : `one for ${architecture}`}`,
+      `The machine needs a 64-bit Debian or Raspberry Pi OS, but runs ${architecture === "" ? "another system" : `a system for ${architecture}`}`,
     );
   }
   const state = await packageState(access);
@@ -89,7 +89,7 @@ async function checkMachine(
   if (state === "config-files") {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      "The machine still has data of an earlier installation: delete it there with sudo apt purge pi-controller",
+      "The machine still has data from an earlier installation: delete it there with sudo apt purge pi-controller",
     );
   }
   const [busy] = await findBusyPorts(access, [API_PORT]);
@@ -105,7 +105,7 @@ async function checkMachine(
   if (free < NEEDED_BYTES) {
     throw new MeshError(
       "RESOURCE_EXHAUSTED",
-      `The machine has only ${Math.round(free / 1e6)} MB free; it needs ${NEEDED_BYTES / 1e6}`,
+      `The machine has only ${Math.round(free / 1e6)} MB free; it needs ${NEEDED_BYTES / 1e6} MB`,
     );
   }
   return { architecture, isInterrupted: state !== undefined };

@@ -8,7 +8,7 @@ import { MeshError } from "@pi-controller/schema";
 export function fillScript(script: string, values: Readonly<Record<string, string>>): string {
   return Object.entries(values).reduce((text, [name, value]) => {
     if (value.includes("'")) {
-      throw new MeshError("INVALID_ARGUMENT", `${name} must have no quotation marks`);
+      throw new MeshError("INVALID_ARGUMENT", `${name} must not contain quotation marks`);
     }
     const line = new RegExp(`^${name}=.*$`, "m");
     if (!line.test(text)) throw new MeshError("INTERNAL", `The install script has no line for ${name}`);

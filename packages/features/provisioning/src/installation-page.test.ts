@@ -3,7 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { expect, it } from "vitest";
 import { installationPage } from "./installation-page.ts";
 
-it("names the key as curl does, and an address that other machines reach", () => {
+it("returns the key pin in curl's format and an externally reachable URL", () => {
   const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const leaf = { parsed: { publicKey } } as Parameters<typeof installationPage>[1];
   const pem = publicKey.export({ type: "spki", format: "pem" });

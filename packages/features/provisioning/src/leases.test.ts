@@ -46,7 +46,7 @@ describe("readLeases", () => {
     expect(found).toEqual({ names: ["pi-hole", "wireless", "wired"], problems: [] });
   });
 
-  it("reads a hotspot's leases as root when their directory is closed", async () => {
+  it("reads a hotspot's leases as root if their directory is unreadable", async () => {
     const files = {
       "/var/lib/NetworkManager/dnsmasq-wlan0.leases": dnsmasq(2, "wireless"),
       "/run/nm-dnsmasq-wlan0.pid": "1",
@@ -58,12 +58,12 @@ describe("readLeases", () => {
     const closed = "/var/lib/NetworkManager";
     expect((await namesIn({}, closed, false)).problems).toEqual([]);
     expect((await namesIn({ "/run/nm-dnsmasq-wlan0.pid": "1" }, closed, false)).problems).toEqual([
-      `${closed}/dnsmasq-wlan0.leases cannot be read. No root helper`,
+      `Could not read ${closed}/dnsmasq-wlan0.leases. No root helper`,
     ]);
   });
 
-  it("reports Kea's closed directory once", async () => {
-    expect((await namesIn({}, dirname(KEA))).problems).toEqual([`${KEA} cannot be read (EACCES)`]);
+  it("reports Kea's unreadable directory once", async () => {
+    expect((await namesIn({}, dirname(KEA))).problems).toEqual([`Could not read ${KEA} (EACCES)`]);
   });
 
   it("replays Kea's files from the oldest to the newest", async () => {
@@ -75,7 +75,7 @@ describe("readLeases", () => {
     expect(names).toEqual(["kept", "renamed"]);
   });
 
-  it("prefers the result of Kea's cleanup to the files that it was made from", async () => {
+  it("prefers the output of Kea's cleanup to its input files", async () => {
     const { names } = await namesIn({
       [`${KEA}.2`]: KEA_HEADER + kea(1, "removed"),
       [`${KEA}.completed`]: KEA_HEADER + kea(2, "merged"),
@@ -84,7 +84,7 @@ describe("readLeases", () => {
     expect(names).toEqual(["merged", "new"]);
   });
 
-  it("skips expired leases, and keeps those without an end", async () => {
+  it("skips expired leases and keeps those that never expire", async () => {
     const { names } = await namesIn({
       "/var/lib/misc/dnsmasq.leases":
         dnsmasq(1, "expired", NOW_S - 1) + dnsmasq(2, "forever", 0) + dnsmasq(3, "duration", 43_200),

@@ -50,7 +50,7 @@ export async function readLeases(
   const read = (path: string): Promise<string | undefined> =>
     files.read(path).catch((error: unknown) => {
       const code = errorCode(error);
-      if (code !== "ENOENT") problems.push(`${path} cannot be read (${code ?? "unknown error"})`);
+      if (code !== "ENOENT") problems.push(`Could not read ${path} (${code ?? "unknown error"})`);
       return undefined;
     });
   const servers: LeaseRecord[][] = [];
@@ -64,7 +64,7 @@ export async function readLeases(
         .catch((error: unknown) => (errorCode(error) === "ENOENT" ? null : files.readHotspot(adapter)));
       servers.push(dnsmasqRecords(text ?? ""));
     } catch (error) {
-      problems.push(`${path} cannot be read. ${errorMessage(error)}`);
+      problems.push(`Could not read ${path}. ${errorMessage(error)}`);
     }
   }
   servers.push(iscRecords((await read(ISC_FILE)) ?? ""));

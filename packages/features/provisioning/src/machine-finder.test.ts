@@ -65,7 +65,7 @@ function world(
   isKnown: MachineFinderParts["machines"]["isKnown"] = () => false,
 ) {
   const clock = new VirtualClock({ startMs: BEFORE_EXPIRY_MS });
-  const knocked: string[] = [];
+  const probed: string[] = [];
   const find = machineFinder({
     machines: { isKnown },
     host: { readHotspotLeases: async () => null },
@@ -78,16 +78,16 @@ function world(
       return text;
     },
     list: async () => [],
-    async knock(address) {
-      knocked.push(address);
+    async probe(address) {
+      probed.push(address);
     },
   });
-  return { find, knocked, clock };
+  return { find, probed, clock };
 }
 
 describe("finding Raspberry Pis without a peer", () => {
-  it("reads the leases of three DHCP servers, and asks nobody", async () => {
-    const { find, knocked } = world({
+  it("reads the leases of three DHCP servers without probing any address", async () => {
+    const { find, probed } = world({
       "/var/lib/misc/dnsmasq.leases": DNSMASQ,
       "/var/lib/dhcp/dhcpd.leases": ISC,
       "/var/lib/kea/kea-leases4.csv": KEA,
@@ -99,16 +99,16 @@ describe("finding Raspberry Pis without a peer", () => {
       { address: "192.168.1.30", macAddress: "b8:27:eb:00:00:30", name: "roof", foundBy },
       { address: "192.168.1.40", macAddress: "d8:3a:dd:00:00:40", name: "pond", foundBy },
     ]);
-    expect({ problems, ranges, knocked }).toEqual({ problems: [], ranges: ["192.168.1.0/24"], knocked: [] });
+    expect({ problems, ranges, probed }).toEqual({ problems: [], ranges: ["192.168.1.0/24"], probed: [] });
   });
 
-  it("shows a Pi once that has a lease and answers at another address, and none that is a node", async () => {
+  it("lists a Pi once even if its lease has another address, and omits nodes", async () => {
     const files = {
       "/proc/net/arp": `${HEADER}${neighbour("192.168.1.99", "dc:a6:32:00:00:20")}${neighbour("192.168.1.5", "dc:a6:32:00:00:05")}${neighbour("192.168.1.6", "00:00:00:00:00:00", "0x0")}`,
       "/var/lib/misc/dnsmasq.leases": DNSMASQ,
       "/var/lib/kea/kea-leases4.csv": "",
     };
-    const { find, knocked } = world(files, ({ address }) => address === "192.168.1.5");
+    const { find, probed } = world(files, ({ address }) => address === "192.168.1.5");
     const { items, problems } = await find("192.168.1.0/24");
     expect(items).toEqual([
       {
@@ -118,11 +118,11 @@ describe("finding Raspberry Pis without a peer", () => {
         foundBy: ["range", "leases"],
       },
     ]);
-    expect(problems).toEqual(["/var/lib/kea/kea-leases4.csv cannot be read (EACCES)"]);
-    expect([knocked.length, knocked[0], knocked.at(-1)]).toEqual([254, "192.168.1.1", "192.168.1.254"]);
+    expect(problems).toEqual(["Could not read /var/lib/kea/kea-leases4.csv (EACCES)"]);
+    expect([probed.length, probed[0], probed.at(-1)]).toEqual([254, "192.168.1.1", "192.168.1.254"]);
   });
 
-  it("shows a Pi once that is on Ethernet and on Wi-Fi, and none that waits for approval on one of them", async () => {
+  it("merges a Pi's Ethernet and Wi-Fi addresses, and omits Pis awaiting approval", async () => {
     const pairs = [
       ["192.168.1.10", "b8:27:eb:ad:78:e4"],
       ["192.168.1.11", "b8:27:eb:f8:2d:b1"],
@@ -139,7 +139,7 @@ describe("finding Raspberry Pis without a peer", () => {
     expect(items.map(({ otherAddresses }) => otherAddresses)).toEqual([["192.168.1.11"], ["192.168.1.21"]]);
   });
 
-  it("leaves out none of several Pis that were made one after the other", async () => {
+  it("lists every address of several Pis with consecutive MAC addresses", async () => {
     const names = ["greenhouse", "garage", "*", "*", "*"];
     const leases = names.map(
       (name, index) => `1766600000 dc:a6:32:00:10:0${index} 192.168.1.1${index} ${name} *\n`,
@@ -155,22 +155,22 @@ describe("finding Raspberry Pis without a peer", () => {
   });
 
   it.each([
-    ["10.0.0.0/24", "must be within a private network that this node is in: 192.168.1.0/24"],
+    ["10.0.0.0/24", "must be within one of this node's private networks: 192.168.1.0/24"],
     ["192.168.0.0/16", "must have at most 256 addresses"],
-    ["8.8.8.0/24", "must be within a private network"],
-  ])("refuses %s, and asks nobody", async (range, message) => {
-    const { find, knocked } = world({});
+    ["8.8.8.0/24", "must be within one of this node's private networks"],
+  ])("rejects %s without probing any address", async (range, message) => {
+    const { find, probed } = world({});
     const error = { code: "INVALID_ARGUMENT", message: expect.stringContaining(message) as string };
     await expect(find(range)).rejects.toMatchObject(error);
-    expect(knocked).toEqual([]);
+    expect(probed).toEqual([]);
   });
 
-  it("searches once in ten seconds", async () => {
-    const { clock, find, knocked } = world({});
+  it("allows one scan every ten seconds", async () => {
+    const { clock, find, probed } = world({});
     await find("192.168.1.8/30");
     await expect(find("192.168.1.8/30")).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
     await clock.advance(10_000);
     await find("192.168.1.8/30");
-    expect(knocked).toEqual(["192.168.1.9", "192.168.1.10", "192.168.1.9", "192.168.1.10"]);
+    expect(probed).toEqual(["192.168.1.9", "192.168.1.10", "192.168.1.9", "192.168.1.10"]);
   });
 });

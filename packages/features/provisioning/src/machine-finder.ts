@@ -31,7 +31,7 @@ export interface MachineFinderParts {
   readonly read?: LeaseFiles["read"];
   readonly list?: LeaseFiles["list"];
   /** Makes the kernel resolve an address by ARP. Settles when the machine answers, or after a short timeout. */
-  readonly knock?: (address: string) => Promise<void>;
+  readonly probe?: (address: string) => Promise<void>;
 }
 
 /**
@@ -42,7 +42,7 @@ export interface MachineFinderParts {
  *   INVALID_ARGUMENT for a range outside this machine's networks, and RESOURCE_EXHAUSTED shortly after another search
  */
 export function machineFinder(parts: MachineFinderParts): (range?: string) => Promise<FoundMachines> {
-  const { clock, machines, interfaces = networkInterfaces, read = readText, knock = probeSsh } = parts;
+  const { clock, machines, interfaces = networkInterfaces, read = readText, probe = probeSsh } = parts;
   const files: LeaseFiles = {
     read,
     list: parts.list ?? ((directory) => readdir(directory)),
@@ -80,12 +80,15 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
     const waitMs = limiter.take("anybody", clock.monotonic());
     if (waitMs > 0) {
       const seconds = Math.ceil(waitMs / 1_000);
-      throw new MeshError("RESOURCE_EXHAUSTED", `This node has just searched: try again in ${seconds} s`);
+      throw new MeshError(
+        "RESOURCE_EXHAUSTED",
+        `This node ran a scan a moment ago: try again in ${seconds} s`,
+      );
     }
     const found = new Map<string, Found>();
     for (let begin = 0; begin < addresses.length; begin += ASKED_TOGETHER) {
       const asked = addresses.slice(begin, begin + ASKED_TOGETHER);
-      await Promise.all(asked.map(knock));
+      await Promise.all(asked.map(probe));
       // Read after each batch, because the kernel evicts entries from a full table.
       for (const neighbour of await readNeighbours()) {
         if (asked.includes(neighbour.address))

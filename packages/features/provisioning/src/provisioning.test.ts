@@ -7,9 +7,9 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { provisionInputSchema } from "./contract/index.ts";
-import { Logins } from "./logins.ts";
 import type { MachineView, MeshPort } from "./ports.ts";
 import { type ProvisioningParts, provision } from "./provisioning.ts";
+import { SshLoginStore } from "./ssh-login-store.ts";
 import { provisioningSteps } from "./steps.ts";
 
 const HOST_KEY = `SHA256:${"a".repeat(43)}`;
@@ -87,7 +87,7 @@ function world({ status = "" } = {}) {
   };
   /** A peer's process: what it keeps in memory ends with it. */
   const start = () => {
-    const logins = new Logins({ clock: systemClock() });
+    const logins = new SshLoginStore({ clock: systemClock() });
     const provisioning: ProvisioningParts = {
       machines,
       mesh,
@@ -146,7 +146,7 @@ const ask = (more: Readonly<Record<string, string>> = {}) =>
 const whole = ask({ hostKey: HOST_KEY, userName: "pi", ...secrets });
 
 describe("installing the peer from a node's page", () => {
-  it("tells the host key first, and starts nothing", async () => {
+  it("returns the host key first, without starting anything", async () => {
     const { plans, start } = world();
     expect(await provision(start().provisioning, ask(), context)).toEqual({
       hostKey: HOST_KEY,
@@ -155,7 +155,7 @@ describe("installing the peer from a node's page", () => {
     expect(plans).toEqual([]);
   });
 
-  it("names what is missing, and a wrong password of one's own", async () => {
+  it("rejects missing credentials or a wrong mesh password", async () => {
     const { plans, start } = world();
     const { provisioning } = start();
     await expect(provision(provisioning, ask({ hostKey: HOST_KEY }), context)).rejects.toMatchObject({
@@ -168,7 +168,7 @@ describe("installing the peer from a node's page", () => {
     expect(plans).toEqual([]);
   });
 
-  it("refuses a wrong passphrase before it starts anything", async () => {
+  it("rejects a wrong passphrase before starting anything", async () => {
     const { plans, start } = world();
     const { provisioning } = start();
     const privateKey = generateKeyPairSync("ed25519")
@@ -189,14 +189,14 @@ describe("installing the peer from a node's page", () => {
     expect(plans).toHaveLength(1);
   });
 
-  it("writes no secret into the operation, which every node can read", async () => {
+  it("keeps secrets out of the operation, which every node can read", async () => {
     const { plans, start } = world();
     await provision(start().provisioning, whole, context);
     expect(plans).toHaveLength(1);
     expect(JSON.stringify(plans)).not.toContain("secret");
   });
 
-  it("installs, waits for the new member, and makes one node of the two entries", async () => {
+  it("installs the peer, waits for it to join, and merges the two node entries", async () => {
     const { isInstalled, join, merged, start } = world();
     const { provisioning, step } = start();
     await provision(provisioning, whole, context);
@@ -221,14 +221,14 @@ describe("installing the peer from a node's page", () => {
     expect(finished).toHaveBeenCalled();
   });
 
-  it("says so when the asked node was restarted during the installation", async () => {
+  it("reports that the coordinating node restarted during the installation", async () => {
     const { commands, start } = world();
     await provision(start().provisioning, whole, context);
     await expect(start().step("install").run()).rejects.toThrow("restarted during the installation");
     expect(commands).toEqual([]);
   });
 
-  it("takes back what it has installed, and never a peer that was there before", async () => {
+  it("rolls back its own installation, but never removes an existing peer", async () => {
     const fresh = world();
     const one = fresh.start();
     await provision(one.provisioning, whole, context);
@@ -244,7 +244,7 @@ describe("installing the peer from a node's page", () => {
     expect(taken.isInstalled()).toBe("installed");
   });
 
-  it("stops between two stages when somebody cancels, and leaves nothing", async () => {
+  it("stops between stages when cancelled, and leaves nothing behind", async () => {
     const { isInstalled, start } = world();
     const { provisioning, step } = start();
     await provision(provisioning, whole, context);

@@ -5,12 +5,12 @@ import type { OperationPlan, Operations, PlannedStep } from "@pi-controller/oper
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { Provisioning as Answer, DeprovisionInput, ProvisionInput } from "./contract/index.ts";
-import type { Login, Logins } from "./logins.ts";
 import type { MachineView, ProvisioningPorts } from "./ports.ts";
+import type { Login, SshLoginStore } from "./ssh-login-store.ts";
 
 export interface ProvisioningParts extends Omit<ProvisioningPorts, "page">, Pick<FeatureContext, "newId"> {
   readonly operations: Pick<Operations, "start">;
-  readonly logins: Logins;
+  readonly logins: SshLoginStore;
   readonly fetchHostKey: typeof fetchHostKey;
 }
 
@@ -36,7 +36,7 @@ export async function provision(
   if (machine.kind === "peer") {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `Pi-Controller is already installed on ${machine.name}: to add it to a cluster, name the cluster`,
+      `Pi-Controller is already installed on ${machine.name}: to add it to a cluster, specify the cluster`,
     );
   }
   if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
@@ -153,7 +153,7 @@ async function loginOf(
   hostKey: string,
 ): Promise<Login & { readonly password: string }> {
   const missing = [
-    ...(userName === undefined ? [{ field: "userName", message: "enter a user of that machine" }] : []),
+    ...(userName === undefined ? [{ field: "userName", message: "enter a user name for that machine" }] : []),
     ...(sshPassword === undefined && !privateKey
       ? [{ field: "sshPassword", message: "enter the password of that user, or a private key" }]
       : []),

@@ -30,10 +30,10 @@ export function privateRanges(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): 
 export function addressesIn(range: string, own: readonly string[]): string[] {
   const network = networkOf(range);
   const bits = Number(range.split("/")[1]);
-  if (bits < LONGEST_PREFIX_BITS) throw invalid("must have at most 256 addresses, as 192.168.1.0/24");
+  if (bits < LONGEST_PREFIX_BITS) throw invalid("must have at most 256 addresses, such as 192.168.1.0/24");
   if (!own.some((each) => contains(networkOf(each), network))) {
-    const known = own.length === 0 ? "it is in none" : own.join(", ");
-    throw invalid(`must be within a private network that this node is in: ${known}`);
+    const known = own.length === 0 ? "none" : own.join(", ");
+    throw invalid(`must be within one of this node's private networks: ${known}`);
   }
   const all = Array.from({ length: network.last - network.first + 1 }, (_, index) => network.first + index);
   // The first address names the network and the last is for broadcast (RFC 919), except in a /31 or /32 (RFC 3021).

@@ -26,7 +26,7 @@ describe("SelfInstallation", () => {
     return { clock, installation: new SelfInstallation(parts, join(directory, "install.sh")) };
   };
 
-  it("gives anyone with a good token the script, which knows this node, and the package", async () => {
+  it("serves the customized script and the package for a valid join token", async () => {
     const { installation: made } = installation();
     expect(await made.script(TOKEN)).toBe(
       `#!/bin/sh\nmember='${page.url}'\nmember_key='${page.publicKey}'\nmember_token='${TOKEN}'\n`,
@@ -35,7 +35,7 @@ describe("SelfInstallation", () => {
     expect([size, await text(content)]).toEqual([9, "a package"]);
   });
 
-  it("gives nobody else anything", async () => {
+  it("serves nothing without a valid join token", async () => {
     const { installation: made } = installation(() => {
       throw new Error("it looked for a package");
     });
@@ -44,14 +44,14 @@ describe("SelfInstallation", () => {
     await expect(made.package("picjoin_other", "arm64")).rejects.toMatchObject(refusal);
   });
 
-  it("tells a machine to ask again when the package takes its time", async () => {
+  it("returns UNAVAILABLE if the package takes too long to build", async () => {
     const { clock, installation: made } = installation(() => new Promise(() => {}));
     const refused = expect(made.package(TOKEN, "arm64")).rejects.toMatchObject({ code: "UNAVAILABLE" });
     await clock.advance(60_000);
     await refused;
   });
 
-  it("says so on a node that has no script, as in a checkout", async () => {
+  it("reports an error on a node without the script, such as a source checkout", async () => {
     rmSync(join(directory, "install.sh"));
     const refused = installation().installation.script(TOKEN);
     await expect(refused).rejects.toBeInstanceOf(MeshError);

@@ -40,7 +40,7 @@ export class SelfInstallation {
     this.#check(token);
     const { packages, page } = this.#parts;
     const script = await readFile(this.#scriptFile, "utf8").catch((error: unknown) => {
-      const message = "This node was not installed from its Debian package: take another node";
+      const message = "This node was not installed from the Debian package: use another node";
       throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
     });
     const { url, publicKey } = page();

@@ -4,11 +4,11 @@ import { type Clock, sleep } from "@pi-controller/runtime";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type InstallStep, installPeer, type PeerInstallation, removePeer } from "./install-peer.ts";
-import type { Logins, WithRoot } from "./logins.ts";
 import type { ProvisioningPorts } from "./ports.ts";
+import type { SshLoginStore, WithRoot } from "./ssh-login-store.ts";
 
 export interface StepParts extends Pick<ProvisioningPorts, "machines" | "mesh"> {
-  readonly logins: Logins;
+  readonly logins: SshLoginStore;
   readonly withRoot: WithRoot;
   readonly packages: Pick<PackageSource, "find">;
   readonly clock: Clock;
@@ -84,7 +84,7 @@ function joinStep({ clock, logins, machines, mesh }: StepParts): StepAction {
         if (isListed && machines.get(member).address !== undefined) break;
         const nowMs = clock.monotonic();
         if (nowMs - startMs > JOINED_WITHIN_MS) {
-          const message = `Pi-Controller runs on ${name}, but the node has not joined within 10 minutes`;
+          const message = `Pi-Controller is running on ${name}, but the node did not join within 10 minutes`;
           const advice = "Check that its clock is right, and that it can reach other nodes on port 4101.";
           throw new StepFailure(message, { advice });
         }
@@ -113,7 +113,7 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
       await withRoot(login, async (access) => {
         report("Revoking the node", 0.2);
         await mesh.revoke(node, revoker.password, revoker);
-        advice = `${name} is revoked, but Pi-Controller is still installed there. ${REMOVE_BY_HAND}`;
+        advice = `${name} was revoked, but Pi-Controller is still installed there. ${REMOVE_BY_HAND}`;
         report("Removing Pi-Controller", 0.5);
         await removePeer(access);
       }).catch((error: unknown) => {
@@ -125,7 +125,7 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
 
 function restarted(name: string): StepFailure {
   return new StepFailure(
-    `This node was restarted during the installation, and no longer has the login for ${name}`,
-    { advice: "Start the installation again: it continues from there." },
+    `This node was restarted during the installation, and no longer has the SSH credentials for ${name}`,
+    { advice: "Start the installation again: it resumes where it stopped." },
   );
 }

@@ -10,7 +10,7 @@ function thermostat(changes: Partial<Rule>, sensor = "air"): Rule {
   return { ...rule, thermostat: { sensor, output: "heater" } } as Rule;
 }
 
-it("names only the edited device's rules that do not work, without waiting for those of its own node", async () => {
+it("lists only the edited device's broken rules, without waiting for local ones", async () => {
   const sleep = vi.fn(async () => {});
   const rules = [
     thermostat({}),

@@ -12,7 +12,7 @@ const SPREAD_MS = 1_000;
 
 /** The warning before an edit. @param names of the rules that use the device */
 export function usedByText(names: readonly string[]): string {
-  return `These rules use it: ${names.join(", ")}. A rule is suspended if the change alters what it means, as another unit does.`;
+  return `These rules use it: ${names.join(", ")}. A rule is suspended if the change alters its meaning, for example by changing the unit.`;
 }
 
 /** One sentence for each rule of these devices that does not work after their edit, or one that says why that is not known. */
@@ -37,7 +37,7 @@ export async function ruleProblemsAfterEdit(
 
 function problemOf({ enabled, name, problem, status }: Rule): string[] {
   if (!enabled) return [];
-  if (status === "unknown") return [`The rule ${name} may be suspended: its node does not answer`];
+  if (status === "unknown") return [`The rule ${name} may be suspended: its node is not responding`];
   if (status !== "suspended" && status !== "failing") return [];
   return [`The rule ${name} is ${status}${problem === null ? "" : `: ${problem}`}`];
 }

@@ -42,7 +42,7 @@ export function checkRule(
   if (cycle !== undefined)
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `The rule could trigger itself without end: ${cycle.join(" → ")}`,
+      `The rule could trigger itself endlessly: ${cycle.join(" → ")}`,
     );
   const output = spec.enabled ? spec.thermostat?.output : undefined;
   if (output === undefined) return;

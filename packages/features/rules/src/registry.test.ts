@@ -43,7 +43,7 @@ describe("saving a rule", () => {
     ["thermostat.target", { thermostat: { ...thermostat, mode: "cool", target: -180 } }],
     ["thermostat.hysteresis", { thermostat: { ...thermostat, target: 80, hysteresis: 20 } }],
     ["thermostat.sensor", { thermostat: { ...thermostat, sensor: "door" } }],
-  ])("names the wrong field %s, and stores nothing", async (field, rule) => {
+  ])("names the invalid field %s, and stores nothing", async (field, rule) => {
     const home = await TestHome.start();
     await expect(home.create(rule)).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
@@ -58,9 +58,7 @@ describe("saving a rule", () => {
     const back: Body = { when: { type: "change", device: "pump" }, actions: [set("lamp")] };
     await expect(home.create(back)).rejects.toThrow("rule → there → rule");
     await home.create({ ...back, enabled: false });
-    await expect(home.callsAt(HOUSE).call(enableRule, { name }, home.as("ada"))).rejects.toThrow(
-      "without end",
-    );
+    await expect(home.callsAt(HOUSE).call(enableRule, { name }, home.as("ada"))).rejects.toThrow("endlessly");
   });
 
   it.each<Body>([
@@ -136,7 +134,7 @@ describe("a rule's rights", () => {
     ["job-execution", { when, actions: [job] }],
     ["alert-messages", { when, actions: [alert] }],
     ["events", { when: { type: "event", event: "cluster.node.failed" }, actions: [alert] }],
-  ])("need %s from its author", async (resource, rule) => {
+  ])("require %s from its author", async (resource, rule) => {
     const home = await TestHome.start();
     home.deny("kim", (access) => access.resource === resource);
     await expect(home.create(rule, "kim")).rejects.toMatchObject(denied);
@@ -146,7 +144,7 @@ describe("a rule's rights", () => {
     );
   });
 
-  it("end with its author's, until someone else enables it", async () => {
+  it("lapse with its author's, until someone else enables it", async () => {
     const home = await TestHome.start();
     await home.create({ thermostat: { ...thermostat, minOffSeconds: 0 } }, "kim");
     await home.hold(10, 1);
@@ -158,7 +156,7 @@ describe("a rule's rights", () => {
     expect([home.wanted("heater"), (await home.rule()).author]).toEqual(["on", "ada"]);
   });
 
-  it("keep others from taking away a rule whose output they may not operate", async () => {
+  it("prevent others from removing a rule whose output they may not operate", async () => {
     const home = await TestHome.start();
     await home.create({ thermostat });
     home.deny("kim", (access) => access.name === "heater");
@@ -210,7 +208,7 @@ describe("a rule that has stopped working", () => {
     expect(home.emitted).toEqual([failed]);
   });
 
-  it("is not reported if it is disabled, its device is soon back, or the cause has its own alert", async () => {
+  it("is not reported if it is disabled, its device soon returns, or the cause has its own alert", async () => {
     const home = await TestHome.start();
     await home.create({ thermostat });
     await home.create({ name: "off", enabled: false, when, actions: [alert] });

@@ -168,7 +168,7 @@ export class Registry {
       });
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      return published.map((rule) => unknown(rule, `${name} does not answer: ${errorMessage(error)}`));
+      return published.map((rule) => unknown(rule, `${name} is not responding: ${errorMessage(error)}`));
     }
   }
 

@@ -44,5 +44,5 @@ export function notAnswering(sensor: ResolvedSensor): MeshError {
     gpio: "Check its wiring and its pull-up resistor",
     "1-wire": "Check its wiring, its id and the 4.7 kΩ pull-up resistor",
   }[sensor.row.connection];
-  return sensorFailure(sensor, `does not answer. ${advice}`);
+  return sensorFailure(sensor, `is not responding. ${advice}`);
 }

@@ -72,7 +72,7 @@ function peer() {
 }
 
 describe("the ring", () => {
-  it("is the same on peers that know the same members, whoever they think is alive", async () => {
+  it("is the same on peers with the same members, regardless of their states", async () => {
     const [one, other] = [peer(), peer()];
     other.change({ nodes: one.state.nodes.toReversed(), liveness: "dead" });
     const { owners, version } = await one.call(lookUpKey, { key: "sensor" });
@@ -83,7 +83,7 @@ describe("the ring", () => {
     });
   });
 
-  it("has the nodes that run a peer and match the selector", async () => {
+  it("contains the nodes that run a peer and match the selector", async () => {
     const { call } = peer();
     expect((await call(getRing, {})).members).toHaveLength(4);
     expect((await call(lookUpKey, { key: "k", labels: "role=cache" })).owners).toHaveLength(2);
@@ -132,7 +132,7 @@ describe("the snapshot", () => {
     expect((await call(getTopology, {})).version).not.toBe(before.version);
   });
 
-  it("says that the locks are unknown while there is no majority", async () => {
+  it("reports the locks as unknown while there is no majority", async () => {
     const { call, change } = peer();
     const { cursor } = await call(watchTopology, {});
     change({ hasMajority: false });

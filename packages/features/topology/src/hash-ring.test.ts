@@ -9,7 +9,7 @@ const keys = Array.from({ length: 2_000 }, (_, index) => `key-${index}`);
 const membersOf = (seed: number, length: number) =>
   Array.from({ length }, (_, index) => member(`12D3KooW${seed}x${index}`));
 
-describe("with 100 nodes and one more", () => {
+describe("a ring that grows from 100 to 101 nodes", () => {
   // A new node takes exactly its share of the keys (see the next test), so exact shares replace the sampling of keys.
   it.each(Array.from({ length: 20 }, (_, seed) => seed))("balances keys and moves few (seed %i)", (seed) => {
     const largest = Math.max(...new HashRing(membersOf(seed, 101)).shares().values());
@@ -61,7 +61,7 @@ it("has no owners without members", () => {
 });
 
 // Computed by the Python program in docs/topology.md.
-it("keeps the documented hash", () => {
+it("matches the documented hash function", () => {
   const ring = new HashRing([
     member("node-aaaa"),
     member("node-bbbb"),

@@ -39,7 +39,7 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
   const publishVersion = () => {
     // Not awaited, since a node works even if it cannot publish its version.
     versions.publish().catch((error: unknown) => {
-      logger.warn({ error }, "The other nodes cannot be told which version this one has");
+      logger.warn({ error }, "Could not publish this node's version");
     });
   };
   const trial = {
@@ -85,7 +85,7 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
     ],
     actions: [...upgradeSteps({ ...context, watch }), ...systems.actions],
     services: [
-      backgroundService("packages of Pi-Controller", async (subscriptions) => {
+      backgroundService("Pi-Controller packages", async (subscriptions) => {
         subscriptions.add(() => add.stop());
         subscriptions.add(await catalogue.watch());
         publishVersion();

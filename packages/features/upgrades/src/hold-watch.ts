@@ -23,9 +23,7 @@ export function holdWatch(
         isQueued = false;
         return publish();
       })
-      .catch((error: unknown) =>
-        logger.warn({ error }, "Held packages cannot be reported to the other nodes"),
-      );
+      .catch((error: unknown) => logger.warn({ error }, "Could not publish this node's held packages"));
   };
   return {
     name: "held packages",
@@ -34,7 +32,7 @@ export function holdWatch(
         stopWatching = watchPackages(onChange);
       } catch (error) {
         // For example on a system without dpkg.
-        logger.debug({ error }, "The package database cannot be watched");
+        logger.debug({ error }, "Could not watch the package database");
       }
     },
     async stop() {

@@ -28,8 +28,8 @@ const stages = {
   installing: ["Installing", 0.3],
   ready: ["Ready to restart", 0.5],
   restarting: ["Restarting", 0.6],
-  trying: ["Waiting until the new version works", 0.7],
-  returning: ["It does not work: going back", 0.7],
+  trying: ["Checking that the new version works", 0.7],
+  returning: ["The new version failed; rolling back", 0.7],
 } as const;
 
 /** @returns null if the operation has not begun an upgrade */
@@ -88,7 +88,7 @@ export async function explained(work: () => Promise<unknown>): Promise<void> {
     await work();
   } catch (error) {
     if (!(error instanceof MeshError) || error.code === "CANCELLED" || error.code === "INTERNAL") throw error;
-    const advice = "Nothing was changed on this node. Mend that, then start again";
+    const advice = "Nothing was changed on this node. Fix the problem, then try again";
     throw new StepFailure(
       error.message,
       { advice, retryable: error.code === "UNAVAILABLE" },

@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { NewVersionWatch } from "./new-version-watch.ts";
 
-it("keeps a version that works, though the machine does not answer each time", async () => {
+it("confirms a working version despite intermittent root helper failures", async () => {
   const clock = new VirtualClock();
   const begun = { id: "1", from: "1.0.0", to: "2.0.0", needsMesh: false, reason: null };
   let stage: "trying" | "kept" = "trying";
@@ -38,7 +38,7 @@ it("keeps a version that works, though the machine does not answer each time", a
   await watch.stop();
 });
 
-it("asks no more about a version that waits to be tried", async () => {
+it("stops polling for an upgrade that is ready but not yet started", async () => {
   const clock = new VirtualClock();
   const ready = { id: "1", from: "2", to: "5", needsMesh: false, reason: null, stage: "ready" } as const;
   let asked = 0;

@@ -50,7 +50,7 @@ export class NewVersionWatch implements Service {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
+    this.#stopping.abort(new MeshError("CANCELLED", "The peer is shutting down"));
     await this.#following;
   }
 
@@ -77,7 +77,7 @@ export class NewVersionWatch implements Service {
         if (failures++ === 0) {
           logger.warn(
             { error },
-            "Cannot tell whether this version of Pi-Controller is on trial: trying again",
+            "Could not check whether this version of Pi-Controller is awaiting confirmation; retrying",
           );
         }
       }
@@ -96,7 +96,7 @@ export class NewVersionWatch implements Service {
     trial.goodLooks = missing === undefined ? trial.goodLooks + 1 : 0;
     if (missing !== undefined && missing !== trial.told) {
       trial.told = missing;
-      logger.info({ version: upgrade.to, missing }, "This version is on trial, and does not work yet");
+      logger.info({ version: upgrade.to, missing }, "The new version has not passed its health check yet");
     }
     if (trial.goodLooks >= REQUIRED_PASSES) await machine.keep(upgrade.id);
     return false;
@@ -105,11 +105,11 @@ export class NewVersionWatch implements Service {
   /** @returns what does not work yet; undefined if the peer is healthy */
   async #missing({ needsMesh }: LastUpgrade): Promise<string | undefined> {
     const { health, nodes } = this.#components;
-    if (!health.isWriting()) return "changes are not saved";
+    if (!health.isWriting()) return "changes are not being saved";
     if (needsMesh && !hasLivePeer(nodes)) {
-      return "no other node is in reach";
+      return "no other node is responding";
     }
     if (needsMesh && !health.isInSync()) return "documents are not in sync";
-    return (await health.apiAnswers()) ? undefined : "the API does not answer";
+    return (await health.apiAnswers()) ? undefined : "the API is not responding";
   }
 }

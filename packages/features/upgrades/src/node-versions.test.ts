@@ -18,14 +18,14 @@ function node(isSimulated: boolean) {
   return { installed, versions };
 }
 
-it("lists the running version of a simulated node, whatever its machine pretends to have", async () => {
+it("lists a simulated node's running version, not its simulated installed one", async () => {
   const { installed, versions } = node(true);
   installed.version = "9.0.0";
   await versions.publish();
   expect(versions.all()).toMatchObject([{ version: "0.1.0", simulated: true }]);
 });
 
-it("follows a hold, but not a version that is being installed", async () => {
+it("publishes a changed hold, but not a version that is still being installed", async () => {
   const { installed, versions } = node(false);
   await versions.publish();
   for (const isHeld of [true, false]) {

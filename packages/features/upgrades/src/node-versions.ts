@@ -16,8 +16,9 @@ const nodeVersionsCollection = defineCollection({
 const NO_PACKAGE =
   "Pi-Controller was not installed from its Debian package: upgrade it the way it was installed";
 const NO_HELPER =
-  "Its root helper is turned off: upgrade it there with apt, or start pi-controller-helper.socket";
-const UNKNOWN = "Its version cannot be upgraded from here yet: install the newer package there once";
+  "Its root helper is turned off: upgrade it with apt on the node, or start pi-controller-helper.socket";
+const UNKNOWN =
+  "Its version does not support remote upgrades: install the newer package on the node manually, once";
 
 export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated"> {
   readonly documents: Pick<Documents, "own" | "node">;

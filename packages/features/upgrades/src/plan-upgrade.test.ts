@@ -20,7 +20,7 @@ const packageOf = (version: string, architecture: "arm64" | "amd64" = "arm64"): 
   bytes: 80,
 });
 
-describe("the plan of an upgrade", () => {
+describe("an upgrade plan", () => {
   const plan = (nodes: readonly NodeVersionView[], given: Partial<UpgradePlanOptions> = {}) =>
     upgradePlan({
       self: "node-a",
@@ -31,7 +31,7 @@ describe("the plan of an upgrade", () => {
       ...given,
     });
 
-  it("changes nothing until all have their package, then one node at a time, the asked one last", () => {
+  it("copies the package everywhere first, then upgrades one node at a time, this node last", () => {
     const { steps } = plan([nodeOf("a"), nodeOf("b", { architecture: "amd64" }), nodeOf("c")]);
     expect(steps.map(({ id, node, after }) => [id, node, after])).toEqual([
       ["fetch.1", "node-b", []],
@@ -48,7 +48,7 @@ describe("the plan of an upgrade", () => {
     ]);
   });
 
-  it("leaves out who is away, has it, is newer, or cannot be upgraded, and says who needs what", () => {
+  it("skips nodes that are down, up to date or not upgradable", () => {
     const { remarks, steps } = plan([
       nodeOf("a"),
       nodeOf("b", { isAlive: false }),
@@ -57,10 +57,10 @@ describe("the plan of an upgrade", () => {
       nodeOf("e", { version: null, obstacle: "It runs from a checkout" }),
     ]);
     expect(new Set(steps.map(({ node }) => node))).toEqual(new Set(["node-a"]));
-    expect(remarks.join(" ")).toMatch(/Offline: b\..* Not upgraded: e\. It runs from a checkout\./);
+    expect(remarks.join(" ")).toMatch(/Down: b\..* Not upgraded: e\. It runs from a checkout\./);
   });
 
-  it("ends in time in a large mesh, and says in few words what it leaves out", () => {
+  it("caps the number of nodes in a large mesh, and summarizes the skipped ones", () => {
     const many = Array.from({ length: 400 }, (_, index) => nodeOf(`${index}`));
     const obstructed = many.slice(0, 240).map((node) => ({ ...node, obstacle: "It is too old" }));
     const { remarks, steps } = plan([nodeOf("a"), ...obstructed, ...many.slice(240)]);
@@ -70,7 +70,7 @@ describe("the plan of an upgrade", () => {
     expect(remarks.join(" ")).toMatch(/11 more nodes are left.* and 230 more\. It is too old\./);
   });
 
-  it("says which nodes are simulated", () => {
+  it("marks simulated nodes", () => {
     const simulated = nodeOf("b", { simulated: true });
     expect(plan([nodeOf("a")]).title).toBe("Upgrade Pi-Controller to 0.2.0");
     expect(plan([simulated]).title).toBe("Upgrade Pi-Controller to 0.2.0 (simulated)");
@@ -83,19 +83,19 @@ describe("the plan of an upgrade", () => {
     ]);
   });
 
-  it("names the obstacle when that leaves no node to upgrade", () => {
+  it("explains why when no node can be upgraded", () => {
     expect(() => plan([nodeOf("a", { obstacle: "It is on hold" })])).toThrow(
       "Not upgraded: a. It is on hold.",
     );
   });
 
-  it("is refused when a package is missing, or nobody needs one", () => {
+  it("is rejected if a package is missing, or no node needs the upgrade", () => {
     const missing = { packages: [packageOf("0.2.0")] };
     expect(() => plan([nodeOf("a"), nodeOf("b", { architecture: "amd64" })], missing)).toThrow(
-      "no confirmed package of 0.2.0 for amd64, which b need",
+      "no verified package of 0.2.0 for amd64 (needed by b)",
     );
     expect(() => plan([nodeOf("a")], { packages: [] })).toThrow("upload one first");
     expect(() => plan([nodeOf("a", { version: "0.2.0" })])).toThrow("No node can be upgraded to 0.2.0");
-    expect(() => plan([nodeOf("a", { isAlive: false })])).toThrow("offline");
+    expect(() => plan([nodeOf("a", { isAlive: false })])).toThrow("are down");
   });
 });

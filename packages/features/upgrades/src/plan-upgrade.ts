@@ -31,7 +31,7 @@ type Upgradable = NodeVersionView & { readonly version: string };
 export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   const { healthyWithinMs, nodes, packages, self } = options;
   const to = options.version ?? packages[0]?.version;
-  if (to === undefined) fail("This mesh has no packages of Pi-Controller: upload one first");
+  if (to === undefined) fail("This mesh has no Pi-Controller packages: upload one first");
   const able = nodes.filter((node): node is Upgradable => node.obstacle === null && node.version !== null);
   const older = able.filter(({ version }) => comparePackageVersions(version, to) < 0);
   const present = older
@@ -42,8 +42,8 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   if (chosen.length === 0) {
     const reason =
       away.length === 0
-        ? `No node can be upgraded to ${to}: all that can be upgraded from here have it, or a newer version`
-        : `Only nodes that are offline are older than ${to}: ${namesOf(away)}`;
+        ? `No node can be upgraded to ${to}: all eligible nodes already run that version or a newer one`
+        : `All nodes that are older than ${to} are down: ${namesOf(away)}`;
     fail([`${reason}.`, ...remarksOn({ nodes, away: [], later: 0 })].join(" "));
   }
   const fileOf = ({ architecture }: Upgradable) =>
@@ -52,7 +52,7 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   if (without.length > 0) {
     const missing = [...new Set(without.map(({ architecture }) => architecture))].join(" and ");
     fail(
-      `This mesh has no confirmed package of ${to} for ${missing}, which ${namesOf(without)} need: upload it`,
+      `This mesh has no verified package of ${to} for ${missing} (needed by ${namesOf(without)}): upload one`,
     );
   }
   const steps = rollingSteps(chosen, (node) => {
@@ -75,7 +75,7 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
     steps,
     remarks: [
       ...simulationRemarks(chosen),
-      "Each node is away for some seconds. Pins keep their level, or go into the safe state that was chosen for them.",
+      "Each node is unavailable for a few seconds. Pins keep their level, or switch to their configured safe state.",
       ...remarksOn({ nodes, away, later: present.length - chosen.length }),
     ].map((remark) => remark.slice(0, 500)),
     access: { verb: "create", resource: "upgrades" },
@@ -121,10 +121,14 @@ export function remarksOn({
     ({ obstacle }) => obstacle,
   );
   return [
-    ...(later === 0 ? [] : [`${later} more nodes are left for later: upgrade again when these are done.`]),
+    ...(later === 0
+      ? []
+      : [`${later} more nodes are left for later: run the upgrade again when this one has finished.`]),
     ...(away.length === 0
       ? []
-      : [`Offline: ${namesOf(away)}. Upgrade again when they are back: only they are changed then.`]),
+      : [
+          `Down: ${namesOf(away)}. Run the upgrade again when they are back; it will only affect those nodes.`,
+        ]),
     ...[...obstructed].map(([obstacle, those]) => `Not upgraded: ${namesOf(those)}. ${obstacle}.`),
   ];
 }

@@ -12,11 +12,11 @@ function stepsOn(installed: Partial<InstalledPeer>, isSimulated = false) {
   return { fetch, install };
 }
 
-it("fails before anything is installed when a hold is newer than the plan", async () => {
+it("fails before installing if the package was put on hold after planning", async () => {
   await expect(stepsOn({ isHeld: true }).fetch?.run(INPUT, CONTEXT)).rejects.toThrow("apt-mark unhold");
 });
 
-it("lets a simulated node go through the same upgrade again", async () => {
+it("lets a simulated node repeat the same upgrade", async () => {
   expect(await stepsOn({ version: "0.2.0" }, true).install?.isDone?.(INPUT, CONTEXT)).toBe(true);
   expect(await stepsOn({ version: "0.1.0" }, true).install?.isDone?.(INPUT, CONTEXT)).toBe(false);
   expect(await stepsOn({ version: "0.2.0" }).install?.isDone?.(INPUT, CONTEXT)).toBe(false);

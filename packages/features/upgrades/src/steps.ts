@@ -30,7 +30,7 @@ const fileSchema = z.object({
 });
 /** Two packages, and twice the unpacked program while dpkg replaces it. */
 const NEEDED_BYTES = 900_000_000;
-const SEE_LOG = "See its log there (journalctl --unit pi-controller), then upload a package that works";
+const SEE_LOG = "Check the log on that node (journalctl --unit pi-controller), then upload a working package";
 
 /** The steps that a node runs for an upgrade. The plan, which the user has signed, names the file by its hash. */
 export function upgradeSteps(parts: StepParts): readonly StepAction[] {
@@ -46,14 +46,14 @@ function fetchStep({ files, host, packages }: StepParts): StepAction {
       // The hold may be newer than the plan. Failing here means that no node has changed yet.
       if ((await host.installedPeer()).isHeld) {
         throw new StepFailure(PEER_ON_HOLD, {
-          advice: "Start again to upgrade the other nodes without this one",
+          advice: "Run the upgrade again to upgrade the other nodes without this one",
         });
       }
       const { freeBytes } = (await host.facts()).disk;
       if (freeBytes < NEEDED_BYTES) {
         throw new StepFailure(
-          `This node has ${Math.floor(freeBytes / 1e6)} MB of free disk space, and needs ${NEEDED_BYTES / 1e6}`,
-          { advice: "Free some space on it, then start again" },
+          `This node has ${Math.floor(freeBytes / 1e6)} MB of free disk space, but needs ${NEEDED_BYTES / 1e6} MB`,
+          { advice: "Free up some space on it, then try again" },
         );
       }
       await explained(async () => {
@@ -62,7 +62,7 @@ function fetchStep({ files, host, packages }: StepParts): StepAction {
         const path = await files.fetch(file, { signal: context.signal, onProgress });
         check(await packages.read(path), version, await host.installedPeer());
         if ((await host.installedPeer()).hasPackage) return;
-        context.report("Packing the installed version, to go back to it");
+        context.report("Packaging the installed version for rollback");
         await packages.installed();
       });
     },
@@ -91,9 +91,9 @@ function installStep({ clock, files, host, isSimulated, nodes, packages, watch }
     goBack: (operation) => host.returnPeer(operation),
     words: {
       begin: `Installing ${version}`,
-      goBack: ({ from }) => `Going back to ${from}`,
+      goBack: ({ from }) => `Rolling back to ${from}`,
       failed: ({ from, reason, to }) =>
-        `${to} does not work on this node, which runs ${from} again: ${reason ?? "unknown reason"}`,
+        `Version ${to} failed on this node, which was rolled back to ${from}: ${reason ?? "unknown reason"}`,
       advice: SEE_LOG,
     },
     watch,
@@ -118,6 +118,6 @@ function check(found: PackageFacts, version: string, { architecture }: Installed
   if (found.version === version && found.architecture === architecture) return;
   throw new StepFailure(
     `The file is a package of ${found.version} for ${found.architecture}, not of ${version} for ${architecture}`,
-    { advice: "Delete the packages of this version, upload them again, and start again" },
+    { advice: "Delete this version's packages, upload them again, and retry the upgrade" },
   );
 }

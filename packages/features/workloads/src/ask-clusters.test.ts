@@ -11,18 +11,18 @@ const clusters = {
 };
 const echo = async (server: object) => server;
 
-it("lists an unreachable cluster beside the answers of the others", async () => {
+it("lists an unreachable cluster alongside the results of the others", async () => {
   expect(await askClusters(clusters, undefined, echo)).toEqual({
     answers: [{ cluster: "home", node: "server" }],
     unreachable: [{ cluster: "edge", message: "edge is down" }],
   });
 });
 
-it("fails if the one cluster that was asked for is unreachable", async () => {
+it("fails if the only requested cluster is unreachable", async () => {
   await expect(askClusters(clusters, "edge", echo)).rejects.toThrow("edge is down");
 });
 
-it("lists a cluster that refuses, unless no cluster accepts the request", async () => {
+it("lists a cluster that rejects the request, and fails if all reject it", async () => {
   const refuse = () => Promise.reject(new MeshError("FAILED_PRECONDITION", "refused"));
   const three = { ...clusters, names: () => ["edge", "home", "lab"] };
   const result = await askClusters(three, undefined, (server) =>

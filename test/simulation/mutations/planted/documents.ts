@@ -29,7 +29,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/commit/committer.ts`,
     find: "await store.write(changes);",
     replace: "for (const job of jobs) job.committed();\n        await store.write(changes);",
-    why: "What was acknowledged is on the disk: power that goes a moment later must not take it back.",
+    why: "An acknowledged write is on disk, so a power cut right afterwards cannot lose it.",
     invariant: "documents",
     hunt: {
       peers: 4,
@@ -46,7 +46,7 @@ export const documentMutations: readonly Mutation[] = [
         await store.write(changes);
         for (const job of jobs) job.committed();
         return;`,
-    why: "What others hear of is on this disk: else the same clocks are given out again for something else.",
+    why: "An update is saved before it is broadcast. Otherwise its clocks could be reused for other data.",
     invariant: "documents",
     hunt: {
       peers: 4,
@@ -60,7 +60,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/sync/scheduler.ts`,
     find: "() => this.requestAny(0),",
     replace: "() => undefined,",
-    why: "A broadcast that was lost, with none after it, is made up for by exchanges alone.",
+    why: "If the last broadcast is lost, only the periodic exchange recovers it.",
     invariant: "documents",
     hunt: lastBroadcastsLost,
   },
@@ -92,22 +92,22 @@ export const documentMutations: readonly Mutation[] = [
     hunt: { ...rollbacks, peers: 2, faultsPerPeerMinute: 3, weights: { "old-disk": 1 } },
   },
   {
-    name: "documents-gaps-are-taken",
+    name: "documents-gaps-are-accepted",
     file: `${folder}/content/inspect-update.ts`,
     find: 'if (!seen.has(client) && clock > known(client)) return { verdict: "gap" };',
     replace: "",
-    why: "An update that builds on a lost one waits in the document, on the disk too: it cannot be read again.",
+    why: "An update that depends on a lost one would stay pending, also on disk, and could not be loaded.",
     invariant: "processes",
     hunt: { peers: 2, minutes: 2, faultsPerPeerMinute: 3, weights: { "bad-link": 2, kill: 1 } },
   },
   {
-    name: "documents-others-updates-in-memory",
+    name: "documents-remote-updates-not-saved",
     file: `${folder}/commit/batch.ts`,
     find: `    const appends = this.#encoded.flatMap(({ replica, updates }) =>
       updates.map(`,
     replace: `    const appends = this.#encoded.flatMap(({ replica, local }) =>
       (local === undefined ? [] : [local.update]).map(`,
-    why: "What others wrote is on this disk, too: own writes build on it, and cannot be read again without.",
+    why: "Remote updates are saved too, because local writes depend on them and cannot be loaded otherwise.",
     invariant: "processes",
     hunt: { peers: 2, minutes: 1, faultsPerPeerMinute: 2, weights: { kill: 1 } },
   },
@@ -116,7 +116,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/content/shared-document.ts`,
     find: "Y.encodeSnapshot(snapshot)",
     replace: "Y.encodeStateVector(snapshot.sv)",
-    why: "A deletion moves no clock: a peer that compares clocks alone never finds out that it missed one.",
+    why: "A deletion advances no clock, so comparing only clocks never reveals a missed one.",
     invariant: "documents",
     hunt: { ...lastBroadcastsLost, quietMs: 14_600 },
   },
@@ -125,7 +125,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/sync/buckets.ts`,
     find: "`${node} ${guid} ${digest}\\n`",
     replace: "`${node} ${guid}\\n`",
-    why: "Two that hold the same generation of a document may still hold different parts of it.",
+    why: "Two peers with the same generation of a document may still have different parts of it.",
     invariant: "documents",
     hunt: lastBroadcastsLost,
   },
@@ -134,7 +134,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/commit/batch.ts`,
     find: "return [...this.#changes, ...appends];",
     replace: "return [...appends, ...this.#changes];",
-    why: "A snapshot is of what was there before the batch: put after the batch's own updates, it drops them.",
+    why: "A snapshot predates the batch, so writing it after the batch's updates would drop them.",
     invariant: "documents",
     hunt: {
       peers: 2,
@@ -150,7 +150,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/own-document.ts`,
     find: "if (this.held === held) this.#stageGeneration(batch, { changes: [],",
     replace: "if (this.held === held) this.#stageGeneration(batch, { changes: writes,",
-    why: "The next generation has what stands when it begins, not what stood when it was found to be needed.",
+    why: "A new generation has the content at the time it starts, not at the time it was scheduled.",
     invariant: "documents",
     hunt: {
       peers: 2,
@@ -166,7 +166,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/intake.ts`,
     find: "if (!set.wantsGeneration(node, guid))",
     replace: "if (old !== undefined || !set.wantsGeneration(node, guid))",
-    why: "A node's next generation takes the place of the one that is held.",
+    why: "A node's new generation replaces the stored one.",
     invariant: "documents",
     hunt: { peers: 4, minutes: 2, faultsPerPeerMinute: 0.2, weights: { kill: 1 } },
   },

@@ -9,7 +9,7 @@ export const nodesMutations: readonly Mutation[] = [
     find: `      this.#isScheduled = false;
       return this.#correct();`,
     replace: "      return this.#correct();",
-    why: "A node puts its entry right as often as somebody changes it, and gives way in name when it has to.",
+    why: "A node corrects its entry every time it is changed, and gives up a conflicting name.",
     invariant: "roster",
     hunt: {
       peers: 8,
@@ -21,11 +21,11 @@ export const nodesMutations: readonly Mutation[] = [
     },
   },
   {
-    name: "nodes-nobody-gives-way-in-name",
+    name: "nodes-name-conflict-unresolved",
     file: `${folder}/self-registration.ts`,
     find: "seniority(own) < seniority(holder)) return undefined;",
     replace: "seniority(own) !== seniority(holder)) return undefined;",
-    why: "Of two nodes with one name the later one takes another.",
+    why: "If two nodes have the same name, the later one is renamed.",
     invariant: "roster",
     hunt: {
       peers: 8,

@@ -8,7 +8,7 @@ export const operationMutations: readonly Mutation[] = [
     file: `${folder}/target/step-runner.ts`,
     find: "await this.#repeated(async () => action.undo?.(input, context), given);",
     replace: "await this.#repeated(async () => void action.undo, given);",
-    why: "What is said to be undone is undone.",
+    why: "A step that is reported as rolled back really is.",
     invariant: "operations",
     hunt: { peers: 3, strangers: 0, minutes: 2, faultsPerPeerMinute: 0 },
   },

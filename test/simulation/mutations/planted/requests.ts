@@ -9,12 +9,12 @@ export const requestMutations: readonly Mutation[] = [
     find: `        settle(failed(tooLate(method, options.timeoutMs)));
         wire.abandon(id);`,
     replace: "        wire.abandon(id);",
-    why: "A request ends at its deadline, whether an answer comes or not.",
+    why: "A request ends at its deadline, with or without a response.",
     invariant: "requests",
     hunt: { peers: 3, minutes: 1, faultsPerPeerMinute: 0 },
   },
   {
-    name: "requests-take-the-lowest-free-number",
+    name: "requests-reuse-ids",
     file,
     find: `    do {
       this.#lastId = (this.#lastId + 1) >>> 0;
@@ -23,7 +23,7 @@ export const requestMutations: readonly Mutation[] = [
     replace: `    this.#lastId = 1;
     while (this.#outstanding.has(this.#lastId)) this.#lastId++;
     return this.#lastId;`,
-    why: "A late answer is of a request that is over: it must not end another one that has its number by now.",
+    why: "A late response must not complete a newer request that has the same id.",
     invariant: "requests",
     hunt: { peers: 3, strangers: 0, minutes: 2, faultsPerPeerMinute: 3, weights: { "bad-link": 1 } },
   },

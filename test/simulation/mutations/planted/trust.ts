@@ -4,17 +4,17 @@ const folder = "packages/core/trust/src";
 
 export const trustMutations: readonly Mutation[] = [
   {
-    name: "trust-gater-knows-the-revoked",
+    name: "trust-gater-admits-revoked-nodes",
     file: `${folder}/statements/member-gater.ts`,
     find: "allows: (peer) => peer === self || trust.view.members.has(peer),",
     replace:
       "allows: (peer) => peer === self || trust.view.members.has(peer) || trust.view.revocations.has(peer),",
-    why: "The gater lets valid members in: somebody revoked is known, and no member.",
+    why: "The gater admits only valid members, not revoked nodes that it still knows.",
     invariant: "trust",
     hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
-    name: "trust-gater-cuts-nobody",
+    name: "trust-gater-never-disconnects",
     file: `${folder}/statements/member-gater.ts`,
     find: "const gone = [...members.keys()].some((node) => !view.members.has(node));",
     replace: "const gone = view.members.size < members.size - 1;",
@@ -39,7 +39,7 @@ export const trustMutations: readonly Mutation[] = [
     },
   },
   {
-    name: "trust-revocation-of-the-entry-before",
+    name: "trust-revocation-off-by-one",
     file: `${folder}/statements/signer-rules.ts`,
     find: "return revocation !== undefined && member.version <= revocation.memberVersion;",
     replace: "return revocation !== undefined && member.version < revocation.memberVersion;",
@@ -48,11 +48,11 @@ export const trustMutations: readonly Mutation[] = [
     hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
   {
-    name: "trust-carrier-hears-no-changes",
-    file: `${folder}/statements/trust-carrier.ts`,
+    name: "trust-ignores-document-changes",
+    file: `${folder}/statements/trust-replicator.ts`,
     find: "for (const { id } of changes) this.#changed.add(id);",
     replace: "",
-    why: "Statements that come with the mesh document are taken in.",
+    why: "Statements that arrive in the mesh document are applied.",
     invariant: "trust",
     hunt: { peers: 6, minutes: 4, scenario: "trust" },
   },
@@ -61,7 +61,7 @@ export const trustMutations: readonly Mutation[] = [
     file: `${folder}/enrolment/member/join-tokens.ts`,
     find: 'return used >= token.uses ? "used-up" : "valid";',
     replace: 'return used > token.uses ? "used-up" : "valid";',
-    why: "A join token admits as many nodes as it says.",
+    why: "A join token admits no more nodes than it has uses.",
     invariant: "join tokens",
     hunt: { peers: 2, strangers: 14, minutes: 2, scenario: "trust", faultsPerPeerMinute: 0 },
   },

@@ -9,7 +9,7 @@ describe("a role's device access", () => {
     { scope: "none", names: [] },
     { scope: "all", names: [] },
     { scope: "chosen", names: Array.from({ length: 200 }, (_, index) => `lamp-${index}`) },
-  ])("is found again among its other rules: $scope", (access) => {
+  ])("is recognized among the role's other rules: $scope", (access) => {
     expect(splitDeviceAccess([other, ...rulesFor(access)])).toEqual({ access, others: [other] });
   });
 

@@ -20,7 +20,7 @@ describe("a device's draft", () => {
     ["10m", 600],
     ["1,1 h", 3_960],
     ["10 ms", "10 ms"],
-  ])("reads the number %j as %j", (text, maxOnSeconds) => {
+  ])("parses the number %j as %j", (text, maxOnSeconds) => {
     expect(settingsOf("switch", { maxOnSeconds: text })).toEqual({ kind: "switch", maxOnSeconds });
   });
 
@@ -33,7 +33,7 @@ describe("a device's draft", () => {
     ["1.000", "1.000"],
     ["1,000ms", "1,000ms"],
     ["ms", "ms"],
-  ])("reads the dead time %j as %j", (text, deadTimeMs) => {
+  ])("parses the dead time %j as %j", (text, deadTimeMs) => {
     expect(settingsOf("switch", { interlock: "fan", deadTimeMs: text })).toMatchObject({ deadTimeMs });
   });
 

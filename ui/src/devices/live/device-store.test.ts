@@ -53,7 +53,7 @@ describe("DeviceStore", () => {
     expect(streams.map(({ open }) => open)).toEqual([false]);
   });
 
-  it("knows no state from a lost connection until the next list", () => {
+  it("discards the states of a lost connection until the next list arrives", () => {
     const { store, streams, send } = start();
     streams[0]?.onStatus?.({ state: "waiting", retryInMs: 1, error: new MeshError("UNAVAILABLE", "Gone") });
     expect([store.stateOf("pump"), store.problem.value]).toEqual([{ status: "unknown", values: {} }, "Gone"]);
@@ -77,14 +77,14 @@ describe("DeviceStore", () => {
     }
   });
 
-  it("shows the answer to a command", async () => {
+  it("shows the state that a command returns", async () => {
     const { store, answer } = start();
     answer.resolve(on);
     await store.operate("pump", { value: "on" });
     expect(store.stateOf("pump")).toEqual(on);
   });
 
-  it("tells that a command waits for a dead time before it is answered", () => {
+  it("reports that a command is waiting for a dead time before its response arrives", () => {
     const { store, send } = start();
     const onWaiting = vi.fn();
     void store.operate("pump", { value: "on" }, onWaiting);
@@ -94,7 +94,7 @@ describe("DeviceStore", () => {
     expect(onWaiting).toHaveBeenCalledOnce();
   });
 
-  it("does not let a late answer undo the end of a pulse", async () => {
+  it("does not let a late response undo the end of a pulse", async () => {
     const { store, answer, send } = start();
     const operated = store.operate("pump", { value: "on" });
     send({ states: { pump: on } });

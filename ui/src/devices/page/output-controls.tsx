@@ -107,7 +107,7 @@ function TimerForm({ maxSeconds, disabled, onStart }: TimerProperties) {
         problem={isValid || text === "" ? undefined : `Enter a number from 0.01 to ${maxMinutes}.`}
       />
       <button type="submit" disabled={disabled || !isValid}>
-        {isValid ? `On for ${minutes} min` : "On for a while"}
+        {isValid ? `On for ${minutes} min` : "On with a timer"}
       </button>
     </form>
   );

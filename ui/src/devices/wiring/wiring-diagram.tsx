@@ -32,7 +32,7 @@ export function WiringDiagram({ header, connection, choosable = [], onChoose }: 
         aria-label={`Wiring: ${description.join(", ") || "no pin chosen"}`}
       >
         <text class="wiring-note" x={WIDTH / 2} y={8} text-anchor="middle">
-          On most Pis, pin 1 is at the SD card’s end
+          On most Pis, pin 1 is at the SD card end
         </text>
         <rect
           class="wiring-board"

@@ -18,7 +18,7 @@ describe("operationOf", () => {
     ["write-register", { op: "write-register", register: 15, bytes: [0x60, 0xa0] }, "wrote 2 to 0x0f"],
     ["read", { op: "read", length: 2 }, "read 2"],
     ["write", { op: "write", bytes: [0x60, 0xa0] }, "wrote 2"],
-  ])("%s", (op, operation, text) => {
+  ])("builds a %s operation", (op, operation, text) => {
     expect(operationOf({ ...draft, op })).toEqual(operation);
     expect(operationText(operationOf({ ...draft, op }))).toBe(text);
   });
@@ -30,7 +30,7 @@ describe("operationOf", () => {
     [{ length: "many" }, "length"],
     [{ op: "write", bytes: "" }, "bytes"],
     [{ op: "write", bytes: "zz" }, "bytes"],
-  ])("names the field that is wrong in %j", (changes, field) => {
+  ])("reports the invalid field in %j", (changes, field) => {
     try {
       operationOf({ ...draft, ...changes });
       expect.unreachable();
@@ -47,27 +47,27 @@ describe("parseHexBytes", () => {
     ["0x48, 0x0A;f", [0x48, 0x0a, 0x0f]],
     ["480aff", [0x48, 0x0a, 0xff]],
     ["", []],
-  ])("%s", (text, bytes) => {
+  ])("parses %s", (text, bytes) => {
     expect(parseHexBytes(text)).toEqual(bytes);
   });
 
-  it.each(["zz", "123", "0x", "48 -1"])("refuses %s", (text) => {
+  it.each(["zz", "123", "0x", "48 -1"])("rejects %s", (text) => {
     expect(parseHexBytes(text)).toBeNull();
   });
 
-  it("refuses more than a transaction takes", () => {
+  it("rejects more bytes than fit in a transaction", () => {
     expect(parseHexBytes("00".repeat(4_096))).toHaveLength(4_096);
     expect(parseHexBytes("00".repeat(4_097))).toBeNull();
   });
 
-  it("reads back what it has written", () => {
+  it("parses its own formatted output", () => {
     const all = Array.from({ length: 256 }, (_, byte) => byte);
     expect(parseHexBytes(formatHexBytes(all))).toEqual(all);
   });
 });
 
 describe("formatAscii", () => {
-  it("puts a dot for what cannot be printed", () => {
+  it("shows unprintable bytes as dots", () => {
     expect(formatAscii([0x48, 0x69, 0, 0x7f, 0xff])).toBe("Hi...");
   });
 });

@@ -22,12 +22,12 @@ describe("quotaUse", () => {
   });
 });
 
-describe("the form of a quota", () => {
+describe("the quota form", () => {
   it("converts back to the original quota", () => {
     expect(quotaOf(quotaDraft(view))).toEqual({ namespace: "garden", pins: 4, pwm: 0, powerMilliwatts: 50 });
   });
 
-  it("names each field that is wrong", () => {
+  it("reports each invalid field", () => {
     expect(() => quotaOf({ ...emptyQuota, namespace: "Garden!", pins: "-1", pwm: "few" })).toThrow(
       /namespace: .*pins: .*pwm: /,
     );

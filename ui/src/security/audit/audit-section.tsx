@@ -1,5 +1,6 @@
 import { listAuditRecords } from "@pi-controller/access/contract";
 import type { AuditPage, AuditRecord } from "@pi-controller/schema";
+import { stateLabels } from "../../components/badges.tsx";
 import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { ListTable } from "../../components/list-table.tsx";
@@ -49,7 +50,8 @@ function Filters({ filter }: { readonly filter: AuditFilter }) {
     .filter(({ kind, self }) => kind === "peer" && !self)
     .sort((left, right) => (left.name < right.name ? -1 : 1))
     .map(
-      ({ id, name, membership: { state } }) => [id, state === "alive" ? name : `${name} (${state})`] as const,
+      ({ id, name, membership: { state } }) =>
+        [id, state === "alive" ? name : `${name} (${stateLabels[state]})`] as const,
     );
   const field = fieldsOf({ ...filter }, replaceQuery);
   return (

@@ -19,7 +19,7 @@ describe("expiryOf", () => {
     [leaf, 30, "expired"],
     [root, 3000, "good"],
     [root, 3600, "soon"],
-  ] as const)("%#: after some days", (life, days, state) => {
+  ] as const)("reports the state as the certificate ages (%#)", (life, days, state) => {
     expect(expiryOf(life, start + days * DAY_MS).state).toBe(state);
   });
 

@@ -9,7 +9,7 @@ describe("platformOf", () => {
     ["Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) Safari/604.1", "ios"],
     ["Mozilla/5.0 (Linux; Android 14) Chrome/140.0 Mobile", "android"],
     ["Mozilla/5.0 (X11; Linux x86_64) Chrome/140.0", "linux"],
-  ])("%j: %s", (userAgent, platform) => {
+  ])("identifies %j as %s", (userAgent, platform) => {
     expect(platformOf(userAgent)).toBe(platform);
   });
 });

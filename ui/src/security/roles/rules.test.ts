@@ -16,7 +16,7 @@ describe("ruleText", () => {
       "create jobs, in namespace home and garage",
     ],
   ];
-  it.each(cases)("puts %j in words", (rule, text) => {
+  it.each(cases)("describes %j in words", (rule, text) => {
     expect(ruleText(rule)).toBe(text);
   });
 });
@@ -35,7 +35,7 @@ describe("rule drafts", () => {
     expect(new Set(drafts.map(({ number }) => number)).size).toBe(3);
   });
 
-  it("leave out names that are empty: that means all, and an empty list would be refused", () => {
+  it("omit empty names, which means all, because an empty list would be rejected", () => {
     expect(rulesOf(addDraft([]))[0]).not.toHaveProperty("names");
     const spaced = addDraft([]).map((draft) => ({ ...draft, names: " a1 ,, b2 " }));
     expect(rulesOf(spaced)[0]).toHaveProperty("names", ["a1", "b2"]);
@@ -55,7 +55,7 @@ describe("toggled", () => {
 });
 
 describe("problemText", () => {
-  it("says what is still to be chosen, instead of the schema's minimum length", () => {
+  it("says what must still be chosen, instead of quoting the schema's minimum length", () => {
     const [draft] = addDraft([]);
     if (draft === undefined) throw new Error("A draft was added");
     expect(problemText(draft, undefined)).toBeUndefined();

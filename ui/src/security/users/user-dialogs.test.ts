@@ -26,7 +26,7 @@ describe("changesOf", () => {
     expect(changesOf(user, draft)).toEqual({});
   });
 
-  it("names what differs and nothing else", () => {
+  it("includes only the fields that changed", () => {
     expect(changesOf(user, { ...draft, disabled: true })).toEqual({ disabled: true });
     expect(changesOf(user, { ...draft, roles: [] })).toEqual({ roles: [] });
     expect(changesOf(user, { ...draft, newPassword: "tulip bridge" })).toEqual({
@@ -39,7 +39,7 @@ describe("changesOf", () => {
     expect(changesOf(user, { ...draft, displayName: " Änne " })).toEqual({ displayName: "Änne" });
   });
 
-  it("unlinks from a provider by an empty subject", () => {
+  it("unlinks from a provider when the subject is empty", () => {
     expect(changesOf({ ...user, oidcSubject: "abc" }, draft)).toEqual({ oidcSubject: null });
     expect(changesOf(user, { ...draft, oidcSubject: " abc " })).toEqual({ oidcSubject: "abc" });
   });

@@ -68,7 +68,7 @@ export function pinsIn(
 
 /** The error of a command that has left out some of its pins. */
 export function somePermitted(): CommandError {
-  return new CommandError("SOME_PERMITTED", "The pins that are not in --pins were left out");
+  return new CommandError("SOME_PERMITTED", "Pins that are not in --pins were skipped");
 }
 
 /** Like `Promise.all`, but waits for every pin, so that none is still being changed when the command has ended. */

@@ -2,7 +2,7 @@ import { errorCode } from "@pi-controller/hardware/pigpio-wire";
 import { describe, expect, it } from "vitest";
 import { eventually, type frame, startTestBridge } from "../testing/test-bridge.ts";
 
-describe("commands for pins", () => {
+describe("pin commands", () => {
   it("reserve a pin on first use, and keep its settings across modes", async () => {
     const { node, program } = await startTestBridge();
     const { send } = await program();
@@ -55,7 +55,7 @@ describe("commands for pins", () => {
     expect(node.driven).toEqual(["GPIO17 high", "GPIO17 low"]);
   });
 
-  it("write banks without changing modes, and only to the named pins", async () => {
+  it("write banks without changing modes, and only to the allowed pins", async () => {
     const { node, pigs } = await startTestBridge();
     await pigs("MODES", 4, 1);
     expect(await pigs("BS1", (1 << 4) | (1 << 17) | (1 << 22))).toBe(errorCode.SOME_PERMITTED);
@@ -66,7 +66,7 @@ describe("commands for pins", () => {
     expect(node.reserved).not.toContain("GPIO22");
   });
 
-  it("scale PWM to the range, at the nearest frequency that the pin can do", async () => {
+  it("scale PWM to the range, at the nearest frequency that the pin supports", async () => {
     const { node, pigs, warnings } = await startTestBridge();
     await pigs("PWM", 17, 51);
     expect(node.modeOf(17)).toMatchObject({ kind: "pwm", frequencyHz: 100, dutyCycle: 0.2 });
@@ -104,14 +104,14 @@ describe("commands for pins", () => {
     ["BAD_SPI_SPEED", "SPIO", 0, 1, 0],
     ["BAD_FLAGS", "SPIO", 0, 500_000, 0x4],
     ["UNKNOWN_COMMAND", 110, 0, 0, [108, 115]],
-  ])("answer %s to %s, say why, and reserve nothing", async ([name, ...request]) => {
+  ])("return %s for %s, log the reason, and reserve nothing", async ([name, ...request]) => {
     const { node, pigs, warnings } = await startTestBridge();
     expect(await pigs(...request)).toBe(errorCode[name]);
     expect(warnings).toEqual([expect.stringContaining(`(PI_${name})`)]);
     expect(node.reserved).toEqual([]);
   });
 
-  it("name the holder of a pin that is taken, and do not take it later by themselves", async () => {
+  it("name the holder of a reserved pin, and do not retry in the background", async () => {
     const { node, program, clock, warnings } = await startTestBridge();
     node.taken.add("GPIO17");
     expect(await (await program()).send("WRITE", 17, 1)).toBe(errorCode.GPIO_IN_USE);
@@ -125,7 +125,7 @@ describe("commands for pins", () => {
 describe("notifications", () => {
   const BIT = 1 << 17;
 
-  it("tell of a new pull before the pin is watched, and keep the intervals between edges", async () => {
+  it("report a pull change and edges with their original timing", async () => {
     const { node, program } = await startTestBridge();
     const { send, handle, reports } = await program();
     await send("PUD", 17, 2);
@@ -161,7 +161,7 @@ describe("notifications", () => {
     await eventually(() => expect(reports).toMatchObject(expected));
   });
 
-  it("stop following the node when nobody watches", async () => {
+  it("stop following the node when the last handle is closed", async () => {
     const { node, program, clock } = await startTestBridge();
     const { send, handle } = await program();
     await send("NB", handle, BIT);
@@ -173,7 +173,7 @@ describe("notifications", () => {
   });
 });
 
-describe("commands for buses", () => {
+describe("bus commands", () => {
   it("translate SMBus calls", async () => {
     const { node, pigs } = await startTestBridge();
     const handle = Number(await pigs("I2CO", 1, 0x48, 0));

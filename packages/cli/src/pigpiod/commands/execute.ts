@@ -42,7 +42,7 @@ export async function execute(request: Request, session: Session, context: Conte
 function unsupported(): never {
   throw new CommandError(
     "UNKNOWN_COMMAND",
-    "This command is not supported. There are no waves, scripts, files, serial ports or bit-banged buses",
+    "This command is not supported. Waves, scripts, files, serial ports and bit-banged buses are not available",
   );
 }
 

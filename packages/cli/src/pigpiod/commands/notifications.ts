@@ -30,7 +30,7 @@ export const notificationCommands: Handlers = {
 
   FG(request, session, context) {
     const pin = userPinOf(request, context);
-    const glitchFilterUs = inRange(request.p2, [0, MAX_GLITCH_FILTER_US], "BAD_FILTER", "filter's period");
+    const glitchFilterUs = inRange(request.p2, [0, MAX_GLITCH_FILTER_US], "BAD_FILTER", "filter period");
     return pin.configure(session, (state) => ({ ...state, glitchFilterUs }));
   },
 

@@ -36,7 +36,7 @@ function settingsOf(speedHz: number, flags: number): SpiSettings {
   if ((flags & (FLAGS.selectHigh | (isAuxiliary ? FLAGS.lsbFirst : FLAGS.threeWire))) !== 0) {
     throw new CommandError(
       "BAD_FLAGS",
-      "Active-high chip selects, three wires and LSB first are not supported",
+      "Active-high chip select, three-wire mode and LSB-first order are not supported",
     );
   }
   const bitsPerWord = (isAuxiliary && (flags >> WORD_SIZE.shift) & WORD_SIZE.mask) || 8;

@@ -39,7 +39,7 @@ export class EdgeStream {
     let wasLive = false;
     const stream = node.follow({
       onChanges: (changes, coalesced) => {
-        if (coalesced > 0) warn("Some edges were lost: they come faster than the connection carries them");
+        if (coalesced > 0) warn("Some edges were lost because the connection could not keep up");
         this.#deliver(changes);
       },
       // Edges during a gap are not sent later. After an outage, each pin reads its level again.

@@ -68,7 +68,7 @@ export class Link {
     if (this.#isUp) return true;
     this.#backSinceMs ??= clock.monotonic();
     this.#isUp = clock.monotonic() - this.#backSinceMs >= SETTLE_MS;
-    if (this.#isUp) warn(`${node.board.nodeName} answers again`);
+    if (this.#isUp) warn(`${node.board.nodeName} is responding again`);
     return this.#isUp;
   }
 
@@ -78,7 +78,7 @@ export class Link {
     const deadlineMs = clock.monotonic() + MAX_WAIT_MS;
     while (!this.#isUp) {
       if (clock.monotonic() >= deadlineMs)
-        throw new MeshError("UNAVAILABLE", `${node.board.nodeName} does not answer`);
+        throw new MeshError("UNAVAILABLE", `${node.board.nodeName} is not responding`);
       await sleep(clock, RECHECK_MS, signal);
     }
   }

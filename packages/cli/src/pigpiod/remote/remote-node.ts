@@ -65,7 +65,7 @@ export async function connectToNode(
     async probe() {
       const current = await client.gpio.node(id, { timeoutMs: TIMEOUT_MS });
       if (current.status === "current") return current;
-      throw new MeshError("UNAVAILABLE", `${board.nodeName} does not answer`);
+      throw new MeshError("UNAVAILABLE", `${board.nodeName} is not responding`);
     },
     hold: (resource, mode, onLost) => holdReservation(client, { ...terms, resource, mode }, { onLost }),
     release: (grant) =>

@@ -217,7 +217,7 @@ export class RemotePin {
       } catch (error) {
         this.#applied = undefined;
         if (isUnreachable(error) || isLeaseGone(error)) return;
-        this.#components.warn(`Gave up GPIO${this.gpio}: ${errorMessage(error)}`);
+        this.#components.warn(`Released GPIO${this.gpio} after an error: ${errorMessage(error)}`);
         if (isDriven(this.#state)) this.#state = halted(this.#state);
         await this.#release();
       }
@@ -293,7 +293,7 @@ export class RemotePin {
   /** An output must not come back on after a stop, even one that was set and cleared during the outage. */
   async #haltUnlessRestorable(): Promise<void> {
     const { link, node } = this.#components;
-    if (!(await link.probe())) throw new MeshError("UNAVAILABLE", `${node.board.nodeName} does not answer`);
+    if (!(await link.probe())) throw new MeshError("UNAVAILABLE", `${node.board.nodeName} is not responding`);
     if (link.lastStopAt !== this.#lastStopAt) this.#halt("an emergency stop");
     else if (this.#lease.wasRevoked) this.#halt("the loss of its reservation");
   }

@@ -69,7 +69,7 @@ async function tamperedWith(count: number, statement: string) {
 }
 
 describe("AuditLog", () => {
-  it("keeps records across a restart, newest first, in a file that is nobody else's", async () => {
+  it("persists records across a restart and lists them newest first", async () => {
     const file = newFile();
     const { log, clock } = await open(file);
     log.record(entry());
@@ -86,7 +86,7 @@ describe("AuditLog", () => {
     expect(page).toMatchObject({ node: NODE, nextCursor: null, chain: { intact: true, firstSequence: 1 } });
   });
 
-  it("writes what waits when it stops, and shows at once what was recorded", async () => {
+  it("does not lose queued records on a query or on stop", async () => {
     const file = newFile();
     const { log, clock } = await open(file);
     log.record(entry());
@@ -96,7 +96,7 @@ describe("AuditLog", () => {
     expect((await query(await open(file))).items).toHaveLength(2);
   });
 
-  it("is paged by a cursor, and filtered", async () => {
+  it("supports cursor paging and filters", async () => {
     const opened = await open(newFile());
     for (let index = 1; index <= 25; index++) {
       const outcome = index % 5 === 0 ? "denied" : "allowed";
@@ -120,7 +120,7 @@ describe("AuditLog", () => {
     });
   });
 
-  it("bounds what it is told, and keeps each record on one line", async () => {
+  it("truncates long fields and replaces line breaks", async () => {
     const opened = await open(newFile());
     opened.log.record(
       entry({ actor: "x".repeat(9_999), target: "a\nb\u2028c\ud800", detail: "y".repeat(9_999) }),
@@ -131,7 +131,7 @@ describe("AuditLog", () => {
     expect(record?.target).toBe("a b c\ufffd");
   });
 
-  it("cuts the oldest blocks and still verifies, after a restart too", async () => {
+  it("still verifies after old blocks are pruned, including after a restart", async () => {
     const file = newFile();
     const retention = { maxRecords: 1_000, minRecords: 100 };
     const { log, clock } = await open(file, { retention });
@@ -147,7 +147,7 @@ describe("AuditLog", () => {
   });
 });
 
-describe("an audit log that somebody got at", () => {
+describe("a tampered audit log", () => {
   it.each([
     [
       "changed",
@@ -162,7 +162,7 @@ describe("an audit log that somebody got at", () => {
       "UPDATE records SET sequence = 9999 WHERE sequence = 3; UPDATE records SET sequence = 3 WHERE sequence = 4; UPDATE records SET sequence = 4 WHERE sequence = 9999",
       "record 3 was changed",
     ],
-  ])("tells when a record was %s, and goes on", async (_, statement, problem) => {
+  ])("reports a record that was %s, and keeps recording", async (_, statement, problem) => {
     const opened = await tamperedWith(700, statement);
     const before = await query(opened, { limit: 500 });
     expect(before.chain.intact).toBe(false);
@@ -175,7 +175,7 @@ describe("an audit log that somebody got at", () => {
     expect(after.chain.intact).toBe(false);
   });
 
-  it("begins a new one when the file is no database any more, and says so in it", async () => {
+  it("replaces a corrupt database file and records the replacement", async () => {
     const file = newFile();
     writeFileSync(file, "no database at all, but long enough to be taken for one".repeat(100));
     const opened = await open(file);
@@ -184,7 +184,7 @@ describe("an audit log that somebody got at", () => {
     expect(readdirSync(join(file, "..")).some((name) => name.startsWith("audit.db.damaged-"))).toBe(true);
   });
 
-  it("starts with a file that was cut short, one way or the other", async () => {
+  it("never reports a truncated file as complete", async () => {
     const file = newFile();
     const { log } = await open(file);
     for (let index = 0; index < 500; index++) log.record(entry());
@@ -198,15 +198,15 @@ describe("an audit log that somebody got at", () => {
     else expect(page.chain.intact && page.items.length >= 500).toBe(false);
   });
 
-  it("is refused to a second process", async () => {
+  it("cannot be opened by a second process", async () => {
     const file = newFile();
     await open(file);
     await expect(open(file)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 });
 
-describe("a log that cannot keep up", () => {
-  it("keeps a bounded number waiting, and tells in the log how many were lost", async () => {
+describe("an overloaded audit log", () => {
+  it("drops records when the queue is full, and records how many were lost", async () => {
     const opened = await open(newFile());
     for (let index = 0; index < 3_000; index++) opened.log.record(entry());
     expect(opened.log.counters.lost).toBe(1_000);
@@ -220,7 +220,7 @@ describe("a log that cannot keep up", () => {
     });
   });
 
-  it("stops no request when the disk is full, and writes what waited once there is room", async () => {
+  it("queues records while the disk is full, and writes them once there is space", async () => {
     const errors: string[] = [];
     const logger = { ...silentLogger, error: (_: object, message: string) => void errors.push(message) };
     // As on a full disk: SQLite may not make its file any larger. Retention makes room again, after minutes.
@@ -232,13 +232,13 @@ describe("a log that cannot keep up", () => {
     const { written } = log.counters;
     expect(written).toBeGreaterThan(100);
     expect(written).toBeLessThan(1_500);
-    expect(errors).toContain("The audit log refused records; they wait");
+    expect(errors).toContain("Failed to write audit records; retrying");
     await clock.advance(11 * 60_000);
     expect(log.counters).toEqual({ written: 1_500, lost: 0 });
     expect((await query(opened)).chain.intact).toBe(true);
   });
 
-  it("makes room by cutting the oldest when the log itself has grown too large", async () => {
+  it("prunes the oldest records when it reaches its size limit", async () => {
     const opened = await open(newFile(), { maxBytes: 150 * 4_096, retention: { minRecords: 100 } });
     const { log, clock } = opened;
     for (let index = 0; index < 3_000; index++) {

@@ -20,7 +20,7 @@ import { type AuditPage, type AuditQuery, MeshError, type NodeId } from "@pi-con
 import type { AuditEntry } from "./audit-record.ts";
 import { bounded, parseRecord, type UnchainedRecord } from "./audit-record.ts";
 import { type AuditRetention, AuditStore, BLOCK, cutUpTo } from "./audit-store.ts";
-import { type ChainState, ChainWatch } from "./chain-check.ts";
+import { type ChainState, ChainVerifier } from "./chain-check.ts";
 
 export interface AuditLogComponents {
   readonly clock: Clock;
@@ -72,7 +72,7 @@ export class AuditLog implements Service {
   readonly #file: DatabaseFile;
   readonly #retention: AuditRetention;
   readonly #limitedLogger: Logger;
-  readonly #watch: ChainWatch;
+  readonly #verifier: ChainVerifier;
   #store: AuditStore | undefined;
   #waiting: Waiting[] = [];
   readonly #writeTimer: SingleTimer;
@@ -88,7 +88,7 @@ export class AuditLog implements Service {
     this.#retention = { ...defaultAuditRetention, ...options.retention };
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
     this.#writeTimer = new SingleTimer(components.clock, () => this.#flush());
-    this.#watch = new ChainWatch({
+    this.#verifier = new ChainVerifier({
       clock: components.clock,
       store: () => this.#opened(),
       onProblem: (problem) => {
@@ -115,17 +115,17 @@ export class AuditLog implements Service {
       () => undefined,
     );
     this.#retain();
-    this.#watch.start();
+    this.#verifier.start();
   }
 
   /** Writes the pending records, then closes the database. */
   async stop(): Promise<void> {
     this.#retentionTimer?.cancel();
-    await this.#watch.stop();
+    await this.#verifier.stop();
     this.#flush();
     this.#writeTimer.cancel();
     if (this.#store !== undefined && this.#waiting.length > 0) {
-      this.#lose(this.#waiting.length, new MeshError("UNAVAILABLE", "The peer stops"));
+      this.#lose(this.#waiting.length, new MeshError("UNAVAILABLE", "The peer is shutting down"));
       this.#waiting = [];
     }
     this.#store?.close();
@@ -139,7 +139,7 @@ export class AuditLog implements Service {
   /** Queues a record, which reaches the disk within a second. Never throws: failures are logged and counted. */
   record(entry: AuditEntry): void {
     if (this.#waiting.length >= MAX_WAITING) {
-      this.#lose(1, new MeshError("RESOURCE_EXHAUSTED", "Too many audit records wait to be written"));
+      this.#lose(1, new MeshError("RESOURCE_EXHAUSTED", "The audit log's write queue is full"));
       return;
     }
     const at = new Date(this.#components.now()).toISOString();
@@ -162,7 +162,7 @@ export class AuditLog implements Service {
 
   /** Whether the chain is intact. It is checked at the start, and again if the last check is old. */
   chain(): Promise<ChainState> {
-    return this.#watch.state();
+    return this.#verifier.state();
   }
 
   #recordOwn(action: string, detail: string): void {
@@ -181,7 +181,7 @@ export class AuditLog implements Service {
         this.#counters = { ...this.#counters, written: this.#counters.written + records.length };
       }
     } catch (error) {
-      this.#refused(error, "The audit log refused records; they wait");
+      this.#refused(error, "Failed to write audit records; retrying");
       this.#writeTimer.ensure(RETRY_MS);
       return;
     }
@@ -200,7 +200,10 @@ export class AuditLog implements Service {
       const upTo = store.anchor().sequence + BLOCK;
       if (store.head().sequence - upTo < this.#retention.minRecords) throw error;
       store.cut(upTo);
-      this.#limitedLogger.warn({ upTo }, "No room for audit records; the oldest were deleted");
+      this.#limitedLogger.warn(
+        { upTo },
+        "The audit log ran out of space, so the oldest records were deleted",
+      );
       store.append(records);
     }
   }
@@ -220,7 +223,7 @@ export class AuditLog implements Service {
   #lose(count: number, error: unknown): void {
     this.#counters = { ...this.#counters, lost: this.#counters.lost + count };
     this.#untoldLoss += count;
-    this.#refused(error, "Audit records are lost");
+    this.#refused(error, "Dropped audit records");
   }
 
   #refused(error: unknown, message: string): void {
@@ -233,8 +236,8 @@ export class AuditLog implements Service {
     const open = () => AuditStore.open(this.#file, maxBytes);
     const replace = (error: unknown) => {
       const movedTo = moveAside(file, this.#components.now());
-      this.#components.logger.error({ movedTo, error }, "The audit log is damaged; a new one is begun");
-      this.#recordOwn("audit replacement", "the log before was damaged, and moved aside");
+      this.#components.logger.error({ movedTo, error }, "The audit log is damaged; starting a new one");
+      this.#recordOwn("audit replacement", "the previous log was damaged and has been moved aside");
     };
     return describingFailures(this.#file, () => openOrReplace(open, replace));
   }

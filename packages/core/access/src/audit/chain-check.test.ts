@@ -31,17 +31,17 @@ function check(rows: readonly ChainedText[], head = rows.at(-1) ?? ANCHOR, ancho
   return endCheck(rows.reduce(checkNext, beginCheck(anchor)), head);
 }
 
-describe("the check of a chain", () => {
+describe("the audit chain check", () => {
   const rows = chainOf(20);
   const head = rows[19] as ChainedText;
 
-  it("finds a whole one whole, also one whose beginning was cut off", () => {
+  it("accepts an intact chain, even if its oldest records were pruned", () => {
     expect(check(rows).firstProblem).toBeUndefined();
     expect(check(rows.slice(8), head, rows[7]).firstProblem).toBeUndefined();
     expect(check([]).firstProblem).toBeUndefined();
   });
 
-  it("finds a changed record", () => {
+  it("detects a changed record", () => {
     const changed = rows.map((row) =>
       row.sequence === 7 ? { ...row, text: row.text.replace("ada", "eve") } : row,
     );
@@ -51,12 +51,12 @@ describe("the check of a chain", () => {
     });
   });
 
-  it("finds a record that was changed together with its hash", () => {
+  it("detects a record that was changed together with its hash", () => {
     const changed = rows.map((row) => (row.sequence === 7 ? { ...row, hash: "f".repeat(64) } : row));
     expect(check(changed).problems).toBe(2);
   });
 
-  it("finds records that were removed, in the middle and at either end", () => {
+  it("detects records removed from the middle or either end", () => {
     const without = (...gone: number[]) => rows.filter(({ sequence }) => !gone.includes(sequence));
     expect(check(without(5, 6), head).firstProblem?.detail).toBe("records 5 to 6 are missing");
     expect(check(without(1), head).firstProblem?.detail).toBe("records 1 to 1 are missing");
@@ -64,7 +64,7 @@ describe("the check of a chain", () => {
     expect(check([], head).firstProblem?.detail).toBe("records 1 to 20 are missing");
   });
 
-  it("finds records that have changed places", () => {
+  it("detects reordered records", () => {
     const [one, other] = [rows[3] as ChainedText, rows[4] as ChainedText];
     const swapped = rows.map((row) => {
       if (row === one) return { ...other, sequence: one.sequence };
@@ -73,7 +73,7 @@ describe("the check of a chain", () => {
     expect(check(swapped).firstProblem).toMatchObject({ sequence: 4 });
   });
 
-  it("finds any single change, wherever it is", () => {
+  it("detects any single change at any position", () => {
     const seed = 42;
     const random = seededRandom(seed);
     for (let run = 0; run < 300; run++) {

@@ -29,14 +29,14 @@ export function endCheck(check: ChainCheck, head: ChainPoint): ChainCheck {
   const detail =
     last.sequence < head.sequence
       ? `records ${last.sequence + 1} to ${head.sequence} are missing`
-      : "the newest record is not the one that was written last";
+      : "the newest record does not match the last one written";
   return withProblem(check, Math.min(last.sequence + 1, head.sequence), detail);
 }
 
 function problemOf(last: ChainPoint, row: ChainedText): string | undefined {
   const { sequence, text, hash } = row;
   if (sequence > last.sequence + 1) return `records ${last.sequence + 1} to ${sequence - 1} are missing`;
-  if (sequence <= last.sequence) return `record ${sequence} is not in its place`;
+  if (sequence <= last.sequence) return `record ${sequence} is out of order`;
   if (hashOf(last.hash, text) !== hash) return `record ${sequence} was changed`;
   return parseRecord(row)?.sequence === sequence ? undefined : `record ${sequence} was changed`;
 }
@@ -71,7 +71,7 @@ const CHECK_AGE_MS = 10 * 60_000;
 const BATCH = 250;
 
 /** Verifies the whole chain in the background. */
-export class ChainWatch {
+export class ChainVerifier {
   readonly #components: Components;
   #stopping = new AbortController();
   #walk: Promise<void> = Promise.resolve();
@@ -108,7 +108,7 @@ export class ChainWatch {
     return {
       intact: problem === undefined,
       firstSequence,
-      detail: problem ?? "Every record is as it was written",
+      detail: problem ?? "All records are intact",
     };
   }
 

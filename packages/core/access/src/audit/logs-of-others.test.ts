@@ -97,8 +97,8 @@ async function startNodes() {
   return { door, ask, hub, clock, refusals };
 }
 
-describe("the audit logs of a mesh", () => {
-  it("are read at every node on behalf of who may", async () => {
+describe("querying another node's audit log", () => {
+  it("returns the log of the requested node to an authorized user", async () => {
     const { ask } = await startNodes();
     const own = await ask({});
     expect(own.items.map(({ action }) => action)).toEqual([`at ${DOOR}`]);
@@ -108,7 +108,7 @@ describe("the audit logs of a mesh", () => {
     expect((await ask({ node: GATE, outcome: "denied" })).items).toEqual([]);
   });
 
-  it("are refused by the node that has them to who may not, whatever their node says, and that is recorded", async () => {
+  it("is denied and audited by the target node if the user is not authorized", async () => {
     const { ask, refusals } = await startNodes();
     for (const evidence of ["jwt-of-mo", "a lie"]) {
       const asked = ask({ node: GATE }, { evidence: async () => evidence });
@@ -120,7 +120,7 @@ describe("the audit logs of a mesh", () => {
     ]);
   });
 
-  it("are unavailable where a node cannot be reached, and unknown where there is none", async () => {
+  it("fails with UNAVAILABLE for a disconnected node and NOT_FOUND for an unknown one", async () => {
     const { ask, hub } = await startNodes();
     await expect(ask({ node: AWAY })).rejects.toMatchObject({ code: "UNAVAILABLE" });
     await expect(ask({ node: "node-of-nobody" })).rejects.toMatchObject({ code: "NOT_FOUND" });
@@ -128,7 +128,7 @@ describe("the audit logs of a mesh", () => {
     await expect(ask({ node: GATE })).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("are asked of nodes of the first releases as those know it, and do not pass for those of another", async () => {
+  it("uses the legacy method for old releases, and validates their response", async () => {
     const { ask, hub } = await startNodes();
     const { network } = hub.createPeer(AWAY, { addressBook: new AddressBook(), logger: silentLogger });
     await network.start(new AbortController().signal);
@@ -148,7 +148,7 @@ describe("the audit logs of a mesh", () => {
     }
   });
 
-  it("answer nodes of the first releases, and refuse what is no question", async () => {
+  it("serves legacy requests from old releases, and rejects malformed ones", async () => {
     const { door, clock } = await startNodes();
     const send = async (given: unknown) => {
       const answer = door.network.request(GATE, "audit.query", encodeJson(given), { timeoutMs: 5_000 });

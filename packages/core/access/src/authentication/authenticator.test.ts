@@ -56,18 +56,18 @@ async function certify(expiresAt: string): Promise<void> {
 }
 
 describe("CredentialAuthenticator", () => {
-  it("takes who presents nothing for nobody", async () => {
+  it("returns no principal for a request without credentials", async () => {
     expect(await ask({})).toBeUndefined();
   });
 
-  it("takes two credentials at once for none", async () => {
+  it("rejects a request with two credentials", async () => {
     const { token } = await newToken();
     const error = await failure(ask({ session: secret, bearer: token }));
     expect(error).toMatchObject({ code: "UNAUTHENTICATED" });
     expect(error.message).toContain("Send only one");
   });
 
-  it("takes an API token until it expires or is revoked, no matter who presents it", async () => {
+  it("accepts an API token until it expires or is revoked", async () => {
     const { token, id } = await newToken();
     expect(await ask({ bearer: token })).toMatchObject({
       userName: "ada",
@@ -81,7 +81,7 @@ describe("CredentialAuthenticator", () => {
     expect((await failure(ask({ bearer: token }))).message).toBe("The API token has expired");
   });
 
-  it("tells who has but the id of a token nothing of it", async () => {
+  it("reveals nothing about a token to a caller who only knows its id", async () => {
     const { token, id } = await newToken();
     await here.apiTokens.revoke(id, { password: TEST_PASSWORD }, acting(ada));
     const guessed = `pic_${id}_${"A".repeat(43)}`;
@@ -91,7 +91,7 @@ describe("CredentialAuthenticator", () => {
     expect(messages.map(({ message }) => message).join()).not.toContain(token);
   });
 
-  it("takes a client certificate that the authority has signed, until it expires", async () => {
+  it("accepts a client certificate signed by the authority until it expires", async () => {
     await certify(new Date(mesh.clock.now() + 60_000).toISOString());
     const found = await ask({ clientCertificate: FINGERPRINT });
     expect(found).toMatchObject({ userName: "ada", via: "client-certificate", credentialId: FINGERPRINT });
@@ -101,7 +101,7 @@ describe("CredentialAuthenticator", () => {
     expect(here.authenticator.stillValid(found as Principal)).toBe(false);
   });
 
-  it("takes a Unix user for somebody else than the mesh's user of that name, who does what this node decides", async () => {
+  it("treats a Unix user as a local user, distinct from the mesh user of the same name", async () => {
     const found = (await ask({ unixUser: "ada" })) as Principal;
     expect(found).toMatchObject({ userId: null, userName: "unix:ada", via: "unix-group", canUnseal: false });
     expect(here.authenticator.stillValid(found)).toBe(true);
@@ -126,7 +126,7 @@ describe("CredentialAuthenticator", () => {
     });
   });
 
-  it("refuses an address early that presents wrong tokens, and keeps no good one out", async () => {
+  it("rate-limits an address that sends invalid tokens, but still accepts valid ones", async () => {
     const { token } = await newToken();
     await ask({ bearer: token }, "10.0.0.9");
     for (let count = 0; count < 20; count++) await failure(ask({ bearer: `pic_${count}` }, "10.0.0.9"));
@@ -139,7 +139,7 @@ describe("CredentialAuthenticator", () => {
     expect((await failure(ask({ bearer: "pic_x" }, "10.0.0.10"))).code).toBe("UNAUTHENTICATED");
   });
 
-  it("knows of a change of roles with the next request, by every credential", async () => {
+  it("applies a role change on the next request, for every kind of credential", async () => {
     await addAdmin(mesh);
     const { token } = await newToken();
     await certify(new Date(mesh.clock.now() + 60_000).toISOString());
@@ -157,7 +157,7 @@ describe("CredentialAuthenticator", () => {
     for (const credentials of all) expect((await failure(ask(credentials))).code).toBe("UNAUTHENTICATED");
   });
 
-  it("says of a session when it ends, to half a minute", async () => {
+  it("reports a session's expiry to within 30 seconds", async () => {
     await mesh.clock.advance(3_600_000);
     const found = await ask({ session: secret });
     const left = Date.parse(found?.idleExpiresAt ?? "") - mesh.clock.now();
@@ -165,7 +165,7 @@ describe("CredentialAuthenticator", () => {
     expect(Date.parse(found?.expiresAt ?? "") - mesh.clock.now()).toBe(7 * 86_400_000 - 3_600_000);
   });
 
-  it("accepts a known token or certificate, whatever else is presented from its address", async () => {
+  it("accepts a known token or certificate from a rate-limited address", async () => {
     await certify(new Date(mesh.clock.now() + 60_000).toISOString());
     const { token } = await newToken();
     for (let count = 0; count < 50; count++) await failure(ask({ bearer: `pic_${count}` }));
@@ -174,7 +174,7 @@ describe("CredentialAuthenticator", () => {
     expect((await ask({ bearer: token }))?.userName).toBe("ada");
   });
 
-  it("survives a flood of garbage in bounded memory and time", async () => {
+  it("handles a flood of garbage tokens in bounded memory", async () => {
     const garbage = ["", ".", "a.b.c", "pic_", "x".repeat(10_000), "\0", "💥.💥.💥"];
     for (let count = 0; count < 5_000; count++) {
       const text = `${garbage[count % garbage.length]}${count}`;
@@ -184,7 +184,7 @@ describe("CredentialAuthenticator", () => {
     expect(await ask({ session: secret })).toBeDefined();
   });
 
-  it("costs a hot request a small part of a tenth of it", async () => {
+  it("authenticates a repeated request in under 100 microseconds", async () => {
     const { token } = await newToken();
     const jwt = (await here.sessions.jwt(acting(ada), { session: secret })).token;
     for (const credentials of [{ session: secret }, { bearer: token }, { bearer: jwt }]) {

@@ -68,7 +68,7 @@ export class CredentialAuthenticator {
     if (presented.length > 1) {
       throw new MeshError(
         "UNAUTHENTICATED",
-        "Send only one of session cookie, bearer token and client certificate",
+        "Send only one credential: a session cookie, a bearer token or a client certificate",
       );
     }
     if (session !== undefined) return this.#ofSession(session);

@@ -65,14 +65,14 @@ async function start() {
 }
 
 describe("a client certificate", () => {
-  it("reaches other nodes and signs, with its user's rights", async () => {
+  it("can call other nodes and sign with its user's rights", async () => {
     const { credentials, forward, sign, there } = await start();
     const mona = { userName: "mona", roles: ["monitor"] };
     expect(await forward(credentials)).toMatchObject(mona);
     expect(await there.intents.verify(await sign(credentials), DIGEST)).toMatchObject(mona);
   });
 
-  it("cannot be used by a node that knows only what the mesh stores", async () => {
+  it("cannot be impersonated by a node that only has the mesh's stored data", async () => {
     const { credentials, forge, source, stolen, trust } = await start();
     const statement = trust.view.clientCertificates.get(credentials.clientCertificate);
     const fingerprint = Buffer.from(credentials.clientCertificate, "hex");
@@ -84,12 +84,12 @@ describe("a client certificate", () => {
     }
   });
 
-  it("is of no use without a member's key", async () => {
+  it("cannot be forwarded without a member's key", async () => {
     const { forge, here, source, stolen } = await start();
-    await expect(forge(here, { ...source, nodeKey: stolen.nodeKey })).rejects.toThrow("signature is wrong");
+    await expect(forge(here, { ...source, nodeKey: stolen.nodeKey })).rejects.toThrow("signature is invalid");
   });
 
-  it("leaves nothing reusable in a signature, even for a thief with that node's key", async () => {
+  it("leaks nothing reusable in a signature, even to someone with the node's key", async () => {
     const { credentials, here, sign, there } = await start();
     const claims = decodeJwt(await sign(credentials));
     const kid = here.nodeKey.node;
@@ -100,13 +100,13 @@ describe("a client certificate", () => {
     await expect(there.evidence.verify(evidence, kid)).rejects.toThrow(NOT_LOGGED_IN);
   });
 
-  it("cannot stand for another user", async () => {
+  it("cannot be used to impersonate another user", async () => {
     const { admin, forge, here, source } = await start();
     const claims = { ...source.claims, sub: admin.principal.userId ?? "" };
     await expect(forge(here, { ...source, claims })).rejects.toThrow("unknown, expired or revoked");
   });
 
-  it("ends everywhere when it expires, except for what it has signed to last", async () => {
+  it("stops working on all nodes when it expires, but its lasting signatures stay valid", async () => {
     const { clock, credentials, forge, here, sign, source, there } = await start();
     const signature = await sign(credentials);
     await clock.advance(DAY_MS);
@@ -114,7 +114,7 @@ describe("a client certificate", () => {
     expect(await there.intents.verifyLasting(signature, DIGEST)).toMatchObject({ userName: "mona" });
   });
 
-  it("ends everywhere when it is revoked, with its signatures and open streams", async () => {
+  it("stops working on all nodes when revoked, including its signatures and open streams", async () => {
     const { credentials, forge, here, revokeCertificate, sign, source, there } = await start();
     const signature = await sign(credentials);
     const principal = await here.authenticator.authenticate(credentials, origin());
@@ -130,19 +130,19 @@ describe("a client certificate", () => {
     expect(await there.intents.verifyFormer(signature, DIGEST)).toMatchObject({ userName: "mona" });
   });
 
-  it("ends everywhere when its user is disabled", async () => {
+  it("stops working on all nodes when its user is disabled", async () => {
     const { authorityKey, forge, here, mona, source, trust } = await start();
     await trust.publish([trust.sign({ ...mona, version: 2, disabled: true }, [authorityKey])]);
     await expect(forge(here, source)).rejects.toThrow("disabled");
   });
 
-  it("is of no more use to a node that was revoked", async () => {
+  it("cannot be forwarded by a revoked node", async () => {
     const { forge, here, revoke, source } = await start();
     await revoke(here);
-    await expect(forge(here, source)).rejects.toThrow("no member");
+    await expect(forge(here, source)).rejects.toThrow("not issued by a member");
   });
 
-  it("works only on the node that was asked if an earlier release issued it", async () => {
+  it("only works on the local node if an earlier release issued it", async () => {
     const { authorityKey, credentials, forge, forward, here, sign, source, trust } = await start();
     const statement = trust.view.clientCertificates.get(credentials.clientCertificate);
     if (statement === undefined) throw new Error("The certificate was issued");
@@ -157,7 +157,7 @@ describe("a client certificate", () => {
     await expect(forge(here, source)).rejects.toThrow(NOT_LOGGED_IN);
   });
 
-  it("is refused with advice by a node that does not know its kind of login", async () => {
+  it("is rejected with upgrade advice by a node that is too old to support it", async () => {
     const { credentials, here, sign, there } = await start();
     const kid = here.nodeKey.node;
     const claims = { ...decodeJwt(await sign(credentials)), via: "a-later-kind" };

@@ -48,8 +48,8 @@ function actingAs(mesh: CertificateMesh): Acting {
   };
 }
 
-describe("the list of certificates", () => {
-  it("tells of the root, of every node's authority, of this node's leaf and of who waits", async () => {
+describe("the certificate list", () => {
+  it("includes the root, each node's authority, this node's leaf and pending requests", async () => {
     const mesh = await certificateMesh();
     const { useCases, node } = await start(mesh);
     const gate = await mesh.admit("gate");
@@ -71,7 +71,7 @@ describe("the list of certificates", () => {
     expect(useCases.rootCertificate()).toBe(mesh.rootPem);
   });
 
-  it("holds the others' certificates when somebody asks for more than a statement holds", async () => {
+  it("includes other nodes' certificates even if one node's request is oversized", async () => {
     const mesh = await certificateMesh();
     const [hostile, gate] = [await mesh.admit("hostile"), await mesh.admit("gate")];
     const names = new TestNames("gate", ["192.168.1.30"]);
@@ -92,7 +92,7 @@ describe("the list of certificates", () => {
     expect([...mesh.trust.view.certificates.keys()]).toEqual([gate.node]);
   });
 
-  it("has another leaf after a renewal that was asked for", async () => {
+  it("shows a new leaf after a manual renewal", async () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const before = useCases.list().items.at(-1)?.fingerprint;
@@ -110,7 +110,7 @@ describe("client certificates", () => {
     password: PASSWORD,
   });
 
-  it("are signed by the root for the user, for clients alone, and listed until revoked", async () => {
+  it("are issued for a user, and can be listed and revoked", async () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const acting = actingAs(mesh);
@@ -130,7 +130,7 @@ describe("client certificates", () => {
     expect(mesh.trust.view.clientCertificates.get(issued.fingerprint)?.revoked).toBe(true);
   });
 
-  it("have the requests of waiting nodes signed by the way", async () => {
+  it("sign pending node certificate requests as a side effect of being issued", async () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const gate = await mesh.admit("gate");
@@ -143,7 +143,7 @@ describe("client certificates", () => {
     await waiting.stop();
   });
 
-  it("are refused without the password, for nobody, and for what is no request", async () => {
+  it("are refused for a wrong password, an unknown user or an invalid request", async () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const acting = actingAs(mesh);
@@ -161,7 +161,7 @@ describe("client certificates", () => {
     expect(mesh.trust.view.clientCertificates.size).toBe(0);
   });
 
-  it("end with the root at the latest", async () => {
+  it("expire no later than the root certificate", async () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const root = readCertificate(mesh.rootPem);

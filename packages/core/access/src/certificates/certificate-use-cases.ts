@@ -158,7 +158,7 @@ export class CertificateUseCases {
         await signCertificates(authority);
       } catch (error) {
         // Not rethrown: the request has succeeded, and its result is shown only once.
-        logger.error({ error }, "The certificates that waited could not be signed");
+        logger.error({ error }, "Failed to sign the pending certificate requests");
       }
       return result;
     });

@@ -16,7 +16,7 @@ const clientCertificates = "/api/v1/client-certificates";
 
 export const listCertificates = procedure({
   name: "certificates.list",
-  summary: "List the certificates of the mesh: root, the nodes' authorities, this node's own",
+  summary: "List the mesh's certificates: the root, each node's authority, and this node's own",
   input: z.strictObject({}),
   output: certificateListSchema,
   returns: "The certificates",

@@ -21,7 +21,7 @@ const node = { id: nodeIdSchema };
 
 export const listPendingNodes = procedure({
   name: "pending-nodes.list",
-  summary: "List nodes that wait for approval",
+  summary: "List nodes that are waiting for approval",
   input: z.strictObject({}),
   output: pendingNodeListSchema,
   returns: "The nodes",
@@ -32,7 +32,7 @@ export const listPendingNodes = procedure({
 
 export const lookUpPendingNode = procedure({
   name: "pending-nodes.look-up",
-  summary: "Look up a node that waits for approval by its address, where multicast does not reach",
+  summary: "Look up a pending node by its address, for networks without multicast",
   input: pendingNodeLookupSchema,
   output: pendingNodeSchema,
   returns: "The node at this address",
@@ -83,7 +83,7 @@ export const revokeJoinToken = procedure({
   summary: "Revoke a join token: no more nodes can join with it",
   input: confirmationSchema.extend(tokenFields),
   output: z.null(),
-  returns: "The node is revoked",
+  returns: "The token is revoked",
   right: { verb: "revoke", resource: "join-tokens", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: `${joinTokens}/{id}/revoke`, body: confirmationSchema },

@@ -132,7 +132,7 @@ export const revokeApiToken = procedure({
 
 export const findTerminalLogin = procedure({
   name: "terminal-logins.find",
-  summary: "Show which program waits for a login, by the code that it shows",
+  summary: "Look up a program's pending login by its code",
   input: terminalLoginCodeSchema,
   output: terminalLoginViewSchema,
   right: "authenticated",
@@ -144,8 +144,9 @@ export const findTerminalLogin = procedure({
 
 export const approveTerminalLogin = procedure({
   name: "terminal-logins.approve",
-  summary: "Approve a program's login by the code that it shows",
-  description: "The program gets an API token of yours. Approve only a code that your own terminal shows.",
+  summary: "Approve a program's login by its code",
+  description:
+    "The program gets an API token in your name. Only approve a code that is shown in your own terminal.",
   input: terminalLoginApprovalSchema,
   output: z.null(),
   right: "authenticated",

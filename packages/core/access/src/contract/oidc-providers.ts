@@ -16,7 +16,7 @@ export type OidcProviderView = z.infer<typeof providerSchema>;
 
 export const listOidcProviders = procedure({
   name: "oidc-providers.list",
-  summary: "List the OpenID providers whose logins reach all nodes",
+  summary: "List the OpenID providers whose logins work on all nodes",
   input: z.strictObject({}),
   output: z.object({ items: z.array(providerSchema) }),
   returns: "The providers",
@@ -28,7 +28,7 @@ export const listOidcProviders = procedure({
 export const trustOidcProvider = procedure({
   ...confirmedByPassword,
   name: "oidc-providers.trust",
-  summary: "Let logins through this node's OpenID provider reach all nodes",
+  summary: "Let logins through this node's OpenID provider work on all nodes",
   description:
     "Repeat it after the provider has changed its signing keys. A mesh trusts one issuer at a time.",
   input: confirmationSchema,

@@ -74,7 +74,7 @@ export const removeUser = procedure({
   summary: "Remove a user permanently",
   description:
     "Removing an admin needs more than half of the nodes. Without them, the request fails after it has disabled the user and " +
-    "taken their admin role; repeat it later.",
+    "removed their admin role; repeat it later.",
   input: confirmationSchema.extend(user),
   output: z.null(),
   returns: "The user is removed",

@@ -17,7 +17,7 @@ describe("AuditTrail", () => {
     code: "UNAUTHENTICATED",
   });
 
-  it("records a flood of refusals now and then, with how many there were in between", async () => {
+  it("samples a flood of denied requests, and records how many were skipped", async () => {
     const clock = new VirtualClock();
     const records: AuditEntry[] = [];
     const trail = new AuditTrail({ audit: { record: (entry) => void records.push(entry) }, clock });
@@ -28,11 +28,11 @@ describe("AuditTrail", () => {
     expect(records.at(-1)).toMatchObject({ address: "10.0.0.2", detail: "401 UNAUTHENTICATED" });
     await clock.advance(60_000);
     trail.record(stranger("10.0.0.1"));
-    const more = `401 UNAUTHENTICATED, and ${1_000 - recorded} more in vain before it`;
+    const more = `401 UNAUTHENTICATED, after ${1_000 - recorded} more failed attempts`;
     expect(records.at(-1)).toMatchObject({ address: "10.0.0.1", detail: more });
   });
 
-  it("records what a flooded address changes all the same", () => {
+  it("still records changes made from a flooding address", () => {
     const records: AuditEntry[] = [];
     const trail = new AuditTrail({
       audit: { record: (entry) => void records.push(entry) },
@@ -70,7 +70,7 @@ describe("AuditTrail", () => {
     expect(detailOf({ actor: token, status: 401 })).toBe("401 UNAUTHENTICATED");
   });
 
-  it("keeps a client's name short, on one line and inside its quotes", () => {
+  it("truncates and escapes the client's name", () => {
     const client = { name: `a", token "b\n\u202e${"c".repeat(1_000)}`, version: "9".repeat(1_000) };
     expect(detailOf({ edge: "mcp", client })).toBe(
       `via mcp UNAUTHENTICATED, client "a', token 'b  ${"c".repeat(50)} ${"9".repeat(20)}"`,
@@ -86,7 +86,7 @@ describe("AuditTrail", () => {
     { endpoint: change("update nodes"), actor: ada, status: 400, code: "INVALID_ARGUMENT" },
   ];
   it.each(inVain.map((request) => [`${request.endpoint?.name} ${request.code}`, request] as const))(
-    "bounds also what is not refused, and comes to nothing: %s",
+    "also limits records of requests that fail without being denied: %s",
     (_name, request) => {
       const records: AuditEntry[] = [];
       const audit = { record: (entry: AuditEntry) => void records.push(entry) };
@@ -97,7 +97,7 @@ describe("AuditTrail", () => {
     },
   );
 
-  it("keeps strangers with many addresses from filling the log within days", async () => {
+  it("keeps anonymous requests from many addresses from filling the log", async () => {
     const clock = new VirtualClock();
     let recorded = 0;
     const trail = new AuditTrail({ audit: { record: () => void recorded++ }, clock });

@@ -93,7 +93,7 @@ export class AuditTrail {
       return;
     }
     this.#skipped.delete(sender);
-    const detail = skipped === 0 ? entry.detail : `${entry.detail}, and ${skipped} more in vain before it`;
+    const detail = skipped === 0 ? entry.detail : `${entry.detail}, after ${skipped} more failed attempts`;
     this.#components.audit.record({ ...entry, detail });
   }
 

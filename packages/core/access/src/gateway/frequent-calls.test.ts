@@ -29,29 +29,29 @@ function made() {
 const WINDOW_MS = 15 * 60_000;
 
 describe("FrequentCalls", () => {
-  it("records the first at once, and the rest of a quarter of an hour as one, with their number", async () => {
+  it("records the first call immediately, and the rest of the window as one count", async () => {
     const { clock, calls, told } = made();
     for (let number = 0; number < 10_000; number++) calls.add(write(number));
     expect(told()).toEqual(["pump id-0: 200"]);
     await clock.advance(WINDOW_MS);
-    expect(told().slice(1)).toEqual(["pump id-9999: 200, 9999 times more since the last record of it"]);
+    expect(told().slice(1)).toEqual(["pump id-9999: 200, 9999 more times since the last record"]);
   });
 
-  it("goes on with one record a window while it goes on, and begins anew after a pause", async () => {
+  it("writes one record per window, and starts over after a pause", async () => {
     const { clock, calls, told } = made();
     calls.add(write(0));
     calls.add(write(1));
     await clock.advance(WINDOW_MS);
     calls.add(write(2));
     await clock.advance(WINDOW_MS);
-    const more = "200, once more since the last record of it";
+    const more = "200, once more since the last record";
     expect(told()).toEqual(["pump id-0: 200", `pump id-1: ${more}`, `pump id-2: ${more}`]);
     await clock.advance(2 * WINDOW_MS);
     calls.add(write(3));
     expect(told().slice(3)).toEqual(["pump id-3: 200"]);
   });
 
-  it("tells one thing from another", () => {
+  it("counts each target, user and action separately", () => {
     const { calls, told } = made();
     calls.add(write(0, "pump"));
     calls.add(write(1, "lamp"));
@@ -60,19 +60,19 @@ describe("FrequentCalls", () => {
     expect(told()).toHaveLength(4);
   });
 
-  it("loses no count when the peer stops, nor when there are too many things to remember", () => {
+  it("keeps its counts on shutdown and on eviction", () => {
     const { calls, told } = made();
     calls.add(write(0, "first"));
     calls.add(write(1, "first"));
     for (let number = 0; number < 1_024; number++) calls.add(write(number, `thing-${number}`));
     expect(told().filter((text) => text.startsWith("first"))).toEqual([
       "first id-0: 200",
-      "first id-1: 200, once more since the last record of it",
+      "first id-1: 200, once more since the last record",
     ]);
     calls.add(write(5, "thing-1023"));
     const before = told().length;
     calls.flush();
-    expect(told().slice(before)).toEqual(["thing-1023 id-5: 200, once more since the last record of it"]);
+    expect(told().slice(before)).toEqual(["thing-1023 id-5: 200, once more since the last record"]);
     calls.flush();
     expect(told()).toHaveLength(before + 1);
   });

@@ -62,8 +62,8 @@ export class FrequentCalls {
     const { entry, count } = call;
     if (count === 0) return;
     call.count = 0;
-    const times = count === 1 ? "once more" : `${count} times more`;
-    this.#record({ ...entry, detail: `${entry.detail}, ${times} since the last record of it` });
+    const times = count === 1 ? "once more" : `${count} more times`;
+    this.#record({ ...entry, detail: `${entry.detail}, ${times} since the last record` });
   }
 
   #forgetOldest(): void {

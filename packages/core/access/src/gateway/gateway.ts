@@ -212,7 +212,7 @@ export class Gateway implements Service {
   ): CallContext {
     if (principal === undefined) throw notLoggedIn();
     if (elapsedMs >= BUDGET_MS) {
-      throw new MeshError("DEADLINE_EXCEEDED", `The request was not complete within ${BUDGET_MS} ms`);
+      throw new MeshError("DEADLINE_EXCEEDED", `The request was not received in full within ${BUDGET_MS} ms`);
     }
     const { authorize, evidence, intents } = this.#components.security;
     const acting = { ...origin, principal };

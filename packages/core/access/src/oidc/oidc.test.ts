@@ -70,8 +70,8 @@ async function failure(run: Promise<unknown>): Promise<MeshError> {
   );
 }
 
-describe("OidcLogins, with a real provider", () => {
-  it("logs in a linked user, with their rights, for this node alone if the mesh does not trust the provider", async () => {
+describe("OidcLogins with a real provider", () => {
+  it("logs in a linked user on this node only if the mesh does not trust the provider", async () => {
     const { secret, principal } = await login(make(), "ada-monitor");
     expect(principal).toMatchObject({
       userName: "ada",
@@ -86,7 +86,7 @@ describe("OidcLogins, with a real provider", () => {
     expect(here.sessions.list(acting(principal), false)).toMatchObject([{ via: "oidc", current: true }]);
   });
 
-  it("proves itself with a secret where the provider asks for one", async () => {
+  it("authenticates with a client secret if the provider requires one", async () => {
     const secretive = await testProvider({ secret: TEST_SECRET });
     const oidc = make({ issuer: secretive.issuer, clientSecret: TEST_SECRET });
     expect((await login(oidc, "ada-monitor")).principal.userName).toBe("ada");
@@ -97,7 +97,7 @@ describe("OidcLogins, with a real provider", () => {
     await secretive.stop();
   });
 
-  it("sends client id and secret as they are, for providers that decode nothing", async () => {
+  it("sends the client id and secret unencoded, for providers that do not decode them", async () => {
     const clientSecret = "a8Q-secret.with_marks";
     const secretive = await testProvider({ secret: clientSecret });
     const { principal } = await login(make({ issuer: secretive.issuer, clientSecret }), "ada-monitor");
@@ -106,13 +106,13 @@ describe("OidcLogins, with a real provider", () => {
     await secretive.stop();
   });
 
-  it("refuses an account that nobody has linked, and tells what an admin has to link", async () => {
+  it("rejects an unlinked account, and names the subject to link", async () => {
     const error = await failure(login(make(), "eve"));
     expect(error.code).toBe("PERMISSION_DENIED");
     expect(error.message).toContain("the subject eve");
   });
 
-  it("refuses a user who is disabled, and ends their session when they become so", async () => {
+  it("rejects a disabled user, and ends their existing session", async () => {
     await addAdmin(mesh);
     const { principal } = await login(make(), "ada-monitor");
     const [user] = mesh.trust.view.users.values();
@@ -121,7 +121,7 @@ describe("OidcLogins, with a real provider", () => {
     expect((await failure(login(make(), "ada-monitor"))).code).toBe("PERMISSION_DENIED");
   });
 
-  it("takes from a user the roles that the provider does not name, and never gives one", async () => {
+  it("lets the provider's role claim remove roles, but never add them", async () => {
     const oidc = make({ roleClaim: "groups" });
     expect((await login(oidc, "ada-monitor")).principal.roles).toEqual(["monitor"]);
     await changeAda({ oidcSubject: "ada-operator" });
@@ -129,13 +129,13 @@ describe("OidcLogins, with a real provider", () => {
     expect(error.message).toContain("none of your roles");
   });
 
-  it("says so when somebody declines at the provider", async () => {
+  it("reports a login that the user declined at the provider", async () => {
     const error = await failure(login(make(), undefined));
     expect(error.code).toBe("UNAUTHENTICATED");
     expect(error.message).toBe("The Works refused the login: access_denied");
   });
 
-  it("takes each answer once, in the browser that asked", async () => {
+  it("accepts each callback only once, and only from the browser that started the login", async () => {
     const oidc = make();
     const mine = await oidc.begin(origin(), CALLBACK_URL);
     const url = await goThere(mine.location, "ada-monitor");
@@ -150,7 +150,7 @@ describe("OidcLogins, with a real provider", () => {
     expect(replayed.message).toContain("try again");
   });
 
-  it("waits ten minutes for somebody to come back, and no longer", async () => {
+  it("expires a pending login after ten minutes", async () => {
     const oidc = make();
     const { location, state } = await oidc.begin(origin(), CALLBACK_URL);
     const url = await goThere(location, "ada-monitor");
@@ -165,7 +165,7 @@ describe("OidcLogins, with a real provider", () => {
   });
 
   it.each(["?code=wrong", "", "?error=<script>", "?iss=http://evil&code=x", "#x"])(
-    "refuses the answer %j",
+    "rejects the callback %j",
     async (query) => {
       const oidc = make();
       const { state } = await oidc.begin(origin(), CALLBACK_URL);
@@ -178,14 +178,14 @@ describe("OidcLogins, with a real provider", () => {
   );
 });
 
-describe("OidcLogins, without one", () => {
-  it("says that there is none where none is set up", async () => {
+describe("OidcLogins without a working provider", () => {
+  it("fails with UNIMPLEMENTED if no provider is configured", async () => {
     const components = { clock: mesh.clock, logger: silentLogger, trust: mesh.trust, store: here.store };
     const none = createOidcLogins(components, { node: mesh.node.node, provider: undefined });
     expect((await failure(none.begin(origin(), CALLBACK_URL))).code).toBe("UNIMPLEMENTED");
   });
 
-  it("says so while the provider cannot be reached; passwords work meanwhile", async () => {
+  it("reports an unreachable provider, while password logins keep working", async () => {
     const gone = await testProvider();
     await gone.stop();
     const oidc = make({ issuer: gone.issuer });
@@ -196,7 +196,7 @@ describe("OidcLogins, without one", () => {
     expect(principal.userName).toBe("ada");
   });
 
-  it("asks again as soon as the provider is back", async () => {
+  it("recovers as soon as the provider is back", async () => {
     const oidc = make();
     provider.setDown(true);
     expect((await failure(oidc.begin(origin(), CALLBACK_URL))).code).toBe("UNAVAILABLE");
@@ -204,7 +204,7 @@ describe("OidcLogins, without one", () => {
     expect((await login(oidc, "ada-monitor")).principal.userName).toBe("ada");
   });
 
-  it("asks nobody before somebody wants to log in, and then for its metadata once an hour", async () => {
+  it("fetches the provider's metadata on first use, and caches it for an hour", async () => {
     const before = provider.requests();
     const oidc = make();
     expect(provider.requests()).toBe(before);
@@ -212,7 +212,7 @@ describe("OidcLogins, without one", () => {
     expect(provider.requests()).toBe(before + 1);
   });
 
-  it("bounds how many logins one address begins", async () => {
+  it("limits how many logins one address can start", async () => {
     const oidc = make();
     for (let count = 0; count < 10; count++) await oidc.begin(origin(), CALLBACK_URL);
     const error = await failure(oidc.begin(origin(), CALLBACK_URL));
@@ -223,7 +223,7 @@ describe("OidcLogins, without one", () => {
 });
 
 describe("PendingLogins", () => {
-  it("keeps a bounded number of them", () => {
+  it("limits the number of pending logins", () => {
     const pending = new PendingLogins({ clock: mesh.clock });
     const entry = {
       nonce: "n",
@@ -249,7 +249,7 @@ describe("parseOidcOptions", () => {
     { label: "" },
     { scope: "profile" },
     { surprise: 1 },
-  ])("refuses %j, by name", (fields) => {
+  ])("rejects %j, naming the field", (fields) => {
     const [field] = Object.keys(fields);
     expect(() => parseOidcOptions({ ...good, ...fields })).toThrowError(
       expect.objectContaining({
@@ -260,7 +260,7 @@ describe("parseOidcOptions", () => {
   });
 
   it.each(["https://x.example", "http://127.0.0.1:8080", "http://localhost:1", "http://[::1]:1/realm"])(
-    "takes %s",
+    "accepts %s",
     (issuer) => {
       expect(parseOidcOptions({ ...good, issuer })).toMatchObject({ issuer, scope: "openid" });
     },

@@ -83,7 +83,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
         );
       }
       if (!URL.canParse(url, login.callbackUrl))
-        throw new MeshError("INVALID_ARGUMENT", "This is no address");
+        throw new MeshError("INVALID_ARGUMENT", "Invalid callback URL");
       const { search } = new URL(url, login.callbackUrl);
       const { claims, idToken } = await provider.complete(search, state, login);
       const user = userOf(claims.sub);

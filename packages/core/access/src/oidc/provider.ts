@@ -159,7 +159,7 @@ export class OidcProvider {
     const { issuer, jwks_uri: jwksUri = "" } = await this.#serverMetadata(await import("openid-client"));
     const none = new MeshError(
       "FAILED_PRECONDITION",
-      `${this.#options.label} publishes no signing keys over https`,
+      `${this.#options.label} does not publish its signing keys over https`,
     );
     if (!isSafe(jwksUri)) throw none;
     const published = createRemoteJWKSet(new URL(jwksUri), { timeoutDuration: TIMEOUT_SECONDS * 1_000 });
@@ -168,7 +168,7 @@ export class OidcProvider {
     } catch (error) {
       this.#components.logger.warn(
         { reason: reasonOf(error), jwksUri },
-        "Cannot fetch the OpenID provider's keys.",
+        "Failed to fetch the OpenID provider's keys",
       );
       throw new MeshError("UNAVAILABLE", `Cannot fetch the signing keys of ${this.#options.label}`);
     }
@@ -221,7 +221,10 @@ export class OidcProvider {
       });
       return found.serverMetadata();
     } catch (error) {
-      this.#components.logger.warn({ reason: reasonOf(error), issuer }, "Cannot reach the OpenID provider.");
+      this.#components.logger.warn(
+        { reason: reasonOf(error), issuer },
+        "Failed to reach the OpenID provider",
+      );
       throw this.#unavailable();
     }
   }
@@ -231,15 +234,15 @@ export class OidcProvider {
     if (error instanceof client.AuthorizationResponseError || error instanceof client.ResponseBodyError) {
       // A code such as `access_denied` (RFC 6749 sections 4.1.2.1 and 5.2). The provider's own message goes only to the log.
       const code = error.error.replaceAll(/[^a-z_]/g, "").slice(0, 40);
-      this.#components.logger.info({ reason: reasonOf(error) }, "The OpenID provider refused a login.");
+      this.#components.logger.info({ reason: reasonOf(error) }, "The OpenID provider refused a login");
       return new MeshError("UNAUTHENTICATED", `${this.#options.label} refused the login: ${code}`);
     }
-    this.#components.logger.warn({ reason: reasonOf(error) }, "A login at the OpenID provider failed.");
+    this.#components.logger.warn({ reason: reasonOf(error) }, "A login through the OpenID provider failed");
     const isUnreachable =
       (error instanceof TypeError && error.message === "fetch failed") ||
       (error instanceof client.ClientError && error.code === "OAUTH_TIMEOUT");
     if (isUnreachable) return this.#unavailable();
-    return new MeshError("UNAUTHENTICATED", `The answer of ${this.#options.label} is not valid`);
+    return new MeshError("UNAUTHENTICATED", `${this.#options.label} sent an invalid response`);
   }
 
   #unavailable(): MeshError {

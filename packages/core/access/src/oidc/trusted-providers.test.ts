@@ -97,7 +97,7 @@ async function start() {
 }
 
 describe("a login through a trusted provider", () => {
-  it("reaches other nodes and signs, with the confirmed roles only, and without asking the provider", async () => {
+  it("can call other nodes and sign with its confirmed roles, without contacting the provider", async () => {
     const { credentials, forward, sign, there } = await start();
     const requests = provider.requests();
     const mona = { userName: "mona", roles: ["monitor"], canUnseal: false };
@@ -106,7 +106,7 @@ describe("a login through a trusted provider", () => {
     expect(provider.requests()).toBe(requests);
   });
 
-  it("cannot be used by a node that has only seen its ID token", async () => {
+  it("cannot be impersonated by a node that has only seen its ID token", async () => {
     const { forge, here, source, stolen } = await start();
     const loginSeed = newSeed();
     const claims = { ...source.claims, loginKey: loginKeyOf(loginSeed) };
@@ -120,7 +120,7 @@ describe("a login through a trusted provider", () => {
     );
   });
 
-  it("cannot stand for another user, with or without a changed ID token", async () => {
+  it("cannot be used to impersonate another user, even with an altered ID token", async () => {
     const { admin, forge, here, source } = await start();
     const asAda = { ...source.claims, sub: admin.principal.userId ?? "" };
     await expect(forge(here, { ...source, claims: asAda })).rejects.toThrow("not linked");
@@ -133,7 +133,7 @@ describe("a login through a trusted provider", () => {
       "",
     ]) {
       const claims = { ...source.claims, idToken };
-      await expect(forge(here, { ...source, claims })).rejects.toThrow("no known signature");
+      await expect(forge(here, { ...source, claims })).rejects.toThrow("not signed with a known key");
     }
   });
 
@@ -146,7 +146,7 @@ describe("a login through a trusted provider", () => {
     },
   );
 
-  it("cannot be stretched by its node, though what it has signed to last stays valid", async () => {
+  it("cannot be extended by its node, but its lasting signatures stay valid", async () => {
     const { clock, credentials, forge, here, sign, source, there } = await start();
     const signature = await sign(credentials);
     await clock.advance(6 * DAY_MS);
@@ -159,20 +159,20 @@ describe("a login through a trusted provider", () => {
   it.each([
     [{ disabled: true }, "disabled"],
     [{ oidcSubject: null }, "not linked"],
-    [{ sessionsSince: 2 }, "has to log in again"],
-  ])("ends everywhere when its user changes to %j", async (change, reason) => {
+    [{ sessionsSince: 2 }, "must log in again"],
+  ])("stops working on all nodes when its user changes to %j", async (change, reason) => {
     const { changeMona, forge, here, source } = await start();
     await changeMona(change);
     await expect(forge(here, source)).rejects.toThrow(reason);
   });
 
-  it("is of no more use to a node that was revoked", async () => {
+  it("cannot be forwarded by a revoked node", async () => {
     const { forge, here, revoke, source } = await start();
     await revoke(here);
-    await expect(forge(here, source)).rejects.toThrow("no member");
+    await expect(forge(here, source)).rejects.toThrow("not issued by a member");
   });
 
-  it("ends everywhere when the provider is revoked, and does not return when it is trusted again", async () => {
+  it("stays invalid after the provider is revoked, even if it is trusted again", async () => {
     const { admin, credentials, forge, forward, here, id, login, providers, sign, source, there } =
       await start();
     const signature = await sign(credentials);
@@ -187,7 +187,7 @@ describe("a login through a trusted provider", () => {
     expect(await forward({ session: (await login()).secret })).toMatchObject({ userName: "mona" });
   });
 
-  it("reaches other nodes with a new key of the provider, but signs only once an admin has added it", async () => {
+  it("cannot sign after a provider key rotation until an admin trusts the new key", async () => {
     const { admin, changeProvider, credentials, forward, id, providers, sign, trust } = await start();
     await changeProvider({ keys: [OTHER_KEY] });
     provider.setDown(true);
@@ -206,7 +206,7 @@ describe("a login through a trusted provider", () => {
     await sign(credentials);
   });
 
-  it("says so if its ID token is too long for other nodes", async () => {
+  it("reports an ID token that is too long to forward", async () => {
     const { credentials, here, principal } = await start();
     const session = here.store.get(principal.credentialId);
     const oidcGrant = { idToken: "x".repeat(2_049), loginSeed: "" };
@@ -216,7 +216,7 @@ describe("a login through a trusted provider", () => {
 });
 
 describe("TrustedProviders", () => {
-  it("needs an admin's password, a provider on this node, and a known id", async () => {
+  it("requires an admin's password, a configured provider and a known id", async () => {
     const { admin, components, id, principal, providers } = await start();
     await expect(providers.revoke(id, { password: "wrong" }, admin)).rejects.toMatchObject({
       code: "UNAUTHENTICATED",
@@ -232,7 +232,7 @@ describe("TrustedProviders", () => {
     expect(without.list()).toMatchObject([{ id, issuer: provider.issuer, state: "trusted" }]);
   });
 
-  it("trusts one issuer at a time, because subjects of two could be equal", async () => {
+  it("trusts only one issuer at a time", async () => {
     const { admin, changeProvider, id, providers } = await start();
     await changeProvider({ issuer: "https://login.example.org" });
     await expect(providers.trust(confirmation, admin)).rejects.toMatchObject({
@@ -243,7 +243,7 @@ describe("TrustedProviders", () => {
     expect(await providers.trust(confirmation, admin)).toMatchObject({ issuer: provider.issuer });
   });
 
-  it("revokes all entries of an issuer, but none that was trusted after the revocation", async () => {
+  it("revokes all existing entries for an issuer, but not later ones", async () => {
     const { admin, components, id, own, providers } = await start();
     const withoutClaim = new TrustedProviders(components, { provider: { ...own, roleClaim: undefined } });
     await withoutClaim.trust(confirmation, admin);
@@ -256,7 +256,7 @@ describe("TrustedProviders", () => {
   });
 
   it.each([{ roleClaim: undefined }, { clientId: "another-node" }])(
-    "refuses a revoked provider on a node with the setting %o too",
+    "also rejects a revoked provider on a node with the setting %o",
     async (setting) => {
       const { admin, components, id, own, providers, there } = await start();
       const oidc = createOidcLogins(components, {

@@ -79,7 +79,7 @@ function ofPassword({ delegation, id: sessionId, userId }: Session, { nodeKey, n
   const endsAtMs = (decodeJwt(delegation).exp ?? 0) * 1_000;
   if (endsAtMs <= nowMs) {
     throw denied(
-      "The clock of this node was slow when you logged in: log in again to make changes on other nodes",
+      "This node's clock was behind when you logged in: log in again to make changes on other nodes",
     );
   }
   return { source: { via: "session", userId, sessionId, delegation, nodeKey }, endsAtMs };

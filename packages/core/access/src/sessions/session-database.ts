@@ -44,7 +44,7 @@ export class SessionDatabase {
    * @throws MeshError as `describeFailure`, or if a newer version wrote the file
    */
   constructor(path: string, onDamage: (error: unknown) => void) {
-    const file = { path, name: "database of sessions" };
+    const file = { path, name: "session database" };
     const open = () => openDatabase(file, tables, (database) => database);
     const replace = (damage: unknown) => {
       onDamage(damage);

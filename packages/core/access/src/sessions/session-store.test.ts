@@ -52,7 +52,7 @@ const login = (fields: Partial<NewSession> = {}): NewSession => ({
 });
 
 describe("SessionStore", () => {
-  it("keeps a remembered session for 30 days from its login, unused and across restarts", async () => {
+  it("keeps a remembered session for 30 days, even if idle or across restarts", async () => {
     const { clock, store } = await make();
     const remembered = store.create(login({ remembered: true }));
     const ordinary = store.create(login());
@@ -75,7 +75,7 @@ describe("SessionStore", () => {
     expect(restarted.find(secret)).toBeUndefined();
   });
 
-  it("finds a session by its secret, and keeps the secret from the disk", async () => {
+  it("finds a session by its secret, without storing the secret on disk", async () => {
     const { store } = await make();
     const { secret, session } = store.create(login());
     expect(store.find(secret)?.id).toBe(session.id);
@@ -86,7 +86,7 @@ describe("SessionStore", () => {
     expect(bytes.includes(secret)).toBe(false);
   });
 
-  it("keeps from the disk what the user's key signed, and has it again once the secret is shown", async () => {
+  it("stores the delegation encrypted, and decrypts it with the session secret", async () => {
     const { clock, store } = await make();
     const delegation = "header.payload.signature";
     const { secret, session } = store.create(login({ delegation }));
@@ -104,7 +104,7 @@ describe("SessionStore", () => {
     expect(again.store.get(other.session.id)?.delegation).toBeNull();
   });
 
-  it("seals an OpenID login's ID token and key in the same way", async () => {
+  it("stores an OpenID login's ID token and key encrypted", async () => {
     const { clock, store } = await make();
     const oidcGrant = { idToken: "header.payload.signature", loginSeed: "c2VlZCBvZiB0aGUga2V5" };
     const { secret, session } = store.create(login({ via: "oidc", oidcGrant }));
@@ -116,7 +116,7 @@ describe("SessionStore", () => {
     expect(again.store.find(secret)?.oidcGrant).toEqual(oidcGrant);
   });
 
-  it("lets nobody else read its files", async () => {
+  it("makes its files readable only by their owner", async () => {
     const { store } = await make();
     store.create(login());
     for (const suffix of ["", "-wal"]) {
@@ -124,7 +124,7 @@ describe("SessionStore", () => {
     }
   });
 
-  it("ends a session that was not used for 8 hours, and any after 7 days", async () => {
+  it("expires a session after 8 idle hours or 7 days in total", async () => {
     const { clock, store } = await make();
     const idle = store.create(login());
     const used = store.create(login());
@@ -138,7 +138,7 @@ describe("SessionStore", () => {
     expect(store.list()).toEqual([]);
   });
 
-  it("outlives a restart with its age, idle or not", async () => {
+  it("preserves a session's age and idle time across a restart", async () => {
     const { clock, store } = await make();
     const { secret } = store.create(login());
     await clock.advance(5 * HOUR_MS);
@@ -151,7 +151,7 @@ describe("SessionStore", () => {
     expect(again.store.find(secret)).toBeUndefined();
   });
 
-  it("counts the time that the peer was off", async () => {
+  it("counts downtime toward a session's age", async () => {
     const { clock, store } = await make();
     const { secret } = store.create(login());
     await store.stop();
@@ -160,7 +160,7 @@ describe("SessionStore", () => {
     expect(again.store.list()).toEqual([]);
   });
 
-  it("ends nothing when the clock is set right by two years while it runs", async () => {
+  it("keeps sessions when the clock jumps forward by two years at runtime", async () => {
     const { clock, store } = await make();
     const { secret } = store.create(login());
     clock.jumpTo(clock.now() + 2 * 365 * DAY_MS);
@@ -170,7 +170,7 @@ describe("SessionStore", () => {
     expect(again.store.find(secret)).toBeDefined();
   });
 
-  it("revives nothing when the clock goes back, neither while it runs nor over a restart", async () => {
+  it("does not revive expired sessions when the clock goes back", async () => {
     const { clock, store } = await make();
     const ended = store.create(login());
     await clock.advance(4 * DAY_MS);
@@ -193,7 +193,7 @@ describe("SessionStore", () => {
     expect(again.store.find(old.secret)).toBeUndefined();
   });
 
-  it("keeps a session that was ended ended after kill -9", async () => {
+  it("does not restore an ended session after kill -9", async () => {
     const { store } = await make();
     const { secret, session } = store.create(login());
     const kept = store.create(login());
@@ -210,7 +210,7 @@ describe("SessionStore", () => {
     rmSync(copy, { recursive: true });
   });
 
-  it("ends the one used longest ago when a user, or all, have too many", async () => {
+  it("evicts the least recently used session at the per-user or total limit", async () => {
     const { clock, store } = await make(new VirtualClock(), { maxPerUser: 3, maxSessions: 5 });
     const secrets: string[] = [];
     for (let count = 0; count < 4; count++) {
@@ -228,7 +228,7 @@ describe("SessionStore", () => {
     expect(store.list()).toHaveLength(5);
   });
 
-  it("writes a use at most once a minute", async () => {
+  it("saves the last-used time at most once a minute", async () => {
     const { clock, store } = await make();
     const { secret } = store.create(login());
     await clock.advance(61_000);
@@ -240,12 +240,12 @@ describe("SessionStore", () => {
     expect(size()).toBeGreaterThan(before);
   });
 
-  it("begins anew, with a message, when its file is damaged", async () => {
+  it("replaces a damaged database and logs a warning", async () => {
     writeFileSync(join(folder, "sessions.db"), "not a database ".repeat(500));
     const { store, messages } = await make();
     const { secret } = store.create(login());
     expect(store.find(secret)).toBeDefined();
-    expect(messages).toEqual(["The file of sessions is damaged; all have to log in again."]);
+    expect(messages).toEqual(["The session database is damaged; all users must log in again"]);
   });
 
   it("cannot be used by two peers at once", async () => {
@@ -253,7 +253,7 @@ describe("SessionStore", () => {
     await expect(make()).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("bounds what a browser says of itself", async () => {
+  it("truncates the user agent and address", async () => {
     const { store } = await make();
     const { session } = store.create(login({ userAgent: "x".repeat(100_000), address: "y".repeat(1_000) }));
     expect(session.userAgent).toHaveLength(200);

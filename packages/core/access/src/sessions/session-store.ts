@@ -85,7 +85,7 @@ export class SessionStore implements Service {
     this.#database = new SessionDatabase(this.#options.file, (error) => {
       logger.warn(
         { error, file: this.#options.file },
-        "The file of sessions is damaged; all have to log in again.",
+        "The session database is damaged; all users must log in again",
       );
     });
     const now = nowOf(this.#components);
@@ -212,7 +212,7 @@ export class SessionStore implements Service {
       if (!(error instanceof MeshError)) throw error;
       this.#components.logger.warn(
         { error, session: session.id },
-        "A session is damaged on the disk: it is good for this node alone",
+        "A stored session is damaged, so it only works on this node",
       );
       return session;
     }
@@ -261,7 +261,7 @@ export class SessionStore implements Service {
       this.#unwritten.clear();
       this.#rewriteAll = false;
     } catch (error) {
-      this.#limitedLogger.error({ error }, "Sessions cannot be written to the disk.");
+      this.#limitedLogger.error({ error }, "Failed to save sessions to disk");
       if (this.#unwritten.size > 2 * this.#options.maxSessions) {
         this.#unwritten.clear();
         this.#rewriteAll = true;

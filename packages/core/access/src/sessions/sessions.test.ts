@@ -29,7 +29,7 @@ const login = (password = TEST_PASSWORD, address?: string, userName = "ada") =>
   here.sessions.login({ userName, password }, origin(address));
 
 describe("Sessions", () => {
-  it("logs in with a password, finds the user by the cookie, and ends with the logout", async () => {
+  it("authenticates a session cookie from login until logout", async () => {
     const { secret, principal } = await login();
     expect(principal).toMatchObject({ userName: "ada", via: "session", roles: ["admin"], canUnseal: true });
     const found = await here.authenticator.authenticate({ session: secret }, origin());
@@ -56,13 +56,13 @@ describe("Sessions", () => {
     expect(error.code).toBe("UNAUTHENTICATED");
   });
 
-  it("says of a wrong password and of an unknown user the same", async () => {
+  it("returns the same error for a wrong password and an unknown user", async () => {
     const errors = [await failure(login("wrong")), await failure(login("wrong", undefined, "nobody"))];
     expect(errors[0]?.code).toBe("UNAUTHENTICATED");
     expect(errors[0]?.message).toBe(errors[1]?.message);
   });
 
-  it("knows whose name may be written down when a login fails", () => {
+  it("recognizes existing user names, so that only those are logged on failure", () => {
     expect(["ada", " Ada ", "nobody", TEST_PASSWORD].map((name) => here.sessions.knows(name))).toEqual([
       true,
       true,
@@ -71,11 +71,11 @@ describe("Sessions", () => {
     ]);
   });
 
-  it("takes a name as a phone's keyboard writes it", async () => {
+  it("ignores case and surrounding spaces in the user name", async () => {
     expect((await login(TEST_PASSWORD, undefined, " Ada ")).principal.userName).toBe("ada");
   });
 
-  it("lets the authority be used at an admin's login, with one password worked out, and wipes it", async () => {
+  it("unseals the authority briefly at an admin's login, hashing the password only once", async () => {
     let derived = 0;
     const derive = here.hasher.derive.bind(here.hasher);
     here.hasher.derive = (...parameters) => {
@@ -86,15 +86,15 @@ describe("Sessions", () => {
     await here.sessions.stop();
     expect(here.unlocked).toHaveLength(1);
     expect(derived).toBe(1);
-    expect(() => here.unlocked[0]?.sign(new Uint8Array(1))).toThrow("sealed again");
+    expect(() => here.unlocked[0]?.sign(new Uint8Array(1))).toThrow("wiped from memory");
   });
 
-  it("stands a flood of wrong logins: the right one from another address succeeds", async () => {
+  it("accepts a valid login from another address during a flood of failed ones", async () => {
     for (let count = 0; count < 200; count++) await failure(login("wrong", `10.0.0.${count % 5}`));
     expect((await login(TEST_PASSWORD, "10.0.1.1")).principal.userName).toBe("ada");
   });
 
-  it("checks no password for an address that was wrong too often, and says when it does again", async () => {
+  it("locks out an address after repeated failures, and says when to retry", async () => {
     for (let count = 0; count < 5; count++) await failure(login("wrong"));
     const error = await failure(login(TEST_PASSWORD));
     expect(error.code).toBe("RESOURCE_EXHAUSTED");
@@ -103,13 +103,13 @@ describe("Sessions", () => {
     expect((await login()).principal.userName).toBe("ada");
   });
 
-  it("tells of the lock with the user's name, and never with what somebody typed instead of one", async () => {
+  it("reports a lockout with the user's name, but never with an unknown name as typed", async () => {
     for (let count = 0; count < 5; count++) await failure(login("wrong", "10.0.0.1"));
     for (let count = 0; count < 5; count++) await failure(login("wrong", "10.0.0.2", TEST_PASSWORD));
     expect(here.locked).toEqual(["ada", "unknown user"]);
   });
 
-  it("lists one's own sessions, and all with the right to, marking the current one", async () => {
+  it("lists the user's own sessions, or all sessions with the right to do so", async () => {
     const { principal } = await login();
     await login();
     const listed = here.sessions.list(acting(principal), false);
@@ -121,7 +121,7 @@ describe("Sessions", () => {
     expect(here.sessions.list(stranger, true)).toHaveLength(2);
   });
 
-  it("ends one's own session by its id, and another's only with the right to", async () => {
+  it("ends another user's session only with the right to do so", async () => {
     const { secret, principal } = await login();
     const stranger = acting({ ...principal, userId: "user-stranger000000" });
     const error = await failure(here.sessions.end(principal.credentialId, stranger, false));
@@ -132,7 +132,7 @@ describe("Sessions", () => {
     );
   });
 
-  it("lets a token end no session of its user's, unless it has the right to end anybody's", async () => {
+  it("lets a token end its user's sessions only with the right to delete sessions", async () => {
     const { principal } = await login();
     const program = acting({ ...principal, via: "api-token", credentialId: "token" });
     const error = await failure(here.sessions.end(principal.credentialId, program, false));
@@ -142,7 +142,7 @@ describe("Sessions", () => {
     expect(here.authenticator.stillValid(principal)).toBe(false);
   });
 
-  it("ends all other sessions of a user who changes their password, here and on other nodes", async () => {
+  it("ends a user's other sessions on all nodes when they change their password", async () => {
     const there = await testLogins(mesh.another(), mesh.clock, mesh.node.key);
     const current = await login();
     const other = await login();
@@ -168,7 +168,7 @@ describe("Sessions", () => {
     await there.dispose();
   });
 
-  it("changes no password without the old one", async () => {
+  it("requires the old password to change the password", async () => {
     const { principal } = await login();
     const change = { password: "wrong", newPassword: "another long password" };
     for (let count = 0; count < 5; count++) {
@@ -183,7 +183,7 @@ describe("Sessions", () => {
     expect((await login()).principal.userName).toBe("ada");
   });
 
-  it("works with a clock two years behind, and revives nothing", async () => {
+  it("keeps working with a clock two years behind, without reviving expired tokens", async () => {
     const before = await login();
     const token = await here.apiTokens.create(
       { name: "short", expiresInDays: 1, password: TEST_PASSWORD },
@@ -214,7 +214,7 @@ describe("Sessions", () => {
     ).toContain("expired");
   });
 
-  it("takes tokens that were made later than it is here", async () => {
+  it("accepts tokens issued later than this node's current time", async () => {
     const there = await testLogins(mesh.another(), mesh.clock, mesh.node.key);
     await mesh.clock.advance(300 * DAY_MS);
     const { secret, principal } = await there.sessions.login(
@@ -227,7 +227,7 @@ describe("Sessions", () => {
     await there.dispose();
   });
 
-  it("goes by a clock that was ahead as soon as somebody sets it right", async () => {
+  it("follows the clock back as soon as it is corrected", async () => {
     const rightMs = mesh.clock.now();
     mesh.clock.jumpTo(rightMs + 3_600_000);
     here.trust.rememberTime();
@@ -236,7 +236,7 @@ describe("Sessions", () => {
     expect(here.trust.now()).toBe(rightMs);
   });
 
-  it("ends all of them on a node that learns that it was revoked", async () => {
+  it("ends all sessions when this node is revoked", async () => {
     const { secret, principal } = await login();
     const revocation = {
       kind: "revocation",

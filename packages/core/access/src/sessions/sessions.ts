@@ -262,7 +262,7 @@ export class Sessions implements Service {
       }
     })()
       .catch((error: unknown) =>
-        logger.warn({ error }, "What waited for an admin's login could not be done."),
+        logger.warn({ error }, "Failed to run the tasks that were waiting for an admin to log in"),
       )
       .finally(() => this.#authorityWork.delete(work));
     this.#authorityWork.add(work);

@@ -87,8 +87,8 @@ function forged(
   return signCompact({ ...before, ...header }, claims, key);
 }
 
-describe("a JWT of a session", () => {
-  it("is good on every node, with no word exchanged", async () => {
+describe("a session JWT", () => {
+  it("is valid on every node without any network request", async () => {
     const other = testNode(1);
     const there = await testLogins(mesh.another(), mesh.clock, other.key);
     const principal = await there.authenticator.authenticate({ bearer: await sessionJwt() }, origin());
@@ -97,7 +97,7 @@ describe("a JWT of a session", () => {
     await there.dispose();
   });
 
-  it("ends after five minutes, and one in which another clock may be behind", async () => {
+  it("expires after five minutes, plus one minute for clock skew", async () => {
     const token = await sessionJwt();
     const find = (bearer: string) => here.authenticator.authenticate({ bearer }, origin());
     const found = await find(token);
@@ -112,7 +112,7 @@ describe("a JWT of a session", () => {
     expect(here.authenticator.stillValid(found)).toBe(false);
   });
 
-  it("dies with the node that made it", async () => {
+  it("becomes invalid when the node that issued it is revoked", async () => {
     const other = await admit(1);
     const there = await testLogins(mesh.trust, mesh.clock, other.key);
     const login = await there.sessions.login({ userName: "ada", password: TEST_PASSWORD }, origin());
@@ -128,14 +128,16 @@ describe("a JWT of a session", () => {
       by: ada().id,
     } as const;
     await mesh.trust.publish([mesh.trust.sign(revocation, [mesh.authority])]);
-    expect(await reason(verify(token))).toContain("no member");
+    expect(await reason(verify(token))).toContain("not issued by a member");
     // What was verified before does not count any more.
-    expect(await reason(here.authenticator.authenticate({ bearer: token }, origin()))).toContain("no member");
+    expect(await reason(here.authenticator.authenticate({ bearer: token }, origin()))).toContain(
+      "not issued by a member",
+    );
     expect(here.authenticator.stillValid(found)).toBe(false);
     await there.dispose();
   });
 
-  it("cannot be made by a node for a user who never logged in on it", async () => {
+  it("cannot be issued by a node that the user never logged in on", async () => {
     const thief = await admit(1);
     const token = await sessionJwt();
     const thiefs = { kid: thief.node };
@@ -143,7 +145,9 @@ describe("a JWT of a session", () => {
     const renamed = forged(token, (claims) => void (claims["node"] = thief.node), thief.key, thiefs);
     expect(await reason(verify(renamed))).toContain("has not logged in on the node");
     // The other node's name under the attacker's signature.
-    expect(await reason(verify(forged(token, () => undefined, thief.key, thiefs)))).toContain("another node");
+    expect(await reason(verify(forged(token, () => undefined, thief.key, thiefs)))).toContain(
+      "not signed by the node",
+    );
     expect(await reason(verify(forged(token, () => undefined, thief.key)))).toContain("signature");
     // A delegation that the attacker signs.
     const exp = Math.floor(here.trust.now() / 1_000) + 3_600;
@@ -162,7 +166,7 @@ describe("a JWT of a session", () => {
     expect(await reason(verify(own))).toContain("signature");
   });
 
-  it("is good no longer than the user has allowed the node to speak for them", async () => {
+  it("expires no later than the user's delegation to the node", async () => {
     const token = await sessionJwt();
     const key = await here.keyring.unlockUser({ id: ada().id }, TEST_PASSWORD);
     const nowSeconds = Math.floor(here.trust.now() / 1_000);
@@ -183,7 +187,7 @@ describe("a JWT of a session", () => {
     expect(await reason(verify(withDelegation(nowSeconds)))).toContain("expired");
   });
 
-  it("can be made no more once the delegation has expired, as after a login with a wrong clock", async () => {
+  it("cannot be issued after the delegation has expired", async () => {
     const { secret, principal } = await here.sessions.login(
       { userName: "ada", password: TEST_PASSWORD },
       origin(),
@@ -194,7 +198,7 @@ describe("a JWT of a session", () => {
     expect(error.message).toContain("log in again");
   });
 
-  it("dies with a reset of the password", async () => {
+  it("becomes invalid after a password reset", async () => {
     const token = await sessionJwt();
     const { envelopes } = await resetUser(
       { signer: mesh.trust, hasher: mesh.hasher },
@@ -207,7 +211,7 @@ describe("a JWT of a session", () => {
     expect(here.store.list()).toEqual([]);
   });
 
-  it("dies with a change of the password", async () => {
+  it("becomes invalid after a password change", async () => {
     const { principal } = await here.sessions.login({ userName: "ada", password: TEST_PASSWORD }, origin());
     const token = await sessionJwt();
     const change = { password: TEST_PASSWORD, newPassword: "another long password" };
@@ -215,7 +219,7 @@ describe("a JWT of a session", () => {
     expect(await reason(verify(token))).toContain("log in again");
   });
 
-  it("dies when the user is disabled, and stays dead when they are enabled again", async () => {
+  it("stays invalid after its user is disabled and enabled again", async () => {
     await addAdmin(mesh);
     const token = await sessionJwt();
     await changeAda({ disabled: true, sessionsSince: 2 });
@@ -224,7 +228,7 @@ describe("a JWT of a session", () => {
     expect(await reason(verify(token))).toContain("log in again");
   });
 
-  it("outlives a change of roles, with the new ones", async () => {
+  it("stays valid after a role change, with the new roles", async () => {
     await addAdmin(mesh);
     const token = await sessionJwt();
     const before = await here.authenticator.authenticate({ bearer: token }, origin());
@@ -239,7 +243,7 @@ describe("a JWT of a session", () => {
 });
 
 describe("verifyUserJwt", () => {
-  it("takes what jose makes, and nothing else than EdDSA", async () => {
+  it("accepts EdDSA tokens from jose, and rejects other algorithms", async () => {
     const token = await sessionJwt();
     const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
     const sign = (alg: string, key: Parameters<SignJWT["sign"]>[0]) =>
@@ -257,21 +261,21 @@ describe("verifyUserJwt", () => {
     "refuses a token without %s",
     async (claim) => {
       const token = forged(await sessionJwt(), (claims) => Reflect.deleteProperty(claims, claim));
-      expect(await reason(verify(token))).toMatch(/not right|cannot be read|expired/);
+      expect(await reason(verify(token))).toMatch(/claim is invalid|cannot be read|expired/);
     },
   );
 
-  it("refuses a token of another mesh", async () => {
+  it("refuses a token from another mesh", async () => {
     const token = forged(await sessionJwt(), (claims) => void (claims["iss"] = "0".repeat(32)));
     expect(await reason(verify(token))).toContain('"iss"');
   });
 
-  it("refuses one that is meant to live longer than a node may give", async () => {
+  it("refuses a token whose lifetime is too long", async () => {
     const token = forged(await sessionJwt(), (claims) => void (claims["exp"] = Number(claims["exp"]) + 60));
     expect(await reason(verify(token))).toContain("too long");
   });
 
-  it("takes no delegation for a token, nor a token for a delegation", async () => {
+  it("does not accept a delegation as a token, or a token as a delegation", async () => {
     const token = await sessionJwt();
     const asDelegation = forged(token, () => undefined, mesh.node.key, { typ: DELEGATION_TYPE });
     expect(await reason(verify(asDelegation))).toContain('"typ"');
@@ -298,7 +302,7 @@ describe("verifyUserJwt", () => {
   });
 });
 
-describe("a JWT of an API token", () => {
+describe("a JWT made from an API token", () => {
   async function tokens(expiresInDays = 1) {
     const { principal } = await here.sessions.login({ userName: "ada", password: TEST_PASSWORD }, origin());
     const scope = [{ verbs: ["get" as const], resources: ["nodes" as const] }];
@@ -312,7 +316,7 @@ describe("a JWT of an API token", () => {
     return { ...made, jwt: jwt.token, principal, owner };
   }
 
-  it("has the scope of the token, on every node", async () => {
+  it("has the API token's scope on every node", async () => {
     const { jwt } = await tokens();
     const there = await testLogins(mesh.another(), mesh.clock, testNode(1).key);
     const principal = await there.authenticator.authenticate({ bearer: jwt }, origin());
@@ -320,7 +324,7 @@ describe("a JWT of an API token", () => {
     await there.dispose();
   });
 
-  it("dies when the token is revoked", async () => {
+  it("becomes invalid when the API token is revoked", async () => {
     const { id, jwt, principal, owner } = await tokens();
     expect(here.authenticator.stillValid(owner)).toBe(true);
     await here.apiTokens.revoke(id, { password: TEST_PASSWORD }, acting(principal));
@@ -328,30 +332,30 @@ describe("a JWT of an API token", () => {
     expect(here.authenticator.stillValid(owner)).toBe(false);
   });
 
-  it("lives no longer than the token", async () => {
+  it("expires no later than the API token", async () => {
     const { owner, token, expiresAt } = await tokens();
     mesh.clock.jumpTo(Date.parse(expiresAt) - 60_000);
     const jwt = await here.sessions.jwt(acting(owner), { bearer: token });
     expect(Date.parse(jwt.expiresAt)).toBeLessThanOrEqual(Date.parse(expiresAt));
   });
 
-  it("cannot name another token or user than the one that signed it", async () => {
+  it("cannot claim to be from another token or user", async () => {
     const { jwt, token } = await tokens();
     const other = await tokens();
     const seed = parseApiToken(token)?.seed ?? new Uint8Array();
     const key = { sign: (bytes: Uint8Array) => signWith(privateKeyOfSeed(seed), bytes) };
     const asOther = forged(jwt, (claims) => void (claims["cred"] = other.id), key);
-    expect(await reason(verify(asOther))).toContain("another API token");
+    expect(await reason(verify(asOther))).toContain("not signed by the API token");
     const asUser = forged(jwt, (claims) => void (claims["sub"] = "user-0000000000000000"), key);
-    expect(await reason(verify(asUser))).toContain("another API token");
+    expect(await reason(verify(asUser))).toContain("not signed by the API token");
     // Nor be made into one of a session.
     const asSession = forged(jwt, (claims) => Object.assign(claims, { via: "session", del: "x" }), key);
-    expect(await reason(verify(asSession))).toContain("another node");
+    expect(await reason(verify(asSession))).toContain("not signed by the node");
   });
 });
 
 describe("makeJwt", () => {
-  it("cannot be signed without a key that the mesh knows", async () => {
+  it("makes an invalid token if the mesh does not know the signing key", async () => {
     const stranger = signingKey({ kind: "node", node: testNode(9).node }, testSeed("stranger"));
     const { token } = makeJwt(
       { via: "session", userId: ada().id, sessionId: "x", delegation: "x", nodeKey: stranger },
@@ -362,6 +366,6 @@ describe("makeJwt", () => {
         endsAtMs: Number.MAX_SAFE_INTEGER,
       },
     );
-    expect(await reason(verify(token))).toContain("no member");
+    expect(await reason(verify(token))).toContain("not issued by a member");
   });
 });

@@ -51,7 +51,7 @@ async function failure(run: Promise<unknown>): Promise<MeshError> {
 const request = { name: "script", expiresInDays: 30, password: BOB_PASSWORD };
 
 describe("ApiTokens", () => {
-  it("shows the token once, and the mesh never sees it", async () => {
+  it("returns the secret once, and never stores it in the mesh", async () => {
     const made = await here.apiTokens.create(request, bob);
     const [view] = here.apiTokens.list(bob, false);
     expect(view).toEqual({
@@ -68,7 +68,7 @@ describe("ApiTokens", () => {
     }
   });
 
-  it("has what of its scope programs of the first release do not know apart", async () => {
+  it("returns scope rules that the first release does not know in a separate field", async () => {
     const rule = { verbs: ["get" as const], names: ["home"] };
     const scope = [{ ...rule, resources: ["nodes" as const, "clusters" as const] }];
     expect(await here.apiTokens.create({ ...request, scope }, bob)).toMatchObject({
@@ -77,7 +77,7 @@ describe("ApiTokens", () => {
     });
   });
 
-  it("is good on every node, and does what its user may, within its scope", async () => {
+  it("issues a token that works on every node, within its scope and its user's rights", async () => {
     const scope = [{ verbs: ["*" as const], resources: ["users" as const, "gpio" as const] }];
     const { token } = await here.apiTokens.create({ ...request, scope }, bob);
     const there = await testLogins(mesh.another(), mesh.clock, testNode(1).key);
@@ -87,19 +87,19 @@ describe("ApiTokens", () => {
     await there.dispose();
   });
 
-  it("is made with the user's password alone", async () => {
+  it("requires the user's password to create a token", async () => {
     const error = await failure(here.apiTokens.create({ ...request, password: "wrong" }, bob));
     expect(error.code).toBe("UNAUTHENTICATED");
     expect(here.apiTokens.list(bob, false)).toEqual([]);
   });
 
-  it("is listed to its user, and to all with the right to list all", async () => {
+  it("lists other users' tokens only with the right to list all", async () => {
     await here.apiTokens.create(request, bob);
     expect(here.apiTokens.list(ada, false)).toEqual([]);
     expect(here.apiTokens.list(ada, true)).toMatchObject([{ userName: "bob" }]);
   });
 
-  it("is revoked by its user with their password, by an admin with the authority, and by nobody else", async () => {
+  it("lets only the owner or an admin revoke a token", async () => {
     const [own, others, adas] = [
       await here.apiTokens.create(request, bob),
       await here.apiTokens.create(request, bob),
@@ -115,7 +115,7 @@ describe("ApiTokens", () => {
     expect(unknown.code).toBe("NOT_FOUND");
   });
 
-  it("dies with the node that it was shown on", async () => {
+  it("invalidates a token when the node that created it is revoked", async () => {
     const stolen = testNode(1);
     const entry = {
       kind: "member",
@@ -140,7 +140,7 @@ describe("ApiTokens", () => {
     expect(error.code).toBe("UNAUTHENTICATED");
   });
 
-  it("has room for a bounded number of them a user", async () => {
+  it("limits the number of tokens per user", async () => {
     const few = new ApiTokens(
       { trust: mesh.trust, keyring: here.keyring },
       { node: mesh.node.node, maxPerUser: 2 },

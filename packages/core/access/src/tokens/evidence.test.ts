@@ -36,7 +36,7 @@ async function elsewhere(nodeKey: NodeKey) {
 const login = () => here.sessions.login({ userName: "ada", password: TEST_PASSWORD }, origin());
 
 describe("Evidence", () => {
-  it("is of who asks, and verified by others", async () => {
+  it("identifies the requesting user to another node", async () => {
     const { secret, principal } = await login();
     const text = await evidence.of(acting(principal), { session: secret }, THERE.node);
     const there = await elsewhere(THERE);
@@ -47,7 +47,7 @@ describe("Evidence", () => {
     }
   });
 
-  it("is believed only by the node that it was made for, and only from the node that made it", async () => {
+  it("is accepted only by its target node, and only from the node that issued it", async () => {
     const { secret, principal } = await login();
     const text = await evidence.of(acting(principal), { session: secret }, THERE.node);
     const third = await elsewhere(testNode(2).key);
@@ -61,7 +61,7 @@ describe("Evidence", () => {
     }
   });
 
-  it("is there for no Unix user, and not believed of one when their node makes it up", async () => {
+  it("cannot be issued or forged for a Unix user", async () => {
     const principal = principalOfUnixUser("ada", mesh.node.node, mesh.trust.view.accessModel);
     const credentials = { unixUser: "ada" };
     const refused = { code: "PERMISSION_DENIED", message: expect.stringContaining("pictl login") };
@@ -86,7 +86,7 @@ describe("Evidence", () => {
     }
   });
 
-  it("is not believed any more when its user has changed", async () => {
+  it("is rejected after its user's password has changed", async () => {
     await addAdmin(mesh);
     const { secret, principal } = await here.sessions.login(
       { userName: "grace", password: TEST_PASSWORD },
@@ -103,7 +103,7 @@ describe("Evidence", () => {
     });
   });
 
-  it("that is made up is looked at only so often from one node, whose good one is still believed", async () => {
+  it("rate-limits a node that sends forgeries, but still accepts its known valid evidence", async () => {
     const { secret, principal } = await login();
     const text = await evidence.of(acting(principal), { session: secret }, THERE.node);
     const there = await elsewhere(THERE);
@@ -125,7 +125,7 @@ describe("Evidence", () => {
     expect(await there.evidence.verify(text, mesh.node.node)).toMatchObject({ userName: "ada" });
   });
 
-  it("is shown again until it has a minute left", async () => {
+  it("is reused until one minute before it expires", async () => {
     const { secret, principal } = await login();
     const of = () => evidence.of(acting(principal), { session: secret }, THERE.node);
     const first = await of();
@@ -137,7 +137,7 @@ describe("Evidence", () => {
     expect(await of()).toBe(second);
   });
 
-  it("is each user's own, and each login's", async () => {
+  it("differs for each user and each login", async () => {
     await addAdmin(mesh);
     const one = await login();
     const other = await login();
@@ -150,7 +150,7 @@ describe("Evidence", () => {
     expect(new Set(texts).size).toBe(3);
   });
 
-  it("ends with the session, though it was made before", async () => {
+  it("is not served from the cache after logout", async () => {
     const { secret, principal } = await login();
     const of = () => evidence.of(acting(principal), { session: secret }, THERE.node);
     await of();
@@ -158,7 +158,7 @@ describe("Evidence", () => {
     await expect(of()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
   });
 
-  it("is made anew when anything has changed in the mesh", async () => {
+  it("is reissued after any change to the mesh's trust", async () => {
     const { secret, principal } = await login();
     const of = () => evidence.of(acting(principal), { session: secret }, THERE.node);
     const first = await of();
@@ -166,7 +166,7 @@ describe("Evidence", () => {
     expect(await of()).not.toBe(first);
   });
 
-  it("is no API token", async () => {
+  it("does not accept an API token as evidence", async () => {
     const { principal } = await login();
     const request = { name: "script", expiresInDays: 1, password: TEST_PASSWORD };
     const { token } = await here.apiTokens.create(request, acting(principal));

@@ -26,7 +26,7 @@ const MAX_KEPT = 1_024;
  * may honestly send outdated evidence for a user whose change has not reached it.
  */
 const LIMIT: AttemptPolicy = { free: 100, initialMs: 100, maximumMs: 1_000, forgetAfterMs: 5_000 };
-const TOO_MANY = "Too much evidence that is not valid came from this node";
+const TOO_MANY = "Too many invalid user credentials from this node";
 
 interface Kept<Value> {
   readonly value: Value;
@@ -97,14 +97,17 @@ export function createEvidence(components: EvidenceComponents) {
   async function principalOf(text: string, from: NodeId, view: TrustView, nowMs: number): Promise<Principal> {
     const jwt = await verifyUserJwt(evidence, text, view, nowMs);
     if (jwt.payload.aud !== nodeKey.node) {
-      throw new MeshError("UNAUTHENTICATED", "The evidence of who asks is for another node");
+      throw new MeshError("UNAUTHENTICATED", "The forwarded credential was issued for another node");
     }
     if (jwt.payload["node"] !== from) {
-      throw new MeshError("UNAUTHENTICATED", "The evidence of who asks was made by another node");
+      throw new MeshError("UNAUTHENTICATED", "The forwarded credential was issued by another node");
     }
     const principal = principalOfJwt(jwt, view, nowMs);
     if (principal !== undefined) return principal;
-    throw new MeshError("UNAUTHENTICATED", "The evidence of who asks is not valid: nobody stands behind it");
+    throw new MeshError(
+      "UNAUTHENTICATED",
+      "The forwarded credential is not valid: its user or login is no longer active",
+    );
   }
 
   /** Returns the current view, and clears the caches if it has changed. */

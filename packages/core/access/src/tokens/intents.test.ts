@@ -54,7 +54,7 @@ async function changeAda(fields: Partial<StatementOf<"user">>): Promise<void> {
 }
 
 describe("an intent", () => {
-  it("says on every node who signed it, and what they may do by then", async () => {
+  it("identifies its signer on every node, with their current roles", async () => {
     await addAdmin(mesh);
     const { text } = await signed();
     const there = new Intents({ trust: mesh.another(), store: here.store, nodeKey: testNode(1).key });
@@ -63,14 +63,16 @@ describe("an intent", () => {
     expect((await intents.verify(text, digest)).roles).toEqual(["monitor"]);
   });
 
-  it("is of one thing alone", async () => {
+  it("is valid only for the digest that was signed", async () => {
     const { text } = await signed();
     const other = hash("sha256", "close the valve");
-    expect(await refusal(intents.verify(text, other))).toMatch(/^UNAUTHENTICATED .*something else/);
+    expect(await refusal(intents.verify(text, other))).toMatch(
+      /^UNAUTHENTICATED .*does not match the content/,
+    );
     expect(await refusal(intents.verify(text, ""))).toContain("UNAUTHENTICATED");
   });
 
-  it("is no bearer token, nor is a bearer token an intent", async () => {
+  it("is not interchangeable with a bearer token", async () => {
     const { text, secret, principal } = await signed();
     expect(await refusal(here.authenticator.authenticate({ bearer: text }, origin()))).toContain('"typ"');
     const { token } = await here.sessions.jwt(acting(principal), { session: secret });
@@ -81,48 +83,52 @@ describe("an intent", () => {
     const thief = testNode(1);
     const forged = signCompact({ typ: ACCESS_TYPE, kid: thief.node }, claims, thief.key);
     expect(await refusal(here.authenticator.authenticate({ bearer: forged }, origin()))).toContain(
-      "no member",
+      "not issued by a member",
     );
     // Nor does its own node make a bearer token of it that lives as long.
     const long = signCompact({ typ: ACCESS_TYPE, kid: mesh.node.node }, claims, mesh.node.key);
     expect(await refusal(here.authenticator.authenticate({ bearer: long }, origin()))).toContain("too long");
   });
 
-  it("is good for as long as it was asked for, and never longer than 7 days", async () => {
+  it("is valid for the requested time, up to 7 days", async () => {
     const { text, secret, principal } = await signed(60_000);
     await mesh.clock.advance(120_000);
     expect(await refusal(intents.verify(text, digest))).toContain("expired");
     const sign = (validForMs: number) =>
       refusal(intents.sign(acting(principal), { session: secret }, digest, validForMs));
     expect(await sign(6 * DAY_MS)).toBe("accepted");
-    expect(await sign(7 * DAY_MS)).toMatch(/^FAILED_PRECONDITION .*expires earlier/);
+    expect(await sign(7 * DAY_MS)).toMatch(/^FAILED_PRECONDITION .*expires too soon/);
     for (const wrong of [7 * DAY_MS + 1, 0, -1, Number.NaN]) {
       expect(await sign(wrong)).toContain("INVALID_ARGUMENT");
     }
   });
 
-  it("lasts where it is to, for as long as its user, password and node do", async () => {
+  it("passes verifyLasting after it expires, until its user is disabled", async () => {
     await addAdmin(mesh);
     const { text } = await signed(60_000);
     await mesh.clock.advance(400 * DAY_MS);
     expect(await refusal(intents.verify(text, digest))).toContain("expired");
     expect(await intents.verifyLasting(text, digest)).toMatchObject({ userName: "ada" });
-    expect(await refusal(intents.verifyLasting(text, hash("sha256", "another")))).toContain("something else");
+    expect(await refusal(intents.verifyLasting(text, hash("sha256", "another")))).toContain(
+      "does not match the content",
+    );
     expect(await refusal(intents.verifyLasting("no token", digest))).toContain("UNAUTHENTICATED");
     await changeAda({ disabled: true });
     expect(await refusal(intents.verifyLasting(text, digest))).toContain("UNAUTHENTICATED");
   });
 
-  it("of an API token that was revoked since is told apart from a forged one", async () => {
+  it("passes verifyFormer after its API token is revoked", async () => {
     const { made, owner, principal } = await withToken();
     const text = await intents.sign(acting(owner), { bearer: made.token }, digest, 60_000);
     await here.apiTokens.revoke(made.id, { password: TEST_PASSWORD }, acting(principal));
     expect(await refusal(intents.verifyLasting(text, digest))).toContain("UNAUTHENTICATED");
     expect(await intents.verifyFormer(text, digest)).toMatchObject({ userName: "ada" });
-    expect(await refusal(intents.verifyFormer(text, hash("sha256", "another")))).toContain("something else");
+    expect(await refusal(intents.verifyFormer(text, hash("sha256", "another")))).toContain(
+      "does not match the content",
+    );
   });
 
-  it("is recalled with the user's current rights, whatever became of the credentials", async () => {
+  it("is recalled with the user's current rights, regardless of the credential's state", async () => {
     await addAdmin(mesh);
     const { made, owner, principal } = await withToken();
     const text = await intents.sign(acting(owner), { bearer: made.token }, digest, 60_000);
@@ -136,7 +142,7 @@ describe("an intent", () => {
     expect(intents.recall(text).signer).toBeUndefined();
   });
 
-  it("is recalled as that of a stranger once its node is no member", async () => {
+  it("is recalled as coming from a non-member once its node has left the mesh", async () => {
     const { text } = await signed();
     const trust = { view: { ...mesh.trust.view, members: new Map() }, now: () => mesh.trust.now() };
     expect(new Intents({ trust, store: here.store, nodeKey: mesh.node.key }).recall(text).isNodeMember).toBe(
@@ -144,13 +150,13 @@ describe("an intent", () => {
     );
   });
 
-  it("outlives the session that it was signed in", async () => {
+  it("stays valid after its session ends", async () => {
     const { text, secret } = await signed();
     await here.sessions.logout(secret);
     expect(await intents.verify(text, digest)).toMatchObject({ userName: "ada" });
   });
 
-  it("dies with its user, and with their password", async () => {
+  it("becomes invalid when its user is disabled or the password changes", async () => {
     await addAdmin(mesh);
     const first = await signed();
     const change = { password: TEST_PASSWORD, newPassword: "another long password" };
@@ -164,18 +170,18 @@ describe("an intent", () => {
     expect(await refusal(intents.verify(second.text, digest))).toContain("log in again");
   });
 
-  it("of an API token has its scope, and dies with it", async () => {
+  it("is limited to the scope and lifetime of the API token that signed it", async () => {
     const { made, owner, principal } = await withToken();
     const sign = (validForMs: number) =>
       intents.sign(acting(owner), { bearer: made.token }, digest, validForMs);
     const text = await sign(3_600_000);
     expect((await intents.verify(text, digest)).rules).toEqual([{ verbs: ["update"], resources: ["gpio"] }]);
-    expect(await refusal(sign(2 * DAY_MS))).toMatch(/^FAILED_PRECONDITION .*expires earlier/);
+    expect(await refusal(sign(2 * DAY_MS))).toMatch(/^FAILED_PRECONDITION .*expires too soon/);
     await here.apiTokens.revoke(made.id, { password: TEST_PASSWORD }, acting(principal));
     expect(await refusal(intents.verify(text, digest))).toContain("UNAUTHENTICATED");
   });
 
-  it("dies with the node that made it", async () => {
+  it("becomes invalid when the node that issued it is revoked", async () => {
     const { text } = await signed();
     const [ada] = here.trust.view.users.values();
     const revocation = {
@@ -186,10 +192,10 @@ describe("an intent", () => {
       by: ada?.id ?? "",
     } as const;
     await mesh.trust.publish([mesh.trust.sign(revocation, [mesh.authority])]);
-    expect(await refusal(intents.verify(text, digest))).toContain("no member");
+    expect(await refusal(intents.verify(text, digest))).toContain("not issued by a member");
   });
 
-  it("cannot be made from a token that somebody forwarded, nor of what is no digest", async () => {
+  it("cannot be signed with a forwarded JWT, or for an invalid digest", async () => {
     const { secret, principal } = await login();
     const { token } = await here.sessions.jwt(acting(principal), { session: secret });
     const forwarded = await here.authenticator.authenticate({ bearer: token }, origin());
@@ -200,12 +206,12 @@ describe("an intent", () => {
     expect(await refusal(noDigest)).toContain("INVALID_ARGUMENT");
   });
 
-  it.each(["", "a.b.c", "pic_", "x".repeat(100_000)])("is not %j", async (text) => {
+  it.each(["", "a.b.c", "pic_", "x".repeat(100_000)])("is rejected if it is %j", async (text) => {
     expect(await refusal(intents.verify(text, digest))).toContain("UNAUTHENTICATED");
   });
 });
 
-it("what an admin signs while they found a mesh is good there, and in no other one", async () => {
+it("that is signed while a mesh is created is valid only in that mesh", async () => {
   const { authority, founded, node, trust } = mesh;
   const digest = "ab".repeat(32);
   const nowMs = trust.now();

@@ -41,11 +41,11 @@ export async function verifyIntent(
   const verified = await verifyUserJwt(intent, text, view, nowMs);
   const signed = sha256Schema.safeParse(verified.payload["digest"]);
   if (signed.success && signed.data === digest) return verified;
-  throw new MeshError("UNAUTHENTICATED", "The signature is not valid: it is of something else");
+  throw new MeshError("UNAUTHENTICATED", "The signature is not valid: it does not match the content");
 }
 
 const JWT_CANNOT_SIGN =
-  "This has to be signed, which a JWT cannot do: log in with your password, or use an API token";
+  "This request must be signed, which is not possible with a JWT: log in with your password, or use an API token";
 
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
@@ -72,7 +72,7 @@ export class Intents {
     validForMs: number,
   ): Promise<string> {
     if (!sha256Schema.safeParse(digest).success) {
-      throw new MeshError("INVALID_ARGUMENT", "Expected a SHA-256 to sign, 64 hexadecimal digits");
+      throw new MeshError("INVALID_ARGUMENT", "Expected a SHA-256 digest of 64 hexadecimal digits");
     }
     if (!(validForMs > 0 && validForMs <= INTENT_LIFETIME_MS)) {
       throw new MeshError("INVALID_ARGUMENT", "The value must be applied within 7 days");
@@ -80,7 +80,7 @@ export class Intents {
     const { source, facts } = jwtSource(acting, credentials, this.#components, JWT_CANNOT_SIGN);
     if (facts.nowMs + validForMs > facts.endsAtMs) {
       const end = new Date(facts.endsAtMs).toISOString();
-      throw new MeshError("FAILED_PRECONDITION", `Your login or token expires earlier, at ${end}`);
+      throw new MeshError("FAILED_PRECONDITION", `Your login or token expires too soon, at ${end}`);
     }
     const { token } = makeIntent(digest, validForMs, source, facts);
     if (source.via === "oidc") await this.#requireVerifiable(token, digest);
@@ -151,7 +151,10 @@ export class Intents {
 async function signerOf(text: string, digest: string, view: TrustView, nowMs: number): Promise<Principal> {
   const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs), view, nowMs);
   if (principal !== undefined) return principal;
-  throw new MeshError("UNAUTHENTICATED", "The signature is not valid: nobody stands behind it any more");
+  throw new MeshError(
+    "UNAUTHENTICATED",
+    "The signature is not valid: its user or credential is no longer active",
+  );
 }
 
 function unrevoked<Value extends { readonly revoked: boolean }>(
@@ -169,7 +172,7 @@ function claimsOf(text: string): JWTPayload {
   try {
     return decodeJwt(text);
   } catch (error) {
-    throw new MeshError("UNAUTHENTICATED", "The signature cannot be read", { cause: error });
+    throw new MeshError("UNAUTHENTICATED", "The signature is malformed", { cause: error });
   }
 }
 

@@ -73,9 +73,9 @@ export async function verifyLogin(
   nowMs: number,
 ): Promise<VerifiedLogin> {
   if (claims.via === "api-token") return ofApiToken(claims, token, view);
-  if (token.kid !== claims.node) throw invalidToken("another node has signed it than it names");
+  if (token.kid !== claims.node) throw invalidToken("it was not signed by the node that it names");
   const user = view.users.get(claims.sub);
-  if (user === undefined || user.disabled) throw invalidToken("its user is not known, or disabled");
+  if (user === undefined || user.disabled) throw invalidToken("its user is unknown or disabled");
   switch (claims.via) {
     case "session":
       return ofSession(claims, user, view, nowMs);
@@ -86,8 +86,8 @@ export async function verifyLogin(
   }
 }
 
-const NOT_LOGGED_IN = "its user has not logged in on the node that made it";
-const USER_CHANGED = "its user has changed since, and has to log in again";
+const NOT_LOGGED_IN = "its user has not logged in on the node that issued it";
+const USER_CHANGED = "its user's account has changed, so they must log in again";
 
 async function ofSession(
   claims: ClaimsOf<"session">,
@@ -114,7 +114,7 @@ async function ofSession(
 function ofApiToken(claims: ClaimsOf<"api-token">, { kid }: SignedToken, view: TrustView): VerifiedLogin {
   const apiToken = view.apiTokens.get(claims.cred);
   if (apiToken === undefined || kid !== apiToken.id || claims.sub !== apiToken.user) {
-    throw invalidToken("it names another API token than the one that signed it");
+    throw invalidToken("it was not signed by the API token that it names");
   }
   return {
     userId: apiToken.user,

@@ -45,8 +45,8 @@ async function makeToken(): Promise<string> {
 
 const expiryOf = (view: Trust["view"], id: string) => Date.parse(view.apiTokens.get(id)?.expiresAt ?? "");
 
-describe("a token that was made while the clock was wrong", () => {
-  it("lasts as long as it was meant to from when the time is known, on every node", async () => {
+describe("a token created while the clock was wrong", () => {
+  it("gets its full lifetime on every node once the time is known", async () => {
     await start(0);
     await redate();
     const id = await makeToken();
@@ -62,7 +62,7 @@ describe("a token that was made while the clock was wrong", () => {
     expect(expiryOf(other.view, id)).toBe(rightMs + 30 * DAY_MS);
   });
 
-  it("does so when the node was off before its clock was right", async () => {
+  it("gets its full lifetime if the node restarted before its clock was corrected", async () => {
     await start(0);
     const id = await makeToken();
     const rightMs = TEST_START_MS + YEAR_MS;
@@ -83,7 +83,7 @@ describe("a token that was made while the clock was wrong", () => {
     expect(expiryOf(trust.view, id)).toBe(TEST_START_MS + 29.5 * DAY_MS);
   });
 
-  it("is dated by the node that made it alone, for no longer a life, and not after that was revoked", async () => {
+  it("can be redated only by the node that created it, and never to a longer lifetime", async () => {
     await start(0);
     const id = await makeToken();
     const token = trust.view.apiTokens.get(id);
@@ -102,8 +102,8 @@ describe("a token that was made while the clock was wrong", () => {
       trust.sign(dating(mesh.node.node, 31), [mesh.node.key]),
     ]);
     expect(refused.rejected.map(({ reason }) => reason)).toEqual([
-      "another node dated the token",
-      "it changes how long the token lasts",
+      "the token was dated by another node",
+      "it changes the token's lifetime",
     ]);
     const good = trust.sign(dating(mesh.node.node, 30), [mesh.node.key]);
     expect((await trust.merge([good])).rejected).toEqual([]);

@@ -37,8 +37,8 @@ function codeOf(run: () => unknown): string {
   }
 }
 
-describe("a login that somebody approves on the page", () => {
-  it("makes the key of the terminal an API token of theirs, once", async () => {
+describe("a terminal login approved in the web UI", () => {
+  it("turns the terminal's key into an API token of the approving user, once", async () => {
     const { code, id } = logins.begin(request, TERMINAL);
     expect(code).toMatch(/^[0-9A-Z]{4}-[0-9A-Z]{4}$/);
     expect(logins.state(id)).toEqual({ token: null });
@@ -65,14 +65,14 @@ describe("a login that somebody approves on the page", () => {
     await expect(here.authenticator.authenticate({ bearer }, origin())).rejects.toThrow();
   });
 
-  it("is over after five minutes", async () => {
+  it("expires after five minutes", async () => {
     const { code, id } = logins.begin(request, TERMINAL);
     await mesh.clock.advance(5 * MINUTE_MS);
     expect(codeOf(() => logins.state(id))).toBe("NOT_FOUND");
     expect(codeOf(() => logins.find({ code }, ada))).toBe("INVALID_ARGUMENT");
   });
 
-  it("cannot be guessed, and nobody fills the places of others", () => {
+  it("limits wrong codes and pending logins per address", () => {
     const { code } = logins.begin(request, TERMINAL);
     const codes = Array.from({ length: 6 }, (_, index) =>
       codeOf(() => logins.find({ code: `0000000${index}` }, ada)),

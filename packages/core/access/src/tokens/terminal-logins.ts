@@ -67,7 +67,7 @@ export class TerminalLogins {
     const sender = senderOf(address);
     const ofSender = [...this.#waiting.values()].filter((each) => senderOf(each.address) === sender);
     if (ofSender.length >= MAX_OF_ADDRESS || this.#waiting.size >= MAX_WAITING) {
-      const message = "Too many programs wait for somebody to approve their login";
+      const message = "Too many logins are waiting for approval";
       throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: LIFETIME_MS });
     }
     const id = randomUUID();
@@ -87,7 +87,7 @@ export class TerminalLogins {
   state(id: string): TerminalLoginState {
     this.#forgetOld();
     const waiting = this.#waiting.get(id);
-    if (waiting === undefined) throw new MeshError("NOT_FOUND", "Nobody has approved this login in time");
+    if (waiting === undefined) throw new MeshError("NOT_FOUND", "This login was not approved in time");
     return waiting.state;
   }
 
@@ -129,7 +129,8 @@ export class TerminalLogins {
     const found = [...this.#waiting.values()].find((waiting) => waiting.code === code);
     if (found !== undefined) return found;
     this.#wrongCodes.failed(address);
-    const message = "no terminal waits with this code: it is good for five minutes, on this node alone";
+    const message =
+      "no pending login has this code: a code is valid for five minutes, and only on the node that issued it";
     throw fieldError("Invalid request: code", "code", message);
   }
 

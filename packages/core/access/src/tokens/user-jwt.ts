@@ -130,7 +130,7 @@ export async function verifyUserJwt(
       clockTolerance: TOLERANCE_SECONDS,
     });
     const claims = claimsSchema.parse(payload);
-    if (claims.exp - claims.iat > lifetimeMs / 1_000) throw invalidToken("it is meant to live too long");
+    if (claims.exp - claims.iat > lifetimeMs / 1_000) throw invalidToken("its lifetime is too long");
     const token = { type, kid: protectedHeader.kid, payload, offline: offline === true };
     const login = await verifyLogin(claims, token, view, nowMs);
     const expiresAtMs = Math.min((claims.exp + TOLERANCE_SECONDS) * 1_000, login.endsAtMs);
@@ -149,14 +149,14 @@ function keyOf(header: JWTHeaderParameters, view: TrustView, nowMs: number) {
     return publicKeyFromRaw(raw);
   }
   const key = view.members.has(kid) ? publicKeyOfNode(kid) : undefined;
-  if (key === undefined) throw invalidToken("no member and no valid API token has made it");
+  if (key === undefined) throw invalidToken("it was not issued by a member or a valid API token");
   return key;
 }
 
 function reasonOf(error: unknown): string {
   if (error instanceof errors.JWTExpired) return "it has expired";
-  if (error instanceof errors.JWTClaimValidationFailed) return `its "${error.claim}" is not right`;
-  if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is wrong";
+  if (error instanceof errors.JWTClaimValidationFailed) return `its "${error.claim}" claim is invalid`;
+  if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is invalid";
   if (error instanceof errors.JOSEAlgNotAllowed) return "its algorithm is not allowed";
   // `forwardedError` recognises this text, which is also how a peer refuses a kind of login that it does not know.
   return "it cannot be read";

@@ -49,7 +49,7 @@ function compareRole(
   const role = { name, description, rules };
   return {
     name,
-    change: current === undefined ? "Add the role again" : "Give the role the rights that it had",
+    change: current === undefined ? "Add the role again" : "Restore the role's rights",
     validate: () => ownPassword(request),
     apply: () => request.calls.call(putRole, { ...role, password: ownPassword(request) }, request.context),
   };

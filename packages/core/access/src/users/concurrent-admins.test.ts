@@ -51,14 +51,14 @@ describe("Two admins", () => {
     return admins;
   }
 
-  it("can be reduced to one with a majority, also by the one who goes", async () => {
+  it("can be reduced to one with a majority, even by self-removal", async () => {
     there.majority = [here];
     await there.users.remove(idOf(bob), { password: BOB_PASSWORD }, bob);
     expect(await adminsAfterMeeting()).toEqual(["ada"]);
     expect([names(), there.changes]).toEqual([["ada"], ["bob: removed"]]);
   });
 
-  it("are told that a removal without a majority has only demoted and disabled", async () => {
+  it("only get demoted and disabled by a removal without a majority", async () => {
     expect(await failure(adaRemovesBob())).toMatchObject({
       code: "FAILED_PRECONDITION",
       message: expect.stringContaining("bob is disabled and no longer an admin, but is not removed yet"),
@@ -71,7 +71,7 @@ describe("Two admins", () => {
   });
 
   it.each([{}, { roles: [] }, { disabled: true }])(
-    "cannot remove each other in a partition, however often they try after the change %j",
+    "cannot remove each other during a partition, even after the change %j",
     async (fields) => {
       await adaChanges(idOf(bob), fields);
       await bobChanges(idOf(ada), fields);
@@ -89,7 +89,7 @@ describe("Two admins", () => {
     expect(await adminsAfterMeeting()).toHaveLength(1);
   });
 
-  it("leave a survivor who can finish the removal without logging in again", async () => {
+  it("leave one admin who can finish the removal without logging in again", async () => {
     for (const remove of [adaRemovesBob, bobRemovesAda]) await failure(remove());
     const [survivor] = await adminsAfterMeeting();
     [here.majority, there.majority] = [[there], [here]];
@@ -98,7 +98,7 @@ describe("Two admins", () => {
     expect(names()).toEqual([survivor]);
   });
 
-  it("leave the one who removed the other, whatever the removed one did in the minority", async () => {
+  it("resolve in favour of the majority's removal over any changes in the minority", async () => {
     here.majority = [];
     await adaRemovesBob();
     await mesh.clock.advance(1_000);
@@ -109,7 +109,7 @@ describe("Two admins", () => {
     expect(await adminsAfterMeeting()).toEqual(["ada"]);
   });
 
-  it("need no majority to remove one whose demotion a majority has confirmed", async () => {
+  it("need no majority for a removal once a majority has confirmed the demotion", async () => {
     here.majority = [there];
     await adaChanges(idOf(bob), { roles: [] });
     here.majority = undefined;
@@ -117,7 +117,7 @@ describe("Two admins", () => {
     expect(names()).toEqual(["ada"]);
   });
 
-  it("leave an admin with a key when the authority of the other side wins", async () => {
+  it("leave an admin who can unseal the authority after conflicting changes merge", async () => {
     const eve = await addAdmin("eve", NEW_PASSWORD);
     await adaChanges(idOf(bob), { roles: [] });
     await adaChanges(idOf(ada), { roles: [] });
@@ -127,13 +127,13 @@ describe("Two admins", () => {
     expect(here.users.get(eve.id, ada)).toMatchObject({ roles: ["admin", "monitor"], canUnseal: false });
   });
 
-  it("leave an admin when one resets the other's password and is demoted meanwhile", async () => {
+  it("leave an admin when one resets the other's password and is disabled concurrently", async () => {
     await adaChanges(idOf(bob), { newPassword: NEW_PASSWORD });
     for (const disabled of [true, false, true]) await bobChanges(idOf(ada), { disabled });
     expect(await adminsAfterMeeting()).toEqual(["bob"]);
   });
 
-  it("get the authority sealed to a new key again after they have reset each other's passwords", async () => {
+  it("both regain the authority after resetting each other's passwords", async () => {
     await adaChanges(idOf(bob), { newPassword: NEW_PASSWORD });
     await mesh.clock.advance(1_000);
     await bobChanges(idOf(ada), { newPassword: NEW_PASSWORD });

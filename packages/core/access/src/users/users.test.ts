@@ -30,7 +30,7 @@ const change = (id: string, fields: Partial<UserChange>, at = here, by = ada) =>
 const keepers = ({ logins }: Side) => Object.keys(logins.trust.view.authorityBoxes?.boxes ?? {}).toSorted();
 
 describe("Users", () => {
-  it("makes a user who can log in on every node, with their role and no more", async () => {
+  it("creates a user who can log in on every node with the given role", async () => {
     const bob = await create();
     expect(bob).toMatchObject({ name: "bob", roles: ["operator"], canUnseal: false, self: false });
     const there = await side(mesh.another());
@@ -43,24 +43,24 @@ describe("Users", () => {
     ]);
   });
 
-  it("refuses roles that there are not, by name, and a name that is taken", async () => {
+  it("rejects an unknown role or a name that is taken", async () => {
     const unknown = await failure(create({ roles: ["monitor", "wizard"] }));
     expect(unknown.code).toBe("INVALID_ARGUMENT");
     expect(unknown.details.fields).toEqual([{ field: "roles[1]", message: "role wizard does not exist" }]);
     expect((await failure(create({ name: "ada" }))).code).toBe("ALREADY_EXISTS");
   });
 
-  it("makes only one of two users of the same name that are made at once", async () => {
+  it("creates only one of two concurrent users with the same name", async () => {
     const results = await Promise.allSettled([create(), create()]);
     expect(results.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
   });
 
-  it("changes nobody without the acting user's password", async () => {
+  it("requires the acting user's password for every change", async () => {
     expect((await failure(create({ password: "wrong" }))).code).toBe("UNAUTHENTICATED");
     expect(here.users.list(ada)).toHaveLength(1);
   });
 
-  it("lets nobody but an admin change users, whatever their role says", async () => {
+  it("lets only admins change users, even if another role has the right", async () => {
     await here.users.putRole(
       "almighty",
       { rules: [{ verbs: ["*"], resources: ["*"] }], password: TEST_PASSWORD },
@@ -75,14 +75,14 @@ describe("Users", () => {
     expect((await failure(here.users.change(bob.id, escalation, forged))).code).toBe("PERMISSION_DENIED");
   });
 
-  it("asks somebody who came through the OpenID provider to log in with their password", async () => {
+  it("requires a password login for changes by an OpenID user", async () => {
     const principal: Principal = { ...ada.principal, via: "oidc" };
     const error = await failure(create({}, here, { ...ada, principal }));
     expect(error.code).toBe("PERMISSION_DENIED");
     expect(error.message).toContain("needs your password");
   });
 
-  it("gives a new admin their share of the authority, and takes it with the role", async () => {
+  it("grants and withdraws the authority key together with the admin role", async () => {
     const bob = await create({ roles: ["admin"] });
     expect(bob.canUnseal).toBe(true);
     const by = await as(here, "bob", BOB_PASSWORD);
@@ -110,7 +110,7 @@ describe("Users", () => {
     expect(await change(id, fields)).toMatchObject({ id, canUnseal: false });
   });
 
-  it("ends all sessions and tokens of a user who is disabled, and keeps the sessions ended", async () => {
+  it("ends all sessions and tokens of a disabled user", async () => {
     const bob = await create();
     const there = await side(mesh.another());
     const by = await as(there, "bob", BOB_PASSWORD);
@@ -125,7 +125,7 @@ describe("Users", () => {
     expect(here.changes.slice(1)).toEqual(["bob: disabled", "bob: enabled"]);
   });
 
-  it("gives a reset user new keys: the old password, sessions, tokens and share die, the new ones work", async () => {
+  it("replaces a user's keys on a password reset, invalidating the old credentials", async () => {
     const bob = await create({ roles: ["admin"] });
     const by = await as(here, "bob", BOB_PASSWORD);
     const token = await here.logins.apiTokens.create(
@@ -143,7 +143,7 @@ describe("Users", () => {
     authority.wipe();
   });
 
-  it("keeps what people call a user beside the name to log in with", async () => {
+  it("stores a display name separately from the login name", async () => {
     const { id } = await create();
     await change(id, { displayName: "Jürgen Groß" });
     expect(here.users.get(id, ada)).toMatchObject({ name: "bob", displayName: "Jürgen Groß" });
@@ -153,7 +153,7 @@ describe("Users", () => {
     expect(here.users.get(id, ada)).not.toHaveProperty("displayName");
   });
 
-  it("keeps sessions through a change of roles, which counts at once", async () => {
+  it("keeps sessions after a role change", async () => {
     const bob = await create();
     const by = await as(here, "bob", BOB_PASSWORD);
     await change(bob.id, { roles: ["monitor"], oidcSubject: "bob@example.com" });
@@ -161,14 +161,14 @@ describe("Users", () => {
     expect(here.changes.at(-1)).toBe("bob: roles: monitor; linked to the OpenID provider");
   });
 
-  it("links a person at the OpenID provider to one user alone", async () => {
+  it("links an OpenID subject to at most one user", async () => {
     const bob = await create({ oidcSubject: "subject-1" });
     expect((await failure(create({ name: "eve", oidcSubject: "subject-1" }))).code).toBe("ALREADY_EXISTS");
     expect((await change(bob.id, { oidcSubject: null })).oidcSubject).toBeNull();
     expect((await create({ name: "eve", oidcSubject: "subject-1" })).oidcSubject).toBe("subject-1");
   });
 
-  it("ends the sessions of a user whose link to a person at the OpenID provider is taken or changed", async () => {
+  it("ends a user's sessions when their OpenID link is changed or removed", async () => {
     const bob = await create();
     const sessionsAfter: number[] = [];
     for (const oidcSubject of ["subject-1", "subject-2", null]) {
@@ -179,7 +179,7 @@ describe("Users", () => {
     expect(sessionsAfter).toEqual([1, 0, 0]);
   });
 
-  it("removes a user for good, with all that is theirs", async () => {
+  it("removes a user permanently, along with their sessions", async () => {
     const bob = await create();
     const by = await as(here, "bob", BOB_PASSWORD);
     await here.users.remove(bob.id, { password: TEST_PASSWORD }, ada);
@@ -189,7 +189,7 @@ describe("Users", () => {
     expect((await create()).id).not.toBe(bob.id);
   });
 
-  it("changes nothing, and says nothing, when nothing changes", async () => {
+  it("publishes nothing for an update that changes nothing", async () => {
     const bob = await create();
     const { version } = mesh.trust.view.users.get(bob.id) as StatementOf<"user">;
     await change(bob.id, { roles: ["operator"] });
@@ -199,7 +199,7 @@ describe("Users", () => {
 });
 
 describe("Users, after a partition", () => {
-  it("stand the same on both sides: by the higher version, and by the removal before all", async () => {
+  it("converge on the higher version, with removal taking precedence", async () => {
     const bob = await create();
     const there = await side(mesh.another());
     await change(bob.id, { roles: ["monitor"] }, here);
@@ -216,7 +216,7 @@ describe("Users, after a partition", () => {
     for (const { users } of [here, there]) expect(users.list(ada).map(({ name }) => name)).toEqual(["ada"]);
   });
 
-  it("agree whatever is changed in whatever order, seeded", async () => {
+  it("converge after random changes in random order", async () => {
     const seed = 20_261_121;
     const random = seededRandom(seed);
     const bob = await create();
@@ -238,7 +238,7 @@ describe("Users, after a partition", () => {
   });
 
   it.each([{ roles: [] }, { disabled: true }])(
-    "have an admin left when two took it from each other at once: %j",
+    "keep an admin when two admins apply this change to each other: %j",
     async (taken) => {
       const bob = await create({ roles: ["admin"] });
       const there = await side(mesh.another());
@@ -268,7 +268,7 @@ describe("Users, after a partition", () => {
     },
   );
 
-  it("may have two users of one name, and either can be changed; the older one logs in", async () => {
+  it("can share a name, in which case the older user logs in", async () => {
     const there = await side(mesh.another());
     const first = await create();
     await mesh.clock.advance(1_000);
@@ -284,7 +284,7 @@ describe("Users, after a partition", () => {
 describe("Roles", () => {
   const rules = [{ verbs: ["update" as const], resources: ["gpio" as const], namespaces: ["garden"] }];
 
-  it("are made, replaced and removed, and the built-in ones stay as they are", async () => {
+  it("can be created, replaced and removed, unless they are built in", async () => {
     await here.users.putRole("gardener", { description: "Waters", rules, password: TEST_PASSWORD }, ada);
     await here.users.putRole("gardener", { rules: [], password: TEST_PASSWORD }, ada);
     expect(here.users.roles().map(({ name, builtIn }) => [name, builtIn])).toEqual([
@@ -302,7 +302,7 @@ describe("Roles", () => {
     expect(builtIn.code).toBe("FAILED_PRECONDITION");
   });
 
-  it("keep their rules for a new feature's resource, and refuse an unknown one", async () => {
+  it("accept a new feature's resource, but reject an unknown one", async () => {
     const put = (resource: string) =>
       here.users.putRole(
         "cooler",
@@ -321,7 +321,7 @@ describe("Roles", () => {
     });
   });
 
-  it("are not removed while somebody has them, who is named", async () => {
+  it("cannot be removed while a user has them", async () => {
     await here.users.putRole("gardener", { rules, password: TEST_PASSWORD }, ada);
     const bob = await create({ roles: ["gardener"] });
     const error = await failure(here.users.removeRole("gardener", { password: TEST_PASSWORD }, ada));

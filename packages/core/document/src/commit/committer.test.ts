@@ -38,8 +38,8 @@ async function newCommitter() {
   return { disk, store, replica, locals, committer, put };
 }
 
-describe("the committer", () => {
-  test("takes what waits together to the disk in one write and one update", async () => {
+describe("Committer", () => {
+  test("batches queued changes into one write and one update", async () => {
     const { store, replica, locals, put } = await newCommitter();
     await Promise.all(Array.from({ length: 100 }, (_, n) => put(`id${n}`, n)));
     expect(store.writes).toHaveLength(1);
@@ -48,7 +48,7 @@ describe("the committer", () => {
     expect(replica.document.ids("things")).toHaveLength(100);
   });
 
-  test("fails a job that throws, and no other one", async () => {
+  test("fails only the job that throws", async () => {
     const { committer, replica, put } = await newCommitter();
     const failing = committer.commit(() => {
       throw new Error("on purpose");
@@ -59,7 +59,7 @@ describe("the committer", () => {
     expect(replica.document.ids("things")).toEqual(["a", "b"]);
   });
 
-  test("lets a job that waits for an empty batch have the next one", async () => {
+  test("gives the next batch to a job that needs an empty one", async () => {
     const { committer, store, put } = await newCommitter();
     const first = put("a", 1);
     const exclusive = committer.commit((batch) => {
@@ -73,7 +73,7 @@ describe("the committer", () => {
     expect(store.writes.map(([change]) => change?.log)).toEqual(["mesh", "x", "mesh"]);
   });
 
-  test("applies nothing of a write that was refused, and goes on after it", async () => {
+  test("does not apply a failed write, and accepts later ones", async () => {
     const { disk, committer, replica, put } = await newCommitter();
     disk.isFull = true;
     await expect(put("a", 1)).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
@@ -85,7 +85,7 @@ describe("the committer", () => {
     expect(replica.document.ids("things")).toEqual(["b"]);
   });
 
-  test("refuses more than it can hold, and everything once it stops, after finishing what it has", async () => {
+  test("rejects commits when its queue is full or it has stopped, but finishes queued ones", async () => {
     const { committer, replica, put } = await newCommitter();
     const writes = Array.from({ length: 20_001 }, (_, n) => put(`id${n % 10}`, n));
     await expect(writes.at(-1)).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });

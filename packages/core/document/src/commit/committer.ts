@@ -47,7 +47,7 @@ export class Committer {
   /** Resolves once the change is stored and visible. If it rejects, the change is neither. */
   commit(stage: (batch: Batch) => boolean): Promise<void> {
     return new Promise((committed, failed) => {
-      if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
+      if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is shutting down");
       if (this.#queue.length >= MAX_QUEUE) {
         throw new MeshError("RESOURCE_EXHAUSTED", "The disk is too slow: too many changes are waiting");
       }
@@ -83,7 +83,7 @@ export class Committer {
       onApplied(batch.apply());
     } catch (error) {
       if (this.#lastError === undefined) {
-        logger.error({ error }, "Cannot save changes: reading still works, but all changes are refused");
+        logger.error({ error }, "Cannot save changes: reads still work, but all writes are rejected");
       }
       this.#lastError = error;
       for (const job of jobs) job.failed(error);
@@ -100,7 +100,7 @@ export class Committer {
       try {
         if (!job.stage(batch)) {
           if (staged.length > 0) break;
-          throw new Error("A job waits for a batch that is empty");
+          throw new Error("A job asked for an empty batch, but the batch is already empty");
         }
         staged.push(job);
       } catch (error) {

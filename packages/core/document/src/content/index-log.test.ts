@@ -103,10 +103,10 @@ describe("a log that cannot be indexed", () => {
 
   test.each([
     ["a gap", [first, third]],
-    ["no beginning", [second]],
+    ["a missing first update", [second]],
     ["a deletion of a missing write", [first, deletion]],
     ["a repeated update", [first, second, second]],
-    ["bytes after the end", [Uint8Array.of(...first, 0)]],
+    ["trailing bytes", [Uint8Array.of(...first, 0)]],
     // No structs, and for one author two deletions of clock 0.
     [
       "overlapping deletions",
@@ -122,16 +122,16 @@ describe("a log that cannot be indexed", () => {
       [encodeWrites(new SharedDocument(), AUTHOR, [put("a", "1"), put("a", "2")])],
     ],
     ["two writes after the same one", [first, second, forkOf(first)]],
-  ])("is left to Yjs: %s", (_, log) => {
+  ])("falls back to Yjs for %s", (_, log) => {
     expect(indexLog(log)).toBeUndefined();
     const { loaded, applied } = loadBothWays(log);
     expect(stateOf(loaded)).toEqual(stateOf(applied));
   });
 
-  test("is refused if it ends early", () => {
+  test("throws if an update is truncated", () => {
     for (let length = 0; length < second.length; length++) {
       expect(() => new SharedDocument().loadResting([first, second.subarray(0, length)])).toThrow(
-        "ends early",
+        "is truncated",
       );
     }
   });

@@ -38,7 +38,7 @@ export function inspectUpdate(bytes: Uint8Array, context: InspectionContext): In
   let previous: number | undefined;
   for (const struct of decoded.structs) {
     const { client, clock } = struct.id;
-    if (client !== previous && clocks.has(client)) return malformed("an author comes twice");
+    if (client !== previous && clocks.has(client)) return malformed("an author appears twice");
     previous = client;
     const reason = structProblem(struct, context);
     if (reason !== undefined) return malformed(reason);
@@ -58,13 +58,13 @@ export function inspectUpdate(bytes: Uint8Array, context: InspectionContext): In
   }
   for (const [client, ranges] of decoded.ds.clients) {
     for (const { clock, len } of ranges) {
-      if (!(len >= 1) || clock + len > MAX_CLOCK) return malformed("a deletion has no sensible length");
+      if (!(len >= 1) || clock + len > MAX_CLOCK) return malformed("a deletion has an invalid length");
       if (clock + len > reached(client)) return { verdict: "gap" };
       if (!context.document.isDeleted(client, clock, len)) hasNews = true;
     }
   }
   if (!hasNews) return { verdict: "known" };
-  if (!canIntegrate(decoded.structs, known)) return malformed("its structs wait for each other");
+  if (!canIntegrate(decoded.structs, known)) return malformed("its structs have a circular dependency");
   if (!overlaps) return { verdict: "fit", update: bytes, clocks };
   // Trim known structs first, because Yjs is not careful enough when it splits partly known ones.
   const held = new Map([...clocks.keys()].map((client) => [client, known(client)]));
@@ -120,10 +120,10 @@ function canIntegrate(structs: Decoded["structs"], known: (client: number) => nu
 
 function structProblem(struct: Decoded["structs"][number], context: InspectionContext): string | undefined {
   const { client, clock } = struct.id;
-  if (!context.isAuthor(client)) return "it has an author who may not write here";
-  if (!(struct.length >= 1) || clock + struct.length > MAX_CLOCK) return "a struct has no sensible length";
+  if (!context.isAuthor(client)) return "its author is not allowed to write to this document";
+  if (!(struct.length >= 1) || clock + struct.length > MAX_CLOCK) return "a struct has an invalid length";
   if (struct instanceof Y.GC) return undefined;
-  if (!(struct instanceof Y.Item)) return "it has holes";
+  if (!(struct instanceof Y.Item)) return "it has gaps";
   if (struct.rightOrigin !== null) return "it writes a list";
   if (struct.origin === null) {
     // The decoder puts a name here for a top-level type, although the type does not show it.
@@ -132,7 +132,7 @@ function structProblem(struct: Decoded["structs"][number], context: InspectionCo
     if (struct.parentSub === null) return "it writes a list";
     if (!isKey(parent) || !isKey(struct.parentSub)) return "a name or id is too long or empty";
   } else if (struct.origin.client === client && struct.origin.clock >= clock) {
-    return "a struct comes after itself";
+    return "a struct refers to itself or a later struct as its origin";
   }
   if (struct.content instanceof Y.ContentDeleted) return undefined;
   if (!(struct.content instanceof Y.ContentAny) || struct.length !== 1) return "a value is not text";

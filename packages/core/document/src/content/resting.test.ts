@@ -28,7 +28,7 @@ function detailsOf(document: SharedDocument): unknown {
 }
 
 describe("a document at rest", () => {
-  test("is the same as one that never rests, whatever is read, written and merged", () => {
+  test("behaves like an active document under random reads, writes and merges", () => {
     for (let seed = 1; seed <= 30; seed++) {
       const random = seededRandom(seed);
       const awake = new SharedDocument();
@@ -57,7 +57,7 @@ describe("a document at rest", () => {
     }
   });
 
-  test("keeps what stands for a record that has not changed", () => {
+  test("returns the same cell object for an unchanged record", () => {
     const document = new SharedDocument();
     const writes = IDS.map((id) => ({ collection: "boards", id, record: "{}" }));
     document.apply(encodeWrites(document, 11, writes));
@@ -67,7 +67,7 @@ describe("a document at rest", () => {
     expect(document.cell("boards", "record-1")).toBe(cell);
   });
 
-  test("does not rest while a part of it is missing, nor while it is needed", () => {
+  test("stays active while it is incomplete or in use", () => {
     const whole = new SharedDocument();
     const updates = IDS.map((id) => {
       const update = encodeWrites(whole, 11, [{ collection: "boards", id, record: "{}" }]);

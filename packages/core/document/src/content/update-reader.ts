@@ -15,7 +15,7 @@ export class UpdateReader {
   /** @throws RangeError at the end of the update, as do all other methods */
   byte(): number {
     const byte = this.bytes[this.#offset++];
-    if (byte === undefined) throw new RangeError("The update ends early");
+    if (byte === undefined) throw new RangeError("The update is truncated");
     return byte;
   }
 
@@ -39,7 +39,7 @@ export class UpdateReader {
     const length = this.uint();
     const start = this.#offset;
     this.#offset += length;
-    if (this.#offset > this.bytes.length) throw new RangeError("The update ends early");
+    if (this.#offset > this.bytes.length) throw new RangeError("The update is truncated");
     return start;
   }
 }

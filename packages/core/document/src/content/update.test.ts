@@ -46,8 +46,8 @@ function writeWithYjs(doc: Y.Doc, writes: Record<string, object | undefined>): U
   return updates[0] as Uint8Array;
 }
 
-describe("the update of a draft", () => {
-  test("is byte for byte the one that Yjs makes", () => {
+describe("a draft's update", () => {
+  test("is byte for byte the same as Yjs's", () => {
     const ours = new SharedDocument();
     const theirs = new Y.Doc();
     theirs.clientID = 2 ** 53 - 1;
@@ -66,7 +66,7 @@ describe("the update of a draft", () => {
     expect(theirs.getMap("things").toJSON()).toEqual({ a: '{"n":3}', b: '{"back":true}' });
   });
 
-  test("is none when it would write what is there", () => {
+  test("is undefined if the draft changes nothing", () => {
     const document = new SharedDocument();
     write(document, 1, { a: { n: 1 } });
     const draft = new Draft(document, 1);
@@ -76,7 +76,7 @@ describe("the update of a draft", () => {
     expect(draft.encode()).toBeUndefined();
   });
 
-  test("carries ids that are names of prototypes as any other", () => {
+  test("supports ids such as __proto__ and constructor", () => {
     const document = new SharedDocument();
     write(document, 1, { constructor: { n: 1 }, ["__proto__x"]: { n: 2 } });
     const draft = new Draft(document, 1);
@@ -87,8 +87,8 @@ describe("the update of a draft", () => {
   });
 });
 
-describe("the inspection of an update", () => {
-  test("lets pass what is new and says what is known", () => {
+describe("inspectUpdate", () => {
+  test("accepts a new update, and reports it as known once applied", () => {
     const author = new SharedDocument();
     const reader = new SharedDocument();
     const update = write(author, 1, { a: { n: 1 } });
@@ -97,7 +97,7 @@ describe("the inspection of an update", () => {
     expect(inspect(update, reader).verdict).toBe("known");
   });
 
-  test("sees a deletion as news, once", () => {
+  test("treats a deletion as new only once", () => {
     const author = new SharedDocument();
     const reader = new SharedDocument();
     reader.apply(write(author, 1, { a: { n: 1 } }));
@@ -108,7 +108,7 @@ describe("the inspection of an update", () => {
     expect(inspect(author.encode(), reader).verdict).toBe("known");
   });
 
-  test("finds that something in between is missing", () => {
+  test("reports a gap if an earlier update is missing", () => {
     const author = new SharedDocument();
     write(author, 1, { a: { n: 1 } });
     const second = write(author, 1, { b: { n: 1 } });
@@ -119,7 +119,7 @@ describe("the inspection of an update", () => {
     }
   });
 
-  test("cuts off what is known already", () => {
+  test("trims the part of an update that is already known", () => {
     const author = new SharedDocument();
     const reader = new SharedDocument();
     reader.apply(write(author, 1, { a: { n: 1 } }));
@@ -130,7 +130,7 @@ describe("the inspection of an update", () => {
     expect(reader.digest()).toBe(author.digest());
   });
 
-  test("refuses structs that wait for each other", () => {
+  test("rejects structs with a circular dependency", () => {
     // Author 1 writes after author 2's first struct, and author 2 after author 1's first one: each is missing.
     const itemOf = (client: number, origin: number) => {
       const content = new Y.ContentAny(["{}"]);
@@ -151,7 +151,7 @@ describe("the inspection of an update", () => {
     expect(inspect(encoder.toUint8Array(), new SharedDocument())).toMatchObject({ verdict: "malformed" });
   });
 
-  test("refuses an author who may not write there", () => {
+  test("rejects an author who may not write to the document", () => {
     const update = write(new SharedDocument(), 1, { a: { n: 1 } });
     const context = {
       document: new SharedDocument(),
@@ -169,19 +169,19 @@ describe("the inspection of an update", () => {
     "a big integer": (doc) => doc.getMap("things").set("a", { x: 1n }),
     "a number": (doc) => doc.getMap("things").set("a", 1),
     "an object": (doc) => doc.getMap("things").set("a", { x: 1 }),
-    "too long a record": (doc) => doc.getMap("things").set("a", "x".repeat(70_000)),
+    "a record that is too long": (doc) => doc.getMap("things").set("a", "x".repeat(70_000)),
     "an array": (doc) => doc.getMap("things").set("a", [1]),
     "a document": (doc) => doc.getMap("things").set("a", new Y.Doc()),
     "a long id": (doc) => doc.getMap("things").set("a".repeat(300), "{}"),
     "an empty name": (doc) => doc.getMap("").set("a", "{}"),
   };
-  test.each(Object.keys(foreign))("refuses %s", (name) => {
+  test.each(Object.keys(foreign))("rejects %s", (name) => {
     const doc = new Y.Doc();
     foreign[name]?.(doc);
     expect(inspect(Y.encodeStateAsUpdate(doc), new SharedDocument())).toMatchObject({ verdict: "malformed" });
   });
 
-  test("refuses random bytes and truncated updates, and what it lets pass does no harm", () => {
+  test("never accepts a mangled update that would corrupt the document", () => {
     const seed = Number(process.env["SEED"] ?? 1);
     const random = seededRandom(seed);
     const author = new SharedDocument();

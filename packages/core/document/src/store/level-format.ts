@@ -28,7 +28,7 @@ export function entryKey(log: string, number: number): string {
 /** @throws MeshError DATA_LOSS */
 export function parseEntryKey(key: string): { readonly log: string; readonly number: number } {
   const match = /^([A-Za-z0-9/._-]{1,512})!([0-9a-z]{9})$/.exec(key);
-  if (match === null) throw new MeshError("DATA_LOSS", "The database has a key that no peer wrote");
+  if (match === null) throw new MeshError("DATA_LOSS", "The database contains an invalid key");
   return { log: match[1] as string, number: Number.parseInt(match[2] as string, 36) };
 }
 

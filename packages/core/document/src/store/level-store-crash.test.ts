@@ -70,12 +70,12 @@ function wholeBefore(at: number): number | string {
 }
 
 describe("a database whose log ends in the middle of a write", () => {
-  test("has all writes of a process that was killed", async () => {
+  test("keeps every write if the log is complete", async () => {
     expect(await found((log) => log)).toBe(WRITES);
   });
 
   test.each(["nothing", "zeros", "garbage"])(
-    "has the writes before that, each of them whole, when %s follows",
+    "keeps all earlier writes intact when %s follows",
     { timeout: 60_000 },
     async (tail) => {
       const seed = Number(process.env["SEED"] ?? 1);
@@ -95,9 +95,9 @@ describe("a database whose log ends in the middle of a write", () => {
   );
 });
 
-describe("a database in whose log a bit has turned over", () => {
+describe("a database with a flipped bit in the last block of its log", () => {
   // No DATA_LOSS: nothing is left after it in this block, the last. For the document it is a disk that was set back.
-  test("has the writes before that one, and says nothing of those that are lost", async () => {
+  test("keeps the earlier writes, and silently loses the rest", async () => {
     const seed = Number(process.env["SEED"] ?? 1);
     const random = seededRandom(seed);
     for (let round = 0; round < ROUNDS; round++) {

@@ -121,26 +121,23 @@ function textOf(content: Content): string {
   return JSON.stringify([MAIN_LOG, ...SIDE_LOGS].map((log) => content[log] ?? []));
 }
 
-test.each([0, 0.01, 0.5, 0.999])(
-  "a table that is cut to %f of its size is found to be damaged",
-  async (fraction) => {
-    const directory = join(parent, `cut-${fraction}`);
-    await cp(tabled, directory, { recursive: true });
-    const path = await levelFile(directory, /\.ldb$/);
-    await truncate(path, Math.floor((await stat(path)).size * fraction));
-    expect(await outcome(directory)).toBe("DATA_LOSS");
-  },
-);
+test.each([0, 0.01, 0.5, 0.999])("detects a table that is truncated to %f of its size", async (fraction) => {
+  const directory = join(parent, `cut-${fraction}`);
+  await cp(tabled, directory, { recursive: true });
+  const path = await levelFile(directory, /\.ldb$/);
+  await truncate(path, Math.floor((await stat(path)).size * fraction));
+  expect(await outcome(directory)).toBe("DATA_LOSS");
+});
 
 const damages = [
   {
-    name: "after a bit has turned over",
+    name: "a flipped bit",
     damage: (bytes: Buffer, at: number, random: Random) => {
       bytes[at] = (bytes[at] ?? 0) ^ (1 << randomInteger(random, 8));
     },
   },
   {
-    name: "after a sector was lost",
+    name: "a lost sector",
     damage: (bytes: Buffer, at: number) => {
       const start = at - (at % SECTOR_BYTES);
       bytes.subarray(start, start + SECTOR_BYTES).fill(0);
@@ -148,8 +145,8 @@ const damages = [
   },
 ];
 
-describe.each(damages)("a database of several documents $name", ({ damage }) => {
-  test("in LevelDB's log is found to be damaged, or is as it was at one moment before", async () => {
+describe.each(damages)("a database of several documents with $name", ({ damage }) => {
+  test("in LevelDB's log reports the damage or falls back to a consistent earlier state", async () => {
     const random = seededRandom(seed);
     const { length } = await readFile(await levelFile(logged, LOG));
     const blocks = Math.ceil(length / BLOCK_BYTES);
@@ -172,8 +169,8 @@ describe.each(damages)("a database of several documents $name", ({ damage }) => 
 
   test.each([
     { place: "a table", name: /\.ldb$/ },
-    { place: "the list of its files", name: /^MANIFEST-/ },
-  ])("in $place is found to be damaged, or has everything", async ({ name }) => {
+    { place: "its manifest", name: /^MANIFEST-/ },
+  ])("in $place reports the damage or loses nothing", async ({ name }) => {
     const random = seededRandom(seed);
     const { length } = await readFile(await levelFile(tabled, name));
     const outcomes: (number | string)[] = [];

@@ -56,7 +56,7 @@ describeStoreContract("LevelStore", async () => {
 });
 
 describe("LevelStore", () => {
-  test("makes a directory that its owner alone can read", async () => {
+  test("creates a directory that only its owner can read", async () => {
     const directory = join(await newDirectory(), "documents");
     const store = levelStore({ directory });
     await store.open();
@@ -64,7 +64,7 @@ describe("LevelStore", () => {
     expect((await stat(directory)).mode & 0o777).toBe(0o700);
   });
 
-  test("finds an entry whose bytes have changed", async () => {
+  test("detects a corrupted entry", async () => {
     const directory = await filledDirectory();
     await withDatabase(directory, async (database) => {
       const value = (await database.get("a!000000001")) as Buffer;
@@ -74,14 +74,14 @@ describe("LevelStore", () => {
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
-  test("finds an entry that is missing between others", async () => {
+  test("detects a missing entry in the middle of a log", async () => {
     const directory = await filledDirectory();
     await withDatabase(directory, (database) => database.del("a!000000001"));
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
   test.each(["a!000000002", "b!000000000"])(
-    "finds that the last entry of a log, %s, is missing",
+    "detects that the last entry of a log (%s) is missing",
     async (key) => {
       const directory = await filledDirectory();
       await withDatabase(directory, (database) => database.del(key));
@@ -89,7 +89,7 @@ describe("LevelStore", () => {
     },
   );
 
-  test("finds a whole log in an earlier state", async () => {
+  test("detects a log that was rolled back to an earlier state", async () => {
     const directory = await filledDirectory();
     const earlier = new Map<string, Buffer>();
     await withDatabase(directory, async (database) => {
@@ -108,7 +108,7 @@ describe("LevelStore", () => {
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
-  test("reads what format 1 left, which had no digest, and looks for one from the next write on", async () => {
+  test("reads format 1, which has no digest, and upgrades it on the next write", async () => {
     const directory = await filledDirectory();
     const marker = join(directory, "format.json");
     await withDatabase(directory, (database) => database.del("!"));
@@ -125,13 +125,13 @@ describe("LevelStore", () => {
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
-  test("does not take a database that has lost everything for a new one", async () => {
+  test("does not mistake an emptied database for a new one", async () => {
     const directory = await filledDirectory();
     await withDatabase(directory, (database) => database.clear());
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
-  test("does not take a database without its file CURRENT for a new one", async () => {
+  test("does not mistake a database without a CURRENT file for a new one", async () => {
     const directory = await filledDirectory();
     await rm(join(directory, "level", "CURRENT"));
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
@@ -139,7 +139,7 @@ describe("LevelStore", () => {
   });
 
   test.each(["CURRENT", "MANIFEST"])(
-    "finds a damaged %s, and goes on after setting it aside",
+    "detects a damaged %s file, and starts empty after moving it aside",
     async (name) => {
       const directory = await filledDirectory();
       const files = await readdir(join(directory, "level"));
@@ -158,7 +158,7 @@ describe("LevelStore", () => {
   test.each([
     { fate: "found by the next process", goesOn: false, content: { a: { length: 2 }, b: { length: 1 } } },
     { fate: "undone by the next write", goesOn: true, content: { a: { length: 1 }, c: { length: 1 } } },
-  ])("has a refused write that LevelDB took $fate", async ({ goesOn, content }) => {
+  ])("has a failed write that reached LevelDB $fate", async ({ goesOn, content }) => {
     const directory = await newDirectory();
     const entry = new Uint8Array(20);
     const store = levelStore({ directory });
@@ -181,7 +181,7 @@ describe("LevelStore", () => {
     expect(Object.keys(found as object)).toEqual(Object.keys(content));
   });
 
-  test("says so when a newer program wrote the data", async () => {
+  test("rejects data that a newer version wrote", async () => {
     const directory = await filledDirectory();
     await writeFile(join(directory, "format.json"), JSON.stringify({ format: 3 }));
     await expect(openAndRead(directory)).rejects.toMatchObject({
@@ -190,7 +190,7 @@ describe("LevelStore", () => {
     });
   });
 
-  test("says so when the directory cannot be used", async () => {
+  test("reports UNAVAILABLE if the directory cannot be used", async () => {
     const directory = await newDirectory();
     await writeFile(directory, "a file");
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "UNAVAILABLE" });

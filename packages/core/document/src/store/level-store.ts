@@ -206,7 +206,7 @@ class LevelStore implements Store {
     if (reading === undefined && kind === "append" && number > 0) {
       throw new MeshError(
         "DATA_LOSS",
-        `The database in ${this.#directory} has lost the first entries of ${log}`,
+        `The database in ${this.#directory} is missing the first entries of ${log}`,
       );
     }
     if (reading === undefined || kind !== "append") {
@@ -216,7 +216,7 @@ class LevelStore implements Store {
       return { log, extent: { first: next, next, digest }, entries: [] };
     }
     if (number !== reading.extent.next) {
-      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} has lost entries of ${log}`);
+      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} is missing entries of ${log}`);
     }
     reading.entries.push(entry);
     return { log, extent: { first: reading.extent.first, next, digest }, entries: reading.entries };
@@ -237,7 +237,7 @@ class LevelStore implements Store {
     if (stored === undefined) {
       if (this.#format === (isEmpty ? 0 : 1)) return;
     } else if (stored.equals(encodeDigest(this.#digest))) return;
-    const lost = isEmpty ? "everything" : "some of its writes, though not the newest";
+    const lost = isEmpty ? "everything" : "some of its earlier writes";
     throw new MeshError("DATA_LOSS", `The database in ${this.#directory} has lost ${lost}`);
   }
 
@@ -278,7 +278,7 @@ class LevelStore implements Store {
   async #checkFiles(): Promise<void> {
     const files = await readdir(this.#path);
     if (!files.includes("CURRENT") && files.some((file) => /\.(ldb|sst|log)$/.test(file))) {
-      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} has lost its file CURRENT`);
+      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} is missing its CURRENT file`);
     }
   }
 }
@@ -309,7 +309,7 @@ function toMeshError(error: unknown, directory: string): MeshError {
     );
   }
   if (has("No space left on device", "ENOSPC", "Disk quota exceeded", "EDQUOT", "File too large")) {
-    return new MeshError("RESOURCE_EXHAUSTED", `The disk with ${directory} is full`, options);
+    return new MeshError("RESOURCE_EXHAUSTED", `The disk that holds ${directory} is full`, options);
   }
   const isCorrupt = has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch");
   const isFileMissing = has("CURRENT", "No such file or directory");
@@ -317,7 +317,7 @@ function toMeshError(error: unknown, directory: string): MeshError {
     return new MeshError("DATA_LOSS", `The database in ${directory} is damaged`, options);
   }
   const reason = texts.at(-1) ?? "unknown";
-  return new MeshError("UNAVAILABLE", `The database in ${directory} does not work: ${reason}`, options);
+  return new MeshError("UNAVAILABLE", `Cannot use the database in ${directory}: ${reason}`, options);
 }
 
 function causes(error: unknown): readonly string[] {

@@ -21,14 +21,14 @@ const textOf = async (page: UnsyncedPage) => Buffer.from(await page.read()).toSt
 
 /** What every page does. `make` gives, one after the other, what the processes of one machine have of it. */
 function describeContract(name: string, make: () => { next(): UnsyncedPage }): void {
-  describe(`${name} as a UnsyncedPage`, () => {
+  describe(`${name} as an UnsyncedPage`, () => {
     it("is empty when it is new", async () => {
       const page = make().next();
       expect(await textOf(page)).toBe("");
       await page.close();
     });
 
-    it("gives back what was written last, here and to the next process", async () => {
+    it("returns the last write, even after a restart", async () => {
       const machine = make();
       const page = machine.next();
       await page.write(Buffer.from("first"));
@@ -41,7 +41,7 @@ function describeContract(name: string, make: () => { next(): UnsyncedPage }): v
       await next.close();
     });
 
-    it("keeps what is beyond the end of what is written over it", async () => {
+    it("keeps the old tail when a shorter write overwrites it", async () => {
       const page = make().next();
       await page.write(Buffer.from("a long text"));
       await page.write(Buffer.from("A"));
@@ -49,7 +49,7 @@ function describeContract(name: string, make: () => { next(): UnsyncedPage }): v
       await page.close();
     });
 
-    it("does not change with the bytes that were given or got", async () => {
+    it("does not share memory with the caller's buffers", async () => {
       const page = make().next();
       const bytes = Buffer.from("text");
       await page.write(bytes);
@@ -59,7 +59,7 @@ function describeContract(name: string, make: () => { next(): UnsyncedPage }): v
       await page.close();
     });
 
-    it("can be closed twice, without having been used, and used again", async () => {
+    it("can be closed at any time and used again", async () => {
       const page = make().next();
       await page.close();
       await page.write(Buffer.from("text"));
@@ -81,7 +81,7 @@ describeContract("A simulated file", () => {
 });
 
 describe("the file of an unsynced page", () => {
-  it("can be read by its owner alone", async () => {
+  it("is readable only by its owner", async () => {
     const path = newPath();
     const page = unsyncedPageFile({ path });
     await page.write(Buffer.from("text"));
@@ -89,7 +89,7 @@ describe("the file of an unsynced page", () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  it("says so when it cannot be opened", async () => {
+  it("rejects reads and writes if it cannot be opened", async () => {
     const page = unsyncedPageFile({ path: join(newPath(), "nowhere") });
     await expect(page.read()).rejects.toMatchObject({ code: "ENOENT" });
     await expect(page.write(Buffer.from("text"))).rejects.toMatchObject({ code: "ENOENT" });

@@ -3,7 +3,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, test } from "vitest";
 import { broadcaster } from "./broadcaster.ts";
 
-test("repeats an update for peers that gossip did not reach yet, and stops when all were told or it takes too long", async () => {
+test("rebroadcasts an update until all peers have it or the retries run out", async () => {
   const clock = new VirtualClock();
   const reached: string[] = ["node-b"];
   let published = 0;

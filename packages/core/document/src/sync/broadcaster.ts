@@ -32,7 +32,7 @@ export function broadcaster({ gossip, clock, logger, reachablePeers }: Broadcast
   return (header, update) => {
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
     tell(frame, 0).catch((error: unknown) => {
-      logger.warn({ error }, "Could not broadcast an update; others will fetch it");
+      logger.warn({ error }, "Could not broadcast an update; other peers will fetch it");
     });
   };
 
@@ -43,7 +43,7 @@ export function broadcaster({ gossip, clock, logger, reachablePeers }: Broadcast
     if (pauseMs === undefined || reachablePeers().every((peer) => told.includes(peer))) return;
     clock.setTimer(() => {
       tell(frame, attempt + 1).catch((error: unknown) =>
-        logger.debug({ error }, "Could not broadcast an update again"),
+        logger.debug({ error }, "Could not rebroadcast an update"),
       );
     }, pauseMs);
   }
@@ -80,7 +80,10 @@ export function broadcastReceiver(
   function report(peer: NodeId, problem: unknown): void {
     if (reported.has(peer) || reported.size >= MAX_REPORTED) return;
     reported.add(peer);
-    logger.warn({ peer, problem }, "Skipped an update; more of this peer's will not be reported");
+    logger.warn(
+      { peer, problem },
+      "Skipped an invalid update; further ones from this peer will not be logged",
+    );
   }
 }
 

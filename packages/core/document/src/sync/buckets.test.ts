@@ -38,8 +38,8 @@ class ChangingSet {
   }
 }
 
-describe("groups of documents", () => {
-  test("have the digests that they would have if they were made anew, after every change", () => {
+describe("Buckets", () => {
+  test("keeps its incremental digests equal to freshly computed ones", () => {
     const changing = new ChangingSet();
     const kept = new Buckets(changing);
     for (let round = 0; round < 300; round++) {
@@ -48,7 +48,7 @@ describe("groups of documents", () => {
     }
   });
 
-  test("differ where documents do, and there alone", () => {
+  test("reports only the buckets whose documents differ", () => {
     const changing = new ChangingSet();
     const buckets = new Buckets(changing);
     for (let changes = 0; changes < 1_000; changes++) changing.change();

@@ -10,7 +10,7 @@ describe("compression", () => {
   test.each([
     ["small", new Uint8Array(10_000)],
     ["incompressible", randomBytes(1e6)],
-  ])("leaves a frame alone that is %s", (_name, part) => {
+  ])("does not compress a frame that is %s", (_name, part) => {
     const frame = frameOf(part);
     expect(decompressFrame(compressFrame(frame))).toBe(frame);
   });
@@ -18,7 +18,7 @@ describe("compression", () => {
   test.each([
     ["is truncated", compressFrame(frameOf(new Uint8Array(1e6))).subarray(0, 100)],
     ["expands too far", compressFrame(frameOf(new Uint8Array(MAX_REQUEST_BYTES)))],
-  ])("refuses data that %s", (_name, bytes) => {
+  ])("rejects data that %s", (_name, bytes) => {
     expect(() => decompressFrame(bytes)).toThrow(expect.objectContaining({ code: "INVALID_ARGUMENT" }));
   });
 });

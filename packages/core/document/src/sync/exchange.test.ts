@@ -79,7 +79,7 @@ describe("an exchange", () => {
     expect(bytes).toBeLessThan(2000);
   });
 
-  test("of 1,000 documents of which one differs costs little more", async () => {
+  test("of 1,000 documents with one difference takes two requests and less than 5 kB", async () => {
     const here = setOf(NODES.slice(1));
     const { requests, bytes } = await pull(here, setOf(NODES));
     expect(requests).toBe(2);
@@ -87,7 +87,7 @@ describe("an exchange", () => {
     expect(here.nodes.size).toBe(1000);
   });
 
-  test("brings everything, in compressed answers of bounded size", async () => {
+  test("fetches all documents in compressed responses of bounded size", async () => {
     const here = setOf([]);
     const there = setOf(NODES, "x".repeat(20_000));
     const { requests, bytes } = await pull(here, there);
@@ -112,7 +112,7 @@ describe("an exchange", () => {
     expect(decodeFrame(fetchAnswerSchema, answer).parts).toHaveLength(50);
   });
 
-  test("does not bring documents of nodes that are not announced, nor of other generations", async () => {
+  test("does not fetch documents of unannounced nodes or of other generations", async () => {
     const here = setOf([]);
     const there = setOf([]);
     there.setNode("node-stranger", nodeReplica("node-stranger", GUID));

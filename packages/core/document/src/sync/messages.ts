@@ -110,7 +110,7 @@ export function decodeFrame<Schema extends z.ZodType>(
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (buffer.length < LENGTH_BYTES) throw invalidMessage("it is too short");
   const bodyStart = LENGTH_BYTES + buffer.readUInt32BE();
-  if (buffer.length < bodyStart) throw invalidMessage("it is cut off");
+  if (buffer.length < bodyStart) throw invalidMessage("it is truncated");
   let json: unknown;
   try {
     json = JSON.parse(buffer.toString("utf8", LENGTH_BYTES, bodyStart));
@@ -118,16 +118,16 @@ export function decodeFrame<Schema extends z.ZodType>(
     throw invalidMessage("its header is not JSON", error);
   }
   const envelope = envelopeSchema.safeParse(json);
-  if (!envelope.success) throw invalidMessage("it has the wrong form", envelope.error);
+  if (!envelope.success) throw invalidMessage("its envelope is malformed", envelope.error);
   const header = schema.safeParse(envelope.data.header);
-  if (!header.success) throw invalidMessage("its header has the wrong form", header.error);
+  if (!header.success) throw invalidMessage("its header is malformed", header.error);
   const parts: Uint8Array[] = [];
   let start = bodyStart;
   for (const length of envelope.data.parts) {
     parts.push(buffer.subarray(start, start + length));
     start += length;
   }
-  if (start !== buffer.length) throw invalidMessage("its parts do not add up");
+  if (start !== buffer.length) throw invalidMessage("the lengths of its parts do not match its size");
   return { header: header.data, parts };
 }
 

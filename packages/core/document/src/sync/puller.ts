@@ -7,7 +7,7 @@ import type { DocumentSet } from "../document-set.ts";
 import { isFollowable } from "../generations.ts";
 import type { Intake } from "../intake.ts";
 import { epochOf, generationOf } from "../names.ts";
-import type { NewerCopies } from "../newer-copies.ts";
+import type { NewerCopyDetector } from "../newer-copy-detector.ts";
 import type { Buckets } from "./buckets.ts";
 import { decompressFrame } from "./compression.ts";
 import {
@@ -32,7 +32,7 @@ export interface PullerComponents {
   readonly author: Pick<Author, "epoch">;
   readonly intake: Intake;
   readonly logger: Logger;
-  readonly copies: Pick<NewerCopies, "mayBeNewer" | "offer">;
+  readonly copies: Pick<NewerCopyDetector, "mayBeNewer" | "offer">;
 }
 
 /** What an exchange has shown about the other peer. */
@@ -151,7 +151,7 @@ class Pull {
     if (outcome.verdict !== "malformed") return;
     logger.warn(
       { peer: this.#peer, document: name, reason: outcome.reason },
-      "Refused a document of another peer",
+      "Rejected a document from another peer",
     );
   }
 
@@ -165,7 +165,8 @@ class Pull {
     const fetched = await this.#ask({ kind: "fetch", documents: names, gzip: true }, vectors);
     const { header, parts } = decodeFrame(fetchAnswerSchema, decompressFrame(fetched));
     const held = header.held.slice(0, names.length);
-    if (held.filter(Boolean).length !== parts.length) throw invalidMessage("expected one update a document");
+    if (held.filter(Boolean).length !== parts.length)
+      throw invalidMessage("expected one update per document");
     let next = 0;
     return held.map((isHeld) => (isHeld ? parts[next++] : undefined));
   }

@@ -46,7 +46,7 @@ function answerFetch(
   names: readonly DocumentName[],
   stateVectors: readonly Uint8Array[],
 ): Uint8Array {
-  if (names.length !== stateVectors.length) throw invalidMessage("expected one state vector a document");
+  if (names.length !== stateVectors.length) throw invalidMessage("expected one state vector per document");
   const held: boolean[] = [];
   const updates: Uint8Array[] = [];
   let bytes = 0;
@@ -62,7 +62,7 @@ function answerFetch(
   }
   const answer = encodeFrame({ held }, updates);
   if (answer.length > MAX_REQUEST_BYTES) {
-    throw new MeshError("RESOURCE_EXHAUSTED", "The document is too large for one answer");
+    throw new MeshError("RESOURCE_EXHAUSTED", "The document is too large for one response");
   }
   return answer;
 }

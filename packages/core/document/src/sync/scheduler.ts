@@ -40,7 +40,7 @@ export class SyncScheduler {
     const { clock, random, logger } = this.#components;
     this.#abort = new AbortController();
     const intervalMs = () => jitter(random, INTERVAL_MS, SPREAD);
-    const onError = (error: unknown) => logger.error({ error }, "Could not plan an exchange of documents");
+    const onError = (error: unknown) => logger.error({ error }, "Could not schedule a document sync");
     this.#timer = repeat(clock, intervalMs, () => this.requestAny(0), onError);
   }
 
@@ -49,7 +49,7 @@ export class SyncScheduler {
     for (const timer of this.#waiting.values()) timer.cancel();
     this.#waiting.clear();
     this.#due.clear();
-    this.#abort.abort(new MeshError("CANCELLED", "This peer is stopping"));
+    this.#abort.abort(new MeshError("CANCELLED", "This peer is shutting down"));
     await this.#running;
   }
 
@@ -81,7 +81,7 @@ export class SyncScheduler {
         await this.#components.exchange(peer, this.#abort.signal);
       } catch (error) {
         // Peers come and go, and the next exchange catches up.
-        logger.debug({ peer, error }, "An exchange of documents did not end");
+        logger.debug({ peer, error }, "Failed to sync documents with a peer");
       }
     }
     this.#running = undefined;

@@ -268,7 +268,7 @@ export class SimulatedDisk {
 
   #checkIdle(): void {
     if (this.#inFlight === undefined) return;
-    throw new MeshError("INTERNAL", "A store has one writer: this one was called while it was writing");
+    throw new MeshError("INTERNAL", "The store was called while a write was in progress");
   }
 
   #checkUnused(): void {
@@ -284,7 +284,7 @@ export class SimulatedDisk {
   }
 
   #refusal(): MeshError | undefined {
-    if (this.isBroken) return new MeshError("UNAVAILABLE", "The simulated disk does not work");
+    if (this.isBroken) return new MeshError("UNAVAILABLE", "The simulated disk is broken");
     if (this.isFull) return new MeshError("RESOURCE_EXHAUSTED", "The simulated disk is full");
     return undefined;
   }

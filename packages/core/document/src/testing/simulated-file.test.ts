@@ -16,7 +16,7 @@ function newFile(seed = 1) {
 }
 
 describe("a simulated file that is never synced", () => {
-  test("loses nothing in a kill", async () => {
+  test("loses nothing when the process is killed", async () => {
     const { disk, open, text } = newFile();
     const dead = open();
     await dead.write(page("a"));
@@ -25,7 +25,7 @@ describe("a simulated file that is never synced", () => {
     expect(await text()).toBe(page("a").toString());
   });
 
-  test("has after a power cut what was there before the last writes, or a torn one of them", async () => {
+  test("holds the old, the new or a torn write after a power cut", async () => {
     const outcomes = new Set<string>();
     for (let seed = 0; seed < 60; seed++) {
       const { clock, disk, open, text } = newFile(seed);
@@ -39,7 +39,7 @@ describe("a simulated file that is never synced", () => {
     expect([...outcomes].sort()).toEqual(["a", "b", "ba"]);
   });
 
-  test("is on the disk 35 s after it was written", async () => {
+  test("is durable 35 s after it was written", async () => {
     for (let seed = 0; seed < 20; seed++) {
       const { clock, disk, open, text } = newFile(seed);
       await open().write(page("a"));
@@ -50,7 +50,7 @@ describe("a simulated file that is never synced", () => {
     }
   });
 
-  test("can be written over on a full disk, not made longer, and not at all on a broken one", async () => {
+  test("can be overwritten but not extended on a full disk, and not written on a broken one", async () => {
     const { disk, open, text } = newFile();
     await open().write(page("a"));
     disk.isFull = true;
@@ -62,7 +62,7 @@ describe("a simulated file that is never synced", () => {
     expect(await text()).toBe(`bb${"a".repeat(1_022)}`);
   });
 
-  test("goes with the disk when that is set back or lost", async () => {
+  test("is rolled back or wiped together with its disk", async () => {
     const { disk, open, text } = newFile();
     await open().write(page("a"));
     const snapshot = disk.snapshot();

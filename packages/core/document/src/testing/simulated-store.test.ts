@@ -47,7 +47,7 @@ describeStoreContract("SimulatedStore", async () => {
 });
 
 describe("a simulated disk", () => {
-  test("takes its time for a write", async () => {
+  test("delays each write by the configured time", async () => {
     const { clock, disk } = newDisk();
     disk.writeDelay = { minimumMs: 10, spreadMs: 20 };
     const store = await openedStore(disk);
@@ -60,7 +60,7 @@ describe("a simulated disk", () => {
     }
   });
 
-  test("lets all writes wait while it stalls, those included that are on their way", async () => {
+  test("blocks writes in progress while it stalls", async () => {
     const { clock, disk } = newDisk();
     disk.writeDelay = { minimumMs: 10, spreadMs: 0 };
     const store = await openedStore(disk);
@@ -73,7 +73,7 @@ describe("a simulated disk", () => {
     expect(write.outcome).toBe("done");
   });
 
-  test("refuses writes and openings while it is full or broken, and keeps nothing of them for its process", async () => {
+  test("fails writes while it is full or broken, and does not apply them", async () => {
     const { disk } = newDisk();
     const store = await openedStore(disk);
     await store.write([append("a", "1")]);
@@ -92,7 +92,7 @@ describe("a simulated disk", () => {
     expect(await found(disk)).toEqual({ a: ["1", "4"] });
   });
 
-  test("may show the next process a write that was refused, as LevelDB may find it in its log", async () => {
+  test("may expose a failed write to the next process, as LevelDB can", async () => {
     const outcomes = new Set<string>();
     for (let seed = 0; seed < 20; seed++) {
       const { disk } = newDisk(seed);
@@ -108,7 +108,7 @@ describe("a simulated disk", () => {
   });
 
   test.each(["kill", "cutPower"] as const)(
-    "has all or nothing of a write on its way after %s, and tells nobody",
+    "applies a pending write entirely or not at all after %s, and never acknowledges it",
     async (end) => {
       const outcomes = new Set<string>();
       for (let seed = 0; seed < 20; seed++) {
@@ -138,7 +138,7 @@ describe("a simulated disk", () => {
     },
   );
 
-  test("keeps a dead process from closing or opening what the next one uses", async () => {
+  test("does not let a killed process open or close the next process's store", async () => {
     const { disk } = newDisk();
     const dead = await openedStore(disk);
     const unborn = new SimulatedStore({ disk });
@@ -151,7 +151,7 @@ describe("a simulated disk", () => {
     expect(await contentOf(store)).toEqual({ a: ["1"] });
   });
 
-  test("loses the writes acknowledged last when it lies and the power goes, and no other", async () => {
+  test("loses only the cached writes in a power cut", async () => {
     const { disk } = newDisk();
     const store = await openedStore(disk);
     await store.write([append("a", "1")]);
@@ -168,7 +168,7 @@ describe("a simulated disk", () => {
     expect(await found(disk)).toEqual({ a: ["1", "2", "5"] });
   });
 
-  test("can be set back to what it was, while nobody uses it", async () => {
+  test("can be restored from a snapshot only while it is not in use", async () => {
     const { disk } = newDisk();
     const store = await openedStore(disk);
     await store.write([append("a", "1"), append("b", "1")]);
@@ -187,7 +187,7 @@ describe("a simulated disk", () => {
     }
   });
 
-  test("shows by the checksum that a bit has turned over, and goes on after being set aside", async () => {
+  test("reports a flipped bit as DATA_LOSS until the data is moved aside", async () => {
     const { disk } = newDisk();
     expect(disk.flipBit()).toBe(false);
     const store = await openedStore(disk);
@@ -207,7 +207,7 @@ describe("a simulated disk", () => {
     expect(await found(disk)).toEqual({ a: ["12345"] });
   });
 
-  test("counts what it is given and what it holds", async () => {
+  test("counts the bytes written and the bytes stored", async () => {
     const seed = 3;
     const random = seededRandom(seed);
     const { disk } = newDisk();
@@ -233,7 +233,7 @@ describe("a simulated disk", () => {
     expect(afresh.bytes).toBe(0);
   });
 
-  test("says so when it is called by two at the same time", async () => {
+  test("rejects a call while a write is in progress", async () => {
     const { clock, disk } = newDisk();
     disk.writeDelay = { minimumMs: 10, spreadMs: 0 };
     const store = await openedStore(disk);
@@ -245,7 +245,7 @@ describe("a simulated disk", () => {
     expect(await contentOf(store)).toEqual({ a: ["1"] });
   });
 
-  test("is acknowledged by the process's own time, which may stand still", async () => {
+  test("acknowledges a write on the process's clock, which may be paused", async () => {
     const { clock, disk } = newDisk();
     const process = new VirtualClock();
     const store = new SimulatedStore({ disk, clock: process });

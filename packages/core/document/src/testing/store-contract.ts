@@ -25,7 +25,7 @@ export function describeStoreContract(name: string, make: () => Promise<{ next()
       await store.close();
     });
 
-    test("keeps the entries of each log in order, through a reopening", async () => {
+    test("keeps each log's entries in order after reopening", async () => {
       const disk = await make();
       const store = disk.next();
       await store.open();
@@ -42,7 +42,7 @@ export function describeStoreContract(name: string, make: () => Promise<{ next()
       await reopened.close();
     });
 
-    test("replaces and drops logs, through reopenings", async () => {
+    test("keeps replaced and dropped logs that way after reopening", async () => {
       const disk = await make();
       let store = disk.next();
       await store.open();
@@ -62,7 +62,7 @@ export function describeStoreContract(name: string, make: () => Promise<{ next()
       await store.close();
     });
 
-    test("refuses a second one on the same disk, and takes it when the first has closed", async () => {
+    test("rejects a second store on the same disk until the first has closed", async () => {
       const disk = await make();
       const first = disk.next();
       const second = disk.next();
@@ -78,7 +78,7 @@ export function describeStoreContract(name: string, make: () => Promise<{ next()
       await second.close();
     });
 
-    test("is open and empty after its data was set aside", async () => {
+    test("is open and empty after its data is moved aside", async () => {
       const disk = await make();
       const store = disk.next();
       await store.open();

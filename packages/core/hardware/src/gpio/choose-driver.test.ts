@@ -12,12 +12,12 @@ function choice(
 }
 
 describe("chooseDriver", () => {
-  it("simulates on a simulated board whatever is asked for, and elsewhere when asked", () => {
+  it("uses the simulation on a simulated board, and elsewhere on request", () => {
     expect(choice("pi-5", "gpiod", { simulated: true })).toEqual({ kind: "simulated" });
     expect(choice("generic", "simulated")).toEqual({ kind: "simulated" });
   });
 
-  it("takes the kernel's interface on an RP1, which pigpio does not know", () => {
+  it("uses gpiod on an RP1, which pigpio does not support", () => {
     expect(choice("pi-5", "auto")).toEqual({ kind: "gpiod", chip: "pinctrl-rp1" });
     expect(choice("cm5", "pigpio")).toMatchObject({
       kind: "none",
@@ -25,13 +25,13 @@ describe("chooseDriver", () => {
     });
   });
 
-  it("looks for pigpio first on a Pi up to the 4, unless gpiod or a chip is asked for", () => {
+  it("tries pigpio first on a Pi 4 or older, unless gpiod or a chip is requested", () => {
     expect(choice("pi-4", "auto")).toEqual({ kind: "pigpio-or-gpiod", chip: "pinctrl-bcm2711" });
     expect(choice("pi-3", "gpiod")).toEqual({ kind: "gpiod", chip: "pinctrl-bcm2835" });
     expect(choice("pi-4", "auto", { chip: "gpiochip3" })).toEqual({ kind: "gpiod", chip: "gpiochip3" });
   });
 
-  it("uses a chip of another machine when it is named, or when it is labelled as a Pi's", () => {
+  it("uses a chip on a non-Pi machine only if it is named or has a Pi's label", () => {
     expect(choice("generic", "auto", { chip: "gpio-sim.0" })).toEqual({ kind: "gpiod", chip: "gpio-sim.0" });
     expect(choice("generic", "gpiod", { labels: ["pinctrl-rp1"] })).toEqual({
       kind: "gpiod",

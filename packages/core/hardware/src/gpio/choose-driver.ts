@@ -24,7 +24,7 @@ export function chooseDriver(
   }
   if (chip === undefined) {
     return none(
-      "This machine has no Raspberry Pi header; the option gpio-chip names the GPIO chip to use instead, if it has one",
+      "This machine has no Raspberry Pi header; if it has another GPIO chip, select it with the option gpio-chip",
     );
   }
   const hasPigpio = driver === "auto" && headerChip !== undefined && headerChip !== RP1 && wantedChip === "";

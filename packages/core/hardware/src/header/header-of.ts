@@ -20,7 +20,7 @@ const reserved = new Map([0, 1].map((gpio) => [gpio, "the ID EEPROM of HATs (I2C
  * On-board wiring, for boards with their own header; a compute module leaves this to its carrier. Source: Raspberry Pi
  * documentation, "GPIO and the 40-pin header", "Inputs"; the 1.8 kΩ value is from each board's schematics.
  */
-const wired = new Map([2, 3].map((gpio) => [gpio, "a resistor of 1.8 kΩ to 3.3 V: it is always pulled up"]));
+const wired = new Map([2, 3].map((gpio) => [gpio, "a 1.8 kΩ resistor to 3.3 V: it is always pulled up"]));
 
 /**
  * GPIO0 to 8 are pulled up at power-up, all others down, on every chip behind a header.
@@ -28,12 +28,11 @@ const wired = new Map([2, 3].map((gpio) => [gpio, "a resistor of 1.8 kΩ to 3.3 
  */
 const LAST_PULLED_UP = 8;
 
-const CARRIER = "The header belongs to the carrier board: this is that of the";
+const CARRIER = "The header is on the carrier board. This is the pinout of the";
 const OWN_CARRIER =
-  "The header belongs to the carrier board, and the module's own IO board has none: this holds for carriers that have one";
+  "The header is on the carrier board, and the module's own IO board has none. This pinout applies to carriers that have one";
 
-const UNKNOWN =
-  "This board is not in the tables: its header is taken for that of other boards with this GPIO chip";
+const UNKNOWN = "Unknown board: its header is assumed to match other boards with this GPIO chip";
 
 type KnownBoard = Pick<Board, "family" | "gpioChips">;
 
@@ -131,7 +130,7 @@ const emptyHeader: Header = {
     pinMilliamperes: 0,
     totalMilliamperes: null,
     boardMilliwatts: null,
-    source: "none: this machine is no Raspberry Pi, see the manual of its maker",
+    source: "none: this machine is not a Raspberry Pi, see the manufacturer's manual",
   },
 };
 

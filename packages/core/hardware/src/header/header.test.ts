@@ -26,7 +26,7 @@ function pinsWith(header: Header, name: string): string[] {
 describe.each(families)("the header of a %s", (family) => {
   const header = of(family);
 
-  it("has 40 places, with each GPIO from 0 to 27 once", () => {
+  it("has 40 positions, with each GPIO from 0 to 27 once", () => {
     expect(header.places.map(({ position }) => position)).toEqual(
       Array.from({ length: 40 }, (_, i) => i + 1),
     );
@@ -42,19 +42,19 @@ describe.each(families)("the header of a %s", (family) => {
     expect(positions("ground")).toEqual([6, 9, 14, 20, 25, 30, 34, 39]);
   });
 
-  it("has the pins that every tutorial uses in their places", () => {
+  it("has the commonly used pins at their standard positions", () => {
     const at = (position: number) => header.places[position - 1]?.gpio;
     expect([at(3), at(5), at(7), at(8), at(10), at(12), at(27), at(28), at(40)]).toEqual([
       ...[2, 3, 4, 14, 15, 18, 0, 1, 21],
     ]);
   });
 
-  it("keeps the pins of the ID EEPROM, and no others", () => {
+  it("reserves only the ID EEPROM pins", () => {
     const reserved = header.places.filter(({ reservedFor }) => reservedFor !== null);
     expect(reserved.map(({ gpio }) => gpio)).toEqual([0, 1]);
   });
 
-  it("carries I2C1, SPI0 and the first UART where they have been since the first Pi", () => {
+  it("has I2C1, SPI0 and the first UART on their standard pins", () => {
     const bus = (name: string) => header.buses.find((candidate) => candidate.bus === name);
     expect(bus("i2c-1")?.shared).toEqual([2, 3]);
     expect(bus("spi-0")).toMatchObject({ shared: [9, 10, 11], chipSelects: [8, 7] });
@@ -62,7 +62,7 @@ describe.each(families)("the header of a %s", (family) => {
     expect(pinsWith(header, "RXD0").map((text) => text.split("@")[1])).toEqual(["15"]);
   });
 
-  it("names for each bus and PWM channel only pins that have its function", () => {
+  it("lists only pins with the matching function for each bus and PWM channel", () => {
     const functionsAt = (gpio: number) =>
       header.places.find((place) => place.gpio === gpio)?.functions.map(({ name }) => name) ?? [];
     for (const { bus, shared, chipSelects } of header.buses) {
@@ -87,8 +87,8 @@ describe.each(families)("the header of a %s", (family) => {
   });
 });
 
-describe("what differs between boards", () => {
-  it("is the number of PWM channels: two that four pins share, or four on the RP1", () => {
+describe("boards differ in", () => {
+  it("PWM channels: two shared by four pins, or four on the RP1", () => {
     const channels = (family: string) =>
       Object.fromEntries(of(family).pwm.map(({ gpio, channel }) => [gpio, channel]));
     const two = { 12: "pwm0", 13: "pwm1", 18: "pwm0", 19: "pwm1" };
@@ -104,20 +104,20 @@ describe("what differs between boards", () => {
     });
   });
 
-  it("is the number of buses", () => {
+  it("the number of buses", () => {
     const buses = (family: string, kind: string) =>
       of(family).buses.filter(({ bus }) => bus.startsWith(kind)).length;
     expect([buses("pi-3", "i2c"), buses("pi-4", "i2c"), buses("pi-5", "i2c")]).toEqual([2, 6, 4]);
     expect([buses("pi-3", "spi"), buses("pi-4", "spi"), buses("pi-5", "spi")]).toEqual([2, 6, 5]);
   });
 
-  it("is where PWM stands among the alternative functions", () => {
+  it("which alternate function is PWM", () => {
     expect(pinsWith(of("pi-3"), "PWM0")).toEqual(["alt5@18", "alt0@12"]);
     expect(pinsWith(of("pi-4"), "PWM0_1")).toEqual(["alt0@13", "alt5@19"]);
     expect(pinsWith(of("pi-5"), "PWM0_CHAN2")).toEqual(["a0@14", "a3@18"]);
   });
 
-  it("is how much current a pin gives, and whether a document says what all give together", () => {
+  it("the current limit per pin, and whether a total limit is documented", () => {
     expect(of("pi-4").limits).toMatchObject({
       pinMilliamperes: 16,
       totalMilliamperes: 50,
@@ -131,33 +131,33 @@ describe("what differs between boards", () => {
     expect(of("pi-5").limits.source).toContain("RP1");
   });
 
-  it("is whether the pins of I2C1 are pulled up on the board: a module leaves that to its carrier", () => {
+  it("I2C1 pull-ups, which a compute module leaves to its carrier", () => {
     const wired = (family: string) => of(family).places.filter(({ wiredTo }) => wiredTo !== undefined);
     expect(wired("pi-zero-2w").map(({ gpio }) => gpio)).toEqual([2, 3]);
     expect(wired("pi-5")[0]?.wiredTo).toContain("1.8 kΩ");
     expect(wired("cm4")).toEqual([]);
   });
 
-  it("is whether the board has the header itself: a module's is its carrier's", () => {
+  it("whether the header is on the board or on a carrier", () => {
     expect(of("cm4").note).toContain("Compute Module 4 IO Board");
     expect(of("cm3").note).toContain("carrier");
     expect(of("pi-4").note).toBeUndefined();
   });
 });
 
-describe("a board that is not in the tables", () => {
-  it("has the header of its chip when that carries a Pi's", () => {
+describe("an unknown board", () => {
+  it("gets a Pi's header if it has a Pi's GPIO chip", () => {
     const { places, note } = of("pi-1f", ["gpio-brcmstb", "pinctrl-rp1"]);
     expect(places).toEqual(of("cm5").places);
-    expect(note).toContain("not in the tables");
+    expect(note).toContain("Unknown board");
   });
 
-  it("has an empty header otherwise", () => {
+  it("gets an empty header without a Pi's GPIO chip", () => {
     expect(of("generic", ["INT34C5:00"]).places).toEqual([]);
     expect(of("pi-b", ["pinctrl-bcm2835"]).places).toEqual([]);
   });
 
-  it("has the lines of the chip that it was told to use", () => {
+  it("gets a header with the lines of the configured chip", () => {
     const header = headerOfChip(8);
     expect(parsePin("GPIO7", header)).toBe(7);
     expect(header.places).toHaveLength(8);
@@ -179,14 +179,14 @@ describe("parsePin", () => {
     throw new Error(`${text} was taken for a pin`);
   };
 
-  it("takes a BCM number, its name and its place for the same pin", () => {
+  it("resolves a BCM number, GPIO name and header position to the same pin", () => {
     for (const text of ["GPIO18", "gpio18", "18", "header:12", "HEADER:12"]) {
       expect(parsePin(text, header), text).toBe(18);
     }
     expect(parsePin("0", header)).toBe(0);
   });
 
-  it("says what is at a place that is no GPIO", () => {
+  it("names the function of a header position that is not a GPIO", () => {
     expect(message("header:6")).toBe("header:6 is ground, not a GPIO");
     expect(message("header:17")).toContain("is 3.3 V");
     expect(message("header:4")).toContain("is 5 V");
@@ -194,7 +194,7 @@ describe("parsePin", () => {
     expect(message("header:0")).toContain("must be header:1 to header:40");
   });
 
-  it("says which pins there are when one is not on the header", () => {
+  it("lists the valid range for a pin that is not on the header", () => {
     expect(message("GPIO45")).toBe("GPIO45 is not on this board's header: must be GPIO0 to GPIO27");
     expect(message("4", of("generic"))).toContain("this machine has none");
     expect(message("header:4", of("generic"))).toContain("no GPIO header");
@@ -213,7 +213,7 @@ describe("parsePin", () => {
     "header:1a",
     "GPIO100",
     "١٨",
-  ])("expects a pin instead of %j", (text) => {
+  ])("rejects %j as an invalid pin", (text) => {
     expect(message(text)).toBe("must be a pin such as GPIO18, 18 or header:12");
   });
 });

@@ -1,6 +1,6 @@
 import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { KeptOpen } from "../device-queue.ts";
+import { LazyDeviceFile } from "../device-queue.ts";
 import { interfaceSwitch } from "../interface-switch.ts";
 import { deviceError, loadNativePart } from "../native-part.ts";
 import { FIRST_I2C_ADDRESS, hexByte, type I2cOperation, LAST_I2C_ADDRESS } from "../schemas/bus.ts";
@@ -14,10 +14,13 @@ export interface LinuxI2cOptions {
 /** I2C through `/dev/i2c-N`, using the npm package i2c-bus, which is loaded on first use. */
 export function linuxI2c(options: LinuxI2cOptions): I2cDriver {
   const keptOpen = (bus: number) =>
-    new KeptOpen<NativeI2cBus>({ open: () => native().openPromisified(bus), close: (open) => open.close() });
+    new LazyDeviceFile<NativeI2cBus>({
+      open: () => native().openPromisified(bus),
+      close: (open) => open.close(),
+    });
   const buses = new Map(options.buses.map((bus) => [bus, keptOpen(bus)]));
 
-  function busOf(bus: number): KeptOpen<NativeI2cBus> {
+  function busOf(bus: number): LazyDeviceFile<NativeI2cBus> {
     const found = buses.get(bus);
     if (found === undefined) throw noSuchBus(bus);
     return found;
@@ -77,7 +80,7 @@ function native(): NativeI2c {
 async function answering(bus: NativeI2cBus): Promise<number[]> {
   const { smbusQuick, smbusReceiveByte } = await bus.i2cFuncs();
   if (!smbusQuick && !smbusReceiveByte) {
-    throw new MeshError("UNIMPLEMENTED", "The controller of this I2C bus cannot scan");
+    throw new MeshError("UNIMPLEMENTED", "The controller of this I2C bus does not support scanning");
   }
   const found: number[] = [];
   for (let address = FIRST_I2C_ADDRESS; address <= LAST_I2C_ADDRESS; address++) {
@@ -133,7 +136,7 @@ async function apply(
 
 function complete(done: number, wanted: number): void {
   if (done !== wanted) {
-    throw new MeshError("UNAVAILABLE", `The device took part in ${done} of ${wanted} bytes only`);
+    throw new MeshError("UNAVAILABLE", `Only ${done} of ${wanted} bytes were transferred`);
   }
 }
 

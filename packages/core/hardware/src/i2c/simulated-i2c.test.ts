@@ -24,7 +24,7 @@ describeI2cDriverContract("simulated I2C", async () => ({
 }));
 
 describe("simulated I2C", () => {
-  it("has a thermometer that tells what it is asked to", async () => {
+  it("has a thermometer that returns the configured temperature", async () => {
     let celsius = 25.5;
     const devices = new Map([[0x48, simulatedThermometer(() => celsius)]]);
     const driver = simulatedI2c({ buses: new Map([[1, devices]]) });
@@ -38,7 +38,7 @@ describe("simulated I2C", () => {
     ]);
   });
 
-  it("lets a device miss as many transfers as it is told, and says at which one it stopped", async () => {
+  it("fails a given number of transfers, and names the failed operation", async () => {
     const driver = twoDevices();
     const read = { op: "read-register", register: 0xd0, length: 1 } as const;
     driver.control.failNext(1, 0x76, 2);
@@ -47,7 +47,7 @@ describe("simulated I2C", () => {
     expect(await driver.transact(1, 0x76, [read])).toEqual([[0x60]]);
   });
 
-  it("has devices that are plugged in and out", async () => {
+  it("supports plugging and unplugging devices", async () => {
     const driver = twoDevices();
     driver.control.plug(1, 0x76, null);
     driver.control.plug(1, 0x20, registerMemory());

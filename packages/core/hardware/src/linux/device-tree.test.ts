@@ -59,7 +59,7 @@ const pi5: Files = {
   [`${BASE}${RP1}/gpio@d0000/rp1_uart0_14_15/pins`]: "gpio14\0gpio15\0",
 };
 
-describe("the UARTs of the header", () => {
+describe("UART detection", () => {
   let root: string;
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), "uarts-"));
@@ -71,31 +71,31 @@ describe("the UARTs of the header", () => {
     return headerUarts(new FileTree(root));
   };
 
-  it("are none as long as none is on, though Bluetooth has one", async () => {
+  it("finds none if only Bluetooth's UART is enabled", async () => {
     expect(await find(pi4)).toEqual([]);
   });
 
-  it("are the mini UART of a Pi 4 with enable_uart=1", async () => {
+  it("finds the mini UART on a Pi 4 with enable_uart=1", async () => {
     expect(await find(pi4, uart(UART1, "okay"))).toEqual(["uart-1"]);
   });
 
-  it("are its first one when Bluetooth is off: its overlay leaves the pins to the firmware", async () => {
+  it("finds the first UART when Bluetooth is disabled", async () => {
     expect(await find(pi4, group("uart0_pins", 1, []), aliases({ serial0: UART0 }))).toEqual(["uart-0"]);
   });
 
-  it("are those that an overlay leads there", async () => {
+  it("finds UARTs that an overlay routes to the header", async () => {
     expect(await find(pi4, uart(UART3, "okay"), uart(UART1, "ok"))).toEqual(["uart-1", "uart-3"]);
   });
 
-  it("are not the one with the connector of a Pi 5", async () => {
+  it("ignores the UART on the Pi 5's debug connector", async () => {
     expect(await find(pi5)).toEqual([]);
   });
 
-  it("are that of its header when it is on", async () => {
+  it("finds the Pi 5's header UART when it is enabled", async () => {
     expect(await find(pi5, uart(`${RP1}/serial@30000`, "okay"))).toEqual(["uart-0"]);
   });
 
-  it("are none of a machine without a device tree", async () => {
+  it("finds none on a machine without a device tree", async () => {
     expect(await find({ "proc/cmdline": "console=ttyS0" })).toEqual([]);
   });
 });

@@ -32,7 +32,7 @@ const k3s: Files = {
 };
 
 describe("readDiskCounters", () => {
-  it("counts what went to the card with the system, and who wrote it as far as the kernel knows", async () => {
+  it("counts the bytes written to the system card, by writer where the kernel tracks that", async () => {
     expect(await countersOf({ ...card, ...k3s })).toMatchObject({
       disk: { name: "mmcblk0", type: "sd-card", root: true },
       uptimeSeconds: 35_123.45,
@@ -45,7 +45,7 @@ describe("readDiskCounters", () => {
     });
   });
 
-  it("tells a node without K3s from one whose K3s is not counted", async () => {
+  it("distinguishes a node without K3s from one where K3s writes are not tracked", async () => {
     const controllers = { [`${groups}/cgroup.controllers`]: "cpu\n" };
     expect((await countersOf({ ...card, ...controllers }))?.k3sBytes).toBe(0);
     const uncounted = { ...controllers, [`${groups}/system.slice/k3s.service/cgroup.procs`]: "812\n" };
@@ -58,7 +58,7 @@ describe("readDiskCounters", () => {
     ["0x02 0x0b", "0x03", 110, true],
     ["0x00 0x00", "0x00", null, false],
     ["", "0x02", null, true],
-  ])("reads what an eMMC says of itself: %s, %s", async (life, spares, usedPercent, lacksSpares) => {
+  ])("reads an eMMC's health report: %s, %s", async (life, spares, usedPercent, lacksSpares) => {
     const files = {
       "sys/block/mmcblk0/device/type": "MMC\n",
       "sys/block/mmcblk0/device/life_time": `${life}\n`,
@@ -67,7 +67,7 @@ describe("readDiskCounters", () => {
     expect(await countersOf({ ...card, ...files })).toMatchObject({ usedPercent, lacksSpares });
   });
 
-  it("is nothing where no disk carries the system, or it does not count", async () => {
+  it("returns null without a system disk or its statistics", async () => {
     expect(await countersOf({ "proc/self/mountinfo": "1 1 0:1 / / rw - overlay overlay rw" })).toBeNull();
     expect(await countersOf({ "sys/block/mmcblk0/stat": "\n" })).toBeNull();
   });

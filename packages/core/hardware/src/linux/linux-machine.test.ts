@@ -52,7 +52,7 @@ describeMachineContract("linuxMachine on this machine", async () => ({
 const GIBIBYTE = 2 ** 30;
 
 describe("linuxMachine", () => {
-  it("recognises a Pi 5 with all that it has", async () => {
+  it("recognises a Pi 5 and all its hardware", async () => {
     const { machine } = machineWith(pi5);
     expect(await machine.detect()).toEqual({
       model: "Raspberry Pi 5 Model B Rev 1.0",
@@ -82,7 +82,7 @@ describe("linuxMachine", () => {
     });
   });
 
-  it("recognises a Pi 4 by its CPU information, its card by the device number of /, its disk on USB", async () => {
+  it("recognises a Pi 4 from its CPU information, with its card and USB disk", async () => {
     const board = await machineWith(pi4).machine.detect();
     expect(board).toMatchObject({ family: "pi-4", revision: "c03114", memoryBytes: 4 * GIBIBYTE });
     expect(board.storage.map(({ name, type, root }) => [name, type, root])).toEqual([
@@ -92,7 +92,7 @@ describe("linuxMachine", () => {
     expect(board.gpioChips.map(({ label }) => label)).toEqual(["pinctrl-bcm2711", "raspberrypi-exp-gpio"]);
   });
 
-  it("recognises a Zero 2 W, and its header by the device tree where sysfs does not label it", async () => {
+  it("recognises a Zero 2 W, using the device tree if sysfs has no GPIO chip label", async () => {
     const board = await machineWith(piZero2W).machine.detect();
     expect(board).toMatchObject({ family: "pi-zero-2w", memoryBytes: GIBIBYTE / 2, cpuCores: 4 });
     expect(board.gpioChips).toEqual([
@@ -110,7 +110,7 @@ describe("linuxMachine", () => {
     expect((await machine.detect()).gpioChips[0]?.label).toBe("pinctrl-bcm2837");
   });
 
-  it("knows the system's disk where changes of / are in memory", async () => {
+  it("finds the system disk when / is an in-memory overlay", async () => {
     const mounts = [
       "30 1 0:40 / / rw,relatime - overlay root rw,lowerdir=/",
       "31 30 179:2 /usr /usr rw,relatime - ext4 /dev/mmcblk0p2 ro",
@@ -122,7 +122,7 @@ describe("linuxMachine", () => {
     ]);
   });
 
-  it("tells eMMC from a card", async () => {
+  it("distinguishes eMMC from an SD card", async () => {
     const { machine } = machineWith({ ...pi4, "sys/block/mmcblk0/device/type": "MMC\n" });
     expect((await machine.detect()).storage[0]?.type).toBe("emmc");
   });
@@ -130,8 +130,8 @@ describe("linuxMachine", () => {
   it.each([
     ["its vendor and product", "Dell Inc.", "OptiPlex 7010", "", "Dell Inc. OptiPlex 7010"],
     ["its product alone", "", "KVM", ".dockerenv", "KVM"],
-    ["the container that it is", "", "", ".dockerenv", "Container"],
-    ["a container of another kind", "", "", "run/systemd/container", "Container"],
+    ["its Docker marker file", "", "", ".dockerenv", "Container"],
+    ["its systemd container marker", "", "", "run/systemd/container", "Container"],
   ])("names a machine without a device tree by %s", async (_, vendor, product, mark, name) => {
     const { machine } = machineWith({
       "sys/class/dmi/id/sys_vendor": `${vendor}\n`,
@@ -141,7 +141,7 @@ describe("linuxMachine", () => {
     expect(await machine.detect()).toMatchObject({ model: name, family: "generic" });
   });
 
-  it("finds something to say about a machine without any files", async () => {
+  it("returns defaults for a machine without any system files", async () => {
     const { machine, logged } = machineWith({});
     expect(await machine.detect()).toMatchObject({
       model: "Unknown machine",
@@ -153,7 +153,7 @@ describe("linuxMachine", () => {
     expect(logged.length).toBeGreaterThan(0);
   });
 
-  it("measures a Pi: temperature, flags, memory, and the interfaces with hardware behind them", async () => {
+  it("samples a Pi's temperature, flags, memory and physical interfaces", async () => {
     const sample = await machineWith(pi4).machine.sample();
     expect(sample).toMatchObject({
       time: "2026-11-21T00:00:00.000Z",
@@ -172,7 +172,7 @@ describe("linuxMachine", () => {
     expect([zero.temperatureCelsius, zero.throttling]).toEqual([39.166, null]);
   });
 
-  describe("power, on kernels that have no file with all flags", () => {
+  describe("power status on kernels without the throttling flags file", () => {
     const alarm = "sys/class/hwmon/hwmon1/in0_lcrit_alarm";
     const withAlarm = { ...piZero2W, "sys/class/hwmon/hwmon1/name": "rpi_volt\n", [alarm]: "1\n" };
     const withFirmware = { ...piZero2W, "dev/vcio": "" };
@@ -193,7 +193,7 @@ describe("linuxMachine", () => {
       return { vcgencmd, asked };
     }
 
-    it("is the kernel's alarm of low voltage, and nothing is said of the rest", async () => {
+    it("uses the kernel's under-voltage alarm, and leaves the other flags unknown", async () => {
       const { machine, write } = machineWith(withAlarm);
       expect(await machine.sample()).toMatchObject({ underVoltage: true, throttling: null });
       write(alarm, "0\n");
@@ -202,7 +202,7 @@ describe("linuxMachine", () => {
       expect(await unknown(machine)).toEqual([null, undefined]);
     });
 
-    it("is what vcgencmd says, where there is no alarm", async () => {
+    it("uses vcgencmd if there is no alarm file", async () => {
       const { vcgencmd, asked } = program("throttled=0x50005");
       const { machine } = machineWith(withFirmware, { vcgencmd });
       expect(await machine.sample()).toMatchObject({
@@ -211,7 +211,7 @@ describe("linuxMachine", () => {
       expect(asked()).toEqual(["get_throttled"]);
     });
 
-    it("is both: the alarm each time, and vcgencmd now and then", async () => {
+    it("reads the alarm in every sample, and vcgencmd periodically", async () => {
       const { vcgencmd, asked } = program("throttled=0x4");
       const { machine, write } = machineWith({ ...withAlarm, "dev/vcio": "" }, { vcgencmd });
       for (const text of ["0", "1", "0"]) {
@@ -227,7 +227,7 @@ describe("linuxMachine", () => {
       expect(asked()).toHaveLength(2);
     });
 
-    it("is not known, and not good, where vcgencmd may not ask", async () => {
+    it("is unknown rather than good if vcgencmd lacks permission", async () => {
       const { vcgencmd } = program("Can't open device file: /dev/vcio", 1);
       const { machine, logged } = machineWith(withFirmware, { vcgencmd });
       for (let round = 0; round < 3; round++) {
@@ -237,7 +237,7 @@ describe("linuxMachine", () => {
     });
   });
 
-  it("measures CPU usage between two samples, waiting for the disk not counted as work", async () => {
+  it("measures CPU usage between two samples, excluding I/O wait", async () => {
     const { machine, write } = machineWith(pi5);
     await machine.sample();
     write("proc/stat", "cpu  1030 10 510 8050 210 0 40 0 0 0\n");
@@ -245,7 +245,7 @@ describe("linuxMachine", () => {
     expect((await machine.sample()).cpuUsage).toBeNull();
   });
 
-  it("goes on without a sensor that fails, says so once, and once more when it works again", async () => {
+  it("skips a failing sensor, and logs its failure and recovery once each", async () => {
     const { root, machine, write, logged } = machineWith(pi5);
     await machine.sample();
     rmSync(join(root, "sys/class/thermal/thermal_zone0/temp"));
@@ -263,7 +263,7 @@ describe("linuxMachine", () => {
     expect(logged.filter((text) => text.includes('"temperature"'))).toHaveLength(2);
   });
 
-  it("gives nothing for flags and numbers that are not what they should be", async () => {
+  it("returns empty values for malformed flags and numbers", async () => {
     const { machine, write } = machineWith(pi5);
     write("sys/class/thermal/thermal_zone0/temp", "warm\n");
     write("sys/bus/platform/drivers/raspberrypi-firmware/soc@107c000000:firmware/get_throttled", "?\n");

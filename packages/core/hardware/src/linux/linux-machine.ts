@@ -171,12 +171,12 @@ class LinuxMachine implements Machine {
     const { logger } = this.#components;
     try {
       const value = await read();
-      if (this.#failing.delete(what)) logger.info({ sensor: what }, "A sensor works again.");
+      if (this.#failing.delete(what)) logger.info({ sensor: what }, "A sensor has recovered.");
       return value;
     } catch (error) {
       if (!this.#failing.has(what)) {
         this.#failing.add(what);
-        logger.warn({ sensor: what, error }, "A sensor cannot be read; its values stay empty.");
+        logger.warn({ sensor: what, error }, "Failed to read a sensor; its values are left empty.");
       }
       return otherwise;
     }

@@ -48,7 +48,7 @@ describe("overloadSampler", () => {
     ["25000 100000", true],
     ["200000 100000", false],
     ["max 100000", false],
-  ])("judges the quota %s of a parent cgroup", (limit, isThrottled) => {
+  ])("applies the quota %s of a parent cgroup", (limit, isThrottled) => {
     const { afterSecond } = machine({
       "proc/self/cgroup": "0::/small.slice/peer.service\n",
       "sys/fs/cgroup/small.slice/cpu.max": `${limit}\n`,
@@ -60,7 +60,7 @@ describe("overloadSampler", () => {
   it.each([
     ["25000", true],
     ["-1", false],
-  ])("judges the quota %s under cgroups v1", (quota, isThrottled) => {
+  ])("applies the quota %s under cgroups v1", (quota, isThrottled) => {
     const { afterSecond } = machine({
       "proc/self/cgroup": "3:cpuset:/\n2:cpu,cpuacct:/peer\n0::/\n",
       "sys/fs/cgroup/cpu/peer/cpu.cfs_quota_us": `${quota}\n`,

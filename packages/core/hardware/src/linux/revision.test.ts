@@ -28,13 +28,13 @@ describe("decodeRevision", () => {
     expect(decodeRevision(code)).toMatchObject({ family, memoryBytes: mebibytes * MEBIBYTE });
   });
 
-  it("leaves the bits about warranty and overvoltage out of account", () => {
+  it("ignores the warranty and overvoltage bits", () => {
     expect(decodeRevision("2a02082")).toEqual(decodeRevision("a02082"));
     expect(decodeRevision("1000002")).toEqual(decodeRevision("0002"));
     expect(decodeRevision("80c03114")).toEqual(decodeRevision("c03114"));
   });
 
-  it("names a type that is newer than it, and refuses what is no code", () => {
+  it("names an unknown board type, and rejects invalid codes", () => {
     expect(decodeRevision("d04ff0")?.family).toBe("pi-ff");
     expect([decodeRevision(""), decodeRevision("rev 2"), decodeRevision("0000")]).toEqual([
       undefined,
@@ -43,7 +43,7 @@ describe("decodeRevision", () => {
     ]);
   });
 
-  it("tells the board's own revision", () => {
+  it("decodes the board revision", () => {
     expect(decodeRevision("c03114")?.boardRevision).toBe(4);
   });
 });
@@ -57,7 +57,7 @@ describe("familyFromModel", () => {
     ["Raspberry Pi Zero 2 W Rev 1.0", "pi-zero-2w"],
     ["Raspberry Pi Compute Module 4 Rev 1.1", "cm4"],
     ["Banana Pi", "generic"],
-  ])("takes %s for %s", (model, family) => {
+  ])("maps %s to %s", (model, family) => {
     expect(familyFromModel(model)).toBe(family);
   });
 });

@@ -10,7 +10,7 @@ describe("throttling flags", () => {
     );
   });
 
-  it("mean what the documentation says, each bit by itself", () => {
+  it("decode each bit as documented", () => {
     const flagsOf = (bits: number) =>
       Object.entries(decodeThrottling(bits)).flatMap(([flag, set]) => (set ? [flag] : []));
     expect([0, 1, 2, 3, 16, 18].map((bit) => flagsOf(1 << bit))).toEqual([

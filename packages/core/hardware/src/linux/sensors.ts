@@ -98,7 +98,7 @@ async function askFirmware(vcgencmd: string): Promise<Throttling | null> {
     });
     return decoded(stdout);
   } catch (error) {
-    throw new Error("vcgencmd does not tell; the peer's user has to be in the group video", { cause: error });
+    throw new Error("vcgencmd failed; the peer's user must be in the group video", { cause: error });
   }
 }
 

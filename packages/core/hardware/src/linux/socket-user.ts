@@ -21,7 +21,7 @@ export function socketUser(socket: Socket): string {
   length.writeUInt32LE(CREDENTIALS_BYTES);
   const ask = libc.func("int getsockopt(int socket, int level, int name, uint8_t *value, uint8_t *length)");
   if (ask(handle?.fd ?? -1, SOL_SOCKET, SO_PEERCRED, credentials, length) !== 0) {
-    throw new Error(`Cannot tell who has opened the connection: error ${koffi.errno()}`);
+    throw new Error(`Could not identify the user who opened the connection: error ${koffi.errno()}`);
   }
   const userId = credentials.readUInt32LE(USER_ID_AT);
   const find = libc.func("void *getpwuid(uint32_t user)");

@@ -45,7 +45,7 @@ export function machineNamesWatch({ clock, logger, read = readMachineNames }: Co
   }
 
   const service = backgroundService("machine-names", async (timers) => {
-    const onError = (error: unknown) => logger.error({ error }, "Looking for this machine's names failed");
+    const onError = (error: unknown) => logger.error({ error }, "Failed to look up this machine's names");
     await look();
     timers.add(repeat(clock, INTERVAL_MS, look, onError));
   });

@@ -21,7 +21,7 @@ const sources: NameSources = {
 };
 
 describe("machineNames", () => {
-  it("has the names that networks make of the host name, those of its own network first", () => {
+  it("derives likely names from the host name, with the local search domains first", () => {
     const { answered, likely } = machineNames(sources);
     expect(answered).toEqual([]);
     expect(likely.slice(0, 3)).toEqual([
@@ -33,31 +33,31 @@ describe("machineNames", () => {
     expect(new Set(likely).size).toBe(likely.length);
   });
 
-  it("goes by what mDNS answers for when another machine has the host name", () => {
+  it("uses the name that mDNS reports after a host name conflict", () => {
     const { answered, likely } = machineNames({ ...sources, mdnsName: "raspberrypi-2.local" });
     expect(answered).toEqual(["raspberrypi-2.local"]);
     expect(likely).not.toContain("raspberrypi.local");
     expect(likely).toContain("raspberrypi.lan");
   });
 
-  it("takes a host name with a domain as it is, too", () => {
+  it("accepts a host name that includes a domain", () => {
     const { likely } = machineNames({ ...sources, hostName: "pi.garden.example" });
     expect(likely).toEqual(expect.arrayContaining(["pi.garden.example", "pi", "pi.local"]));
   });
 
-  it("begins with the cable, IPv4 and what certificates have, and tells networks of containers apart", () => {
+  it("lists wired and IPv4 addresses first, and container networks separately", () => {
     const { addresses, innerAddresses } = machineNames(sources);
     expect(addresses).toEqual(["192.168.1.20", "192.168.1.21", "fd00::20", "2001:db8::20"]);
     expect(innerAddresses).toEqual(["172.17.0.1"]);
   });
 
-  it("has no name of a machine that has none", () => {
+  it("returns no names for a machine without a host name", () => {
     expect(machineNames({ ...sources, hostName: "" }).likely).toEqual([]);
   });
 });
 
 describe("searchDomainsIn", () => {
-  it("takes the last line that has them, and skips what is no domain", () => {
+  it("uses the last search line, and skips invalid domains", () => {
     const file = "# search old\nsearch a.example\nnameserver 10.0.0.1\nsearch  fritz.box . lan\tx_y\n";
     expect(searchDomainsIn(file)).toEqual(["fritz.box", "lan"]);
     expect(searchDomainsIn("domain home.arpa\n")).toEqual(["home.arpa"]);

@@ -52,9 +52,9 @@ export class DaemonSocket {
       const fail = (reason: string) => {
         timer.cancel();
         socket.destroy();
-        reject(new MeshError("UNAVAILABLE", `No connection to ${where}: ${reason}`));
+        reject(new MeshError("UNAVAILABLE", `Could not connect to ${where}: ${reason}`));
       };
-      const timer = components.clock.setTimer(() => fail("no answer"), CONNECT_MS);
+      const timer = components.clock.setTimer(() => fail("timed out"), CONNECT_MS);
       socket.once("error", (error) => fail(error.message));
       socket.once("connect", () => {
         timer.cancel();
@@ -107,7 +107,9 @@ export class DaemonSocket {
     if (this.#lost !== undefined) return Promise.reject(this.#lost);
     if (this.#pending.length >= MAX_PENDING) {
       return Promise.reject(
-        new MeshError("RESOURCE_EXHAUSTED", "Too many commands wait for pigpiod", { retryAfterMs: 100 }),
+        new MeshError("RESOURCE_EXHAUSTED", "Too many commands are waiting for pigpiod", {
+          retryAfterMs: 100,
+        }),
       );
     }
     return new Promise((resolve, reject) => {
@@ -133,7 +135,7 @@ export class DaemonSocket {
   #answer(piece: Buffer): void {
     const { command: which, result } = decodeResponse(piece);
     const pending = this.#pending.shift();
-    if (pending === undefined || pending.which !== which) throw new Error("it answered what nobody asked");
+    if (pending === undefined || pending.which !== which) throw new Error("it sent an unexpected response");
     if (result < 0) pending.reject(commandError(which, pending.gpio, result));
     else pending.resolve(result);
     this.#deadline.cancel();

@@ -21,10 +21,10 @@ function answerTo(asked: number, value: number): number {
 }
 
 /**
- * The far end of the connection, which answers each command and notes it. What a daemon does is tested with
- * one (test/timed/pigpio.test.ts); this is for connections that break, which one does not do at will.
+ * A fake pigpiod that answers and records each command. The daemon's behaviour is tested against a real
+ * one (test/timed/pigpio.test.ts); this is for broken connections, which a real one cannot produce on demand.
  */
-class FarEnd {
+class FakeDaemon {
   readonly commands: string[] = [];
   readonly sockets = new Set<Socket>();
   server: Server | undefined;
@@ -65,10 +65,10 @@ class FarEnd {
 }
 
 describe("the connection to pigpiod", () => {
-  let far: FarEnd;
+  let far: FakeDaemon;
   let clock: VirtualClock;
   beforeEach(async () => {
-    far = new FarEnd();
+    far = new FakeDaemon();
     clock = new VirtualClock();
     await far.listen();
   });
@@ -106,7 +106,7 @@ describe("the connection to pigpiod", () => {
       () => false,
     );
 
-  it("says how to start a daemon that is not there", async () => {
+  it("explains how to start the daemon if it is not running", async () => {
     await far.vanish();
     await expect(make().gpio.start(AbortSignal.timeout(5_000))).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
@@ -114,19 +114,19 @@ describe("the connection to pigpiod", () => {
     });
   });
 
-  it("does not take pictl pigpiod for the daemon", async () => {
+  it("does not mistake pictl pigpiod for the daemon", async () => {
     far.version = BRIDGE_VERSION;
     await expect(make().gpio.start(new AbortController().signal)).rejects.toThrow("belongs to pictl pigpiod");
   });
 
-  it.each(["nowhere", "host:port", ":8888", "host:99999"])("takes no address such as %s", (address) => {
+  it.each(["nowhere", "host:port", ":8888", "host:99999"])("rejects the address %s", (address) => {
     const components = { clock, random: seededRandom(1), logger: silentLogger, nowNs: () => 0n };
     expect(() => new PigpioConnection(components, { address })).toThrow(
       expect.objectContaining({ code: "INVALID_ARGUMENT" }),
     );
   });
 
-  it("sets everything up again, with the levels last written, when the daemon returns", async () => {
+  it("restores all lines and their last levels when the daemon returns", async () => {
     const { gpio, pwm } = await started();
     await gpio.configure(new Map([[4, output("low")]]));
     await gpio.write([{ line: 4, level: "high" }]);
@@ -146,7 +146,7 @@ describe("the connection to pigpiod", () => {
     await gpio.stop();
   });
 
-  it("does not set up again what was released while the daemon was away", async () => {
+  it("does not restore lines that were released while the daemon was down", async () => {
     const { gpio } = await started();
     await gpio.configure(new Map([4, 5].map((line) => [line, output("high")])));
     await far.vanish();
@@ -162,7 +162,7 @@ describe("the connection to pigpiod", () => {
     await gpio.stop();
   });
 
-  it("gives up a daemon that hangs", async () => {
+  it("disconnects from a daemon that hangs", async () => {
     const { gpio } = await started();
     await gpio.configure(new Map([[4, output("high")]]));
     far.silent = true;
@@ -179,7 +179,7 @@ describe("the connection to pigpiod", () => {
     await gpio.stop();
   });
 
-  it("does not come back after a stop", async () => {
+  it("does not reconnect after a stop", async () => {
     const { gpio } = await started();
     await far.vanish();
     await gpio.stop();

@@ -107,7 +107,7 @@ export class PigpioConnection implements Service {
         throw missing;
       }
       this.#lost = missing;
-      this.#components.logger.warn({ error }, "pigpiod is not running yet; trying again until it is");
+      this.#components.logger.warn({ error }, "pigpiod is not running yet; retrying until it is");
       this.#reconnectLater();
     }
   }
@@ -191,7 +191,7 @@ export class PigpioConnection implements Service {
         session.anchor = await this.#anchor(request, session.anchor);
       },
       // The sockets report lost connections.
-      (error) => this.#components.logger.debug({ error }, "pigpiod did not tell its time"),
+      (error) => this.#components.logger.debug({ error }, "Failed to read pigpiod's clock"),
     );
   }
 

@@ -18,7 +18,7 @@ import {
 } from "../gpio/gpio-driver.ts";
 import type { PowerUpPulls } from "../header/header.ts";
 import type { Level } from "../schemas/pin.ts";
-import { ChangesOfReports } from "./changes-of-reports.ts";
+import { EdgeDetector } from "./edge-detector.ts";
 import type { PigpioConnection, Request } from "./pigpio-connection.ts";
 import { command, type Report } from "./wire.ts";
 
@@ -68,7 +68,7 @@ class PigpioGpio implements GpioDriver {
   readonly #powerUpPulls: PowerUpPulls;
   readonly #queue = deviceQueue(MAX_WAITING);
   readonly #configured = new Map<number, LineConfig>();
-  readonly #changes = new ChangesOfReports();
+  readonly #edgeDetector = new EdgeDetector();
   readonly #listeners: Emitter<readonly Edge[]>;
   #isStarted = false;
 
@@ -76,7 +76,7 @@ class PigpioGpio implements GpioDriver {
     this.#clock = clock;
     this.#connection = connection;
     this.#powerUpPulls = powerUpPulls;
-    this.#listeners = new Emitter((error) => logger.error({ error }, "A listener to edges failed"));
+    this.#listeners = new Emitter((error) => logger.error({ error }, "An edge listener failed"));
     connection.addUser({
       restore: (request) => this.#restore(request),
       reports: (reports) => this.#onReports(reports),
@@ -93,7 +93,7 @@ class PigpioGpio implements GpioDriver {
     await this.#queue.run(async () => {
       this.#isStarted = false;
       this.#configured.clear();
-      this.#changes.restart();
+      this.#edgeDetector.restart();
       await this.#connection.stop();
     });
   }
@@ -123,10 +123,10 @@ class PigpioGpio implements GpioDriver {
       this.#requireStarted();
       // Even while the daemon is unreachable, so that the line is not restored when it returns.
       if (!this.#configured.delete(line)) return;
-      const watched = this.#changes.mask();
-      this.#changes.forget(line);
+      const watched = this.#edgeDetector.mask();
+      this.#edgeDetector.forget(line);
       if (leave === "input") await this.#setUp(line, idleInput, this.#connection.request);
-      if (watched !== this.#changes.mask()) await this.#watch(this.#connection.request);
+      if (watched !== this.#edgeDetector.mask()) await this.#watch(this.#connection.request);
     });
   }
 
@@ -170,7 +170,7 @@ class PigpioGpio implements GpioDriver {
 
   async #setUp(line: number, config: LineConfig, request: Request): Promise<void> {
     if (config.direction === "output") {
-      this.#changes.forget(line);
+      this.#edgeDetector.forget(line);
       // So that the line does not float if another program makes it an input.
       await request(command.PUD, line, this.#pullOf(line, "power-up"));
       // Sets the level before the direction: the pin does not glitch.
@@ -181,13 +181,13 @@ class PigpioGpio implements GpioDriver {
     await request(command.PUD, line, this.#pullOf(line, config.pull));
     await request(command.FG, line, Math.round(config.debounceMs * 1_000));
     if (config.edges === "none") {
-      this.#changes.forget(line);
+      this.#edgeDetector.forget(line);
       return;
     }
     const sinceNs = this.#connection.timeOf(await request(command.TICK));
     const high = isHigh(await request(command.BR1), line);
     const { edges, activeLow } = config;
-    this.#changes.watch(line, { edges, activeLow, sinceNs, high, lost: 0 });
+    this.#edgeDetector.watch(line, { edges, activeLow, sinceNs, high, lost: 0 });
   }
 
   #pullOf(line: number, pull: LinePull): number {
@@ -195,7 +195,7 @@ class PigpioGpio implements GpioDriver {
   }
 
   async #watch(request: Request): Promise<void> {
-    await this.#connection.watch(this.#changes.mask(), request);
+    await this.#connection.watch(this.#edgeDetector.mask(), request);
   }
 
   /** Restores the previous configuration of lines after a failed `configure`. */
@@ -209,14 +209,14 @@ class PigpioGpio implements GpioDriver {
 
   /** Configures all lines again after a reconnect, with the levels that were written last. */
   async #restore(request: Request): Promise<void> {
-    this.#changes.restart();
+    this.#edgeDetector.restart();
     for (const [line, config] of this.#configured) await this.#setUp(line, config, request);
     await this.#watch(request);
   }
 
   #onReports(reports: readonly Report[]): void {
     const timeOf = (tick: number) => this.#connection.timeOf(tick);
-    const edges = reports.flatMap((report) => this.#changes.edgesOf(report, timeOf));
+    const edges = reports.flatMap((report) => this.#edgeDetector.edgesOf(report, timeOf));
     if (edges.length > 0) this.#listeners.emit(edges);
   }
 
@@ -234,12 +234,10 @@ class PigpioGpio implements GpioDriver {
 function checkConfig(line: number, config: LineConfig): void {
   if (line < 0 || line >= LINES) throw noSuchLine(line, LINES);
   if (config.direction === "output" && config.drive !== "push-pull") {
-    throw unsupported(
-      `${config.drive === "open-drain" ? "an open drain" : "an open source"}: pigpio has none`,
-    );
+    throw unsupported(`${config.drive} outputs: pigpio has only push-pull`);
   }
   if (config.direction === "input" && config.debounceMs > MAX_DEBOUNCE_MS) {
-    throw new MeshError("OUT_OF_RANGE", `pigpio debounces for ${MAX_DEBOUNCE_MS} ms at most`);
+    throw new MeshError("OUT_OF_RANGE", `pigpio supports a debounce time of at most ${MAX_DEBOUNCE_MS} ms`);
   }
 }
 

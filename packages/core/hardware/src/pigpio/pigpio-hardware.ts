@@ -60,7 +60,7 @@ export async function pigpioHardwareIfThere(
   starting
     .then(() => connection.stop())
     .catch((error: unknown) => {
-      components.logger.debug({ error }, "The search for pigpiod did not end well");
+      components.logger.debug({ error }, "Failed to probe for pigpiod");
     });
   return undefined;
 }

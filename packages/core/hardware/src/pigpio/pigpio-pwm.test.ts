@@ -18,12 +18,12 @@ async function make() {
   return { driver, driven: () => told.splice(0).filter((which) => DRIVING.includes(which)) };
 }
 
-describe("PWM through pigpiod that cannot be made", () => {
+describe("a PWM setting that pigpiod cannot generate", () => {
   it.each([
     ["software", 17, 300, 0.5],
     ["software", 17, 8_000, 0.5],
     ["hardware", 12, 1.4, 0.5],
-  ] as const)("is refused before the pin is driven (%s at GPIO%i, %s Hz)", async (...asked) => {
+  ] as const)("is rejected before the pin is driven (%s on GPIO%i, %s Hz)", async (...asked) => {
     const [method, line, frequencyHz, dutyCycle] = asked;
     const { driver, driven } = await make();
     const calm = { frequencyHz: 100, dutyCycle: 0, inverted: true };
@@ -36,7 +36,7 @@ describe("PWM through pigpiod that cannot be made", () => {
     }
   });
 
-  it("goes on where it was granted: as the nearest there is", async () => {
+  it("uses the nearest frequency if it was already granted", async () => {
     const { driver } = await make();
     const granted = { frequencyHz: 300, dutyCycle: 0.5, inverted: false };
     const became = await driver.set(17, "software", granted, granted);
@@ -47,7 +47,7 @@ describe("PWM through pigpiod that cannot be made", () => {
   });
 });
 
-describe("frequencies of pigpio's PWM by DMA", () => {
+describe("pigpio's DMA PWM frequencies", () => {
   it.each([
     [5, 300, 320, 625],
     [5, 9_000, 8_000, 25],
@@ -57,11 +57,14 @@ describe("frequencies of pigpio's PWM by DMA", () => {
     [5, 650, 800, 250],
     [1, 300, 250, 4_000],
     [10, 300, 250, 400],
-  ])("sampled each %s us, %s Hz becomes %s Hz in %s steps", (sampleUs, wanted, frequencyHz, range) => {
-    expect(nearestSteps(wanted, sampleUs)).toEqual({ frequencyHz, range });
-  });
+  ])(
+    "at a sample interval of %s us, %s Hz becomes %s Hz with %s steps",
+    (sampleUs, wanted, frequencyHz, range) => {
+      expect(nearestSteps(wanted, sampleUs)).toEqual({ frequencyHz, range });
+    },
+  );
 
-  it("tell how often the daemon samples, also where they are rounded", () => {
+  it("reveal the daemon's sample interval, even when rounded", () => {
     for (const sampleUs of [1, 2, 4, 5, 8, 10]) {
       for (const wanted of [8_000, 1_234, 50, 1]) {
         expect(sampleIntervalOf(nearestSteps(wanted, sampleUs))).toBe(sampleUs);

@@ -125,7 +125,7 @@ async function stepsAt(
   if (method === "hardware") return { frequencyHz: hertz, range: HARDWARE_RANGE };
   const now = { frequencyHz: await request(command.PFG, line), range: await request(command.PRRG, line) };
   if (now.range < 1 || now.frequencyHz < 1) {
-    throw new MeshError("UNAVAILABLE", `pigpiod knows no steps of PWM at GPIO${line}`);
+    throw new MeshError("UNAVAILABLE", `pigpiod reported an invalid PWM range or frequency for GPIO${line}`);
   }
   return nearestSteps(hertz, sampleIntervalOf(now));
 }

@@ -3,20 +3,20 @@ import { command, commandError, decodeReport, decodeResponse, encodeCommand, inP
 
 // Bytes as in pigpio's description of its socket interface: numbers of 32 bits, low byte first.
 describe("pigpiod's protocol", () => {
-  it("has commands of four numbers", () => {
+  it("encodes a command as four numbers", () => {
     expect(encodeCommand(command.WRITE, 18, 1).toString("hex")).toBe("04000000120000000100000000000000");
   });
 
-  it("has an extension after the command, with its length as the last number", () => {
+  it("appends an extension to the command, with its length as the last number", () => {
     const bytes = encodeCommand(command.HP, 18, 1_000, 500_000);
     expect(bytes.toString("hex")).toBe("5600000012000000e80300000400000020a10700");
   });
 
-  it("sends masks with the highest bit as they are", () => {
+  it("encodes masks with the highest bit set unchanged", () => {
     expect(encodeCommand(command.BS1, 1 << 31, 0).readUInt32LE(4)).toBe(0x8000_0000);
   });
 
-  it("answers with a result that may be negative, except where it cannot fail", () => {
+  it("decodes results as signed, except for commands that cannot fail", () => {
     const answer = (hex: string) => decodeResponse(Buffer.from(hex, "hex"));
     expect(answer("04000000120000000100000000000000")).toEqual({ command: command.WRITE, result: 0 });
     expect(answer("040000006300000001000000fdffffff")).toEqual({
@@ -29,7 +29,7 @@ describe("pigpiod's protocol", () => {
     });
   });
 
-  it("reports in twelve bytes", () => {
+  it("decodes a 12-byte report", () => {
     expect(decodeReport(Buffer.from("0200 0000 40420f00 00000480".replaceAll(" ", ""), "hex"))).toEqual({
       sequence: 2,
       flags: 0,
@@ -38,18 +38,18 @@ describe("pigpiod's protocol", () => {
     });
   });
 
-  it("names the pin in an error, and says what to do where something can be done", () => {
+  it("names the pin in an error, with advice where there is any", () => {
     expect(commandError(command.WRITE, 40, -3)).toMatchObject({ code: "OUT_OF_RANGE" });
     expect(commandError(command.WRITE, 4, -41)).toMatchObject({
       code: "FAILED_PRECONDITION",
       message: expect.stringMatching(/GPIO4 .*option -x/),
     });
-    expect(commandError(command.PFS, 4, -777).message).toBe("pigpiod failed at PFS for GPIO4: -777");
+    expect(commandError(command.PFS, 4, -777).message).toBe("The pigpiod command PFS failed for GPIO4: -777");
   });
 });
 
-describe("pieces of a stream", () => {
-  it("are the same however the stream is cut", () => {
+describe("stream framing", () => {
+  it("yields the same frames however the stream is chunked", () => {
     const stream = Buffer.from(Array.from({ length: 48 }, (_, index) => index));
     for (let chunk = 1; chunk <= stream.length; chunk++) {
       const taken: string[] = [];

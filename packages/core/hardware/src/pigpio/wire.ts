@@ -228,28 +228,28 @@ export function commandError(which: number, gpio: number, result: number): MeshE
   switch (result) {
     case errorCode.BAD_USER_GPIO:
     case errorCode.BAD_GPIO:
-      return new MeshError("OUT_OF_RANGE", `pigpiod knows no GPIO${gpio}`);
+      return new MeshError("OUT_OF_RANGE", `pigpiod does not recognize GPIO${gpio}`);
     case errorCode.BAD_DUTYCYCLE:
     case errorCode.BAD_DUTYRANGE:
     case errorCode.BAD_HPWM_FREQ:
     case errorCode.BAD_HPWM_DUTY:
     case errorCode.BAD_FILTER:
-      return new MeshError("OUT_OF_RANGE", `pigpiod does not take that for GPIO${gpio} (${name}: ${result})`);
+      return new MeshError("OUT_OF_RANGE", `pigpiod rejected the value for GPIO${gpio} (${name}: ${result})`);
     case errorCode.NOT_PERMITTED:
     case errorCode.SOME_PERMITTED:
       return new MeshError(
         "FAILED_PRECONDITION",
-        `pigpiod may not change GPIO${gpio} on this board: its option -x says which ones it may`,
+        `pigpiod is not permitted to change GPIO${gpio} on this board: its option -x sets the permitted pins`,
       );
     case errorCode.NOT_HPWM_GPIO:
       return new MeshError("OUT_OF_RANGE", `GPIO${gpio} has no hardware PWM`);
     case errorCode.HPWM_ILLEGAL:
       return new MeshError(
         "FAILED_PRECONDITION",
-        "pigpiod keeps time with the PWM hardware: start it without -t 0 to use hardware PWM",
+        "pigpiod uses the PWM hardware for timing: start it without -t 0 to use hardware PWM",
       );
     default:
-      return new MeshError("UNAVAILABLE", `pigpiod failed at ${name} for GPIO${gpio}: ${result}`);
+      return new MeshError("UNAVAILABLE", `The pigpiod command ${name} failed for GPIO${gpio}: ${result}`);
   }
 }
 

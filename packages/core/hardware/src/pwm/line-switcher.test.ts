@@ -2,17 +2,17 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { changed, phaseAt, type Waveform } from "./line-switcher.ts";
 
-describe("the phase of a software signal", () => {
+describe("the phase of a software PWM signal", () => {
   const waveform: Waveform = { originMs: 1_000, periodMs: 100, onMs: 25 };
 
-  it("is on at the beginning of each turn and off for the rest of it", () => {
+  it("is on at the start of each period and off for the rest", () => {
     expect(phaseAt(waveform, 1_000)).toEqual({ on: true, changesAtMs: 1_025 });
     expect(phaseAt(waveform, 1_024.9)).toEqual({ on: true, changesAtMs: 1_025 });
     expect(phaseAt(waveform, 1_025)).toEqual({ on: false, changesAtMs: 1_100 });
     expect(phaseAt(waveform, 1_100)).toEqual({ on: true, changesAtMs: 1_125 });
   });
 
-  it("leaves out turns that nobody saw, and stays where it would have been", () => {
+  it("skips missed periods without shifting", () => {
     expect(phaseAt(waveform, 11_030)).toEqual({ on: false, changesAtMs: 11_100 });
   });
 
@@ -21,7 +21,7 @@ describe("the phase of a software signal", () => {
     expect(phaseAt({ ...waveform, onMs: 100 }, 1_234)).toEqual({ on: true, changesAtMs: null });
   });
 
-  it("always changes later than it is looked at, also when fractions do not add up", () => {
+  it("always has its next change in the future, despite rounding errors", () => {
     fc.assert(
       fc.property(
         fc.double({ min: 0, max: 1e9, noNaN: true }),
@@ -43,7 +43,7 @@ describe("the phase of a software signal", () => {
     );
   });
 
-  it("does not stay on when it is changed often: a change does not begin a new turn", () => {
+  it("does not restart the period on a change, so frequent changes do not keep it on", () => {
     let signal = waveform;
     let onMs = 0;
     for (let nowMs = 1_000; nowMs < 2_000; nowMs++) {

@@ -64,7 +64,7 @@ export class PwmClaims {
       if (held.line !== line && held.channel === output.channel) {
         throw new MeshError(
           "FAILED_PRECONDITION",
-          `GPIO${line} has the PWM channel ${output.channel}, which GPIO${held.line} uses now`,
+          `GPIO${line} needs the PWM channel ${output.channel}, which is in use by GPIO${held.line}`,
         );
       }
     }
@@ -97,7 +97,9 @@ export class PwmClaims {
 
   #others(method: PwmOutput["method"]): string {
     const lines = this.#outputs.filter((each) => each.method === method).map((each) => `GPIO${each.line}`);
-    return lines.length === 0 ? ", nor has any other pin here" : `; there is such at ${lines.join(", ")}`;
+    return lines.length === 0
+      ? ", and neither does any other pin"
+      : `; it is available on ${lines.join(", ")}`;
   }
 }
 
@@ -156,7 +158,7 @@ export function notMadeSo(
 export function otherMethod(line: number, held: PwmOutput["method"], wanted: PwmOutput["method"]): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
-    `GPIO${line} already has a ${held} PWM signal: end it before you start a ${wanted} PWM signal`,
+    `GPIO${line} already has a ${held} PWM signal: stop it before you start a ${wanted} PWM signal`,
   );
 }
 
@@ -166,5 +168,5 @@ export async function allEnded(endings: readonly Promise<void>[]): Promise<void>
   const failed = results.flatMap((result) =>
     result.status === "rejected" ? [result.reason as unknown] : [],
   );
-  if (failed.length > 0) throw new AggregateError(failed, "Not every PWM signal could be ended");
+  if (failed.length > 0) throw new AggregateError(failed, "Could not stop all PWM signals");
 }

@@ -19,7 +19,7 @@ describePwmDriverContract("simulated PWM as the kernel's", async () => {
 });
 
 describe("simulated PWM", () => {
-  it("fails as it is told to and keeps the signal that was, until it is told otherwise", async () => {
+  it("keeps the previous signal while a simulated failure lasts", async () => {
     const driver = simulatedPwm({ pins });
     await driver.start(AbortSignal.timeout(1_000));
     const setting = { frequencyHz: 1_000, dutyCycle: 0.5, inverted: false };

@@ -33,7 +33,7 @@ export function simulatedPwm(
 
   function throwIfFailing(line: number): void {
     const reason = failing.get(line);
-    if (reason !== undefined) throw new MeshError("UNAVAILABLE", `PWM at GPIO${line} fails: ${reason}`);
+    if (reason !== undefined) throw new MeshError("UNAVAILABLE", `PWM on GPIO${line} failed: ${reason}`);
   }
 
   return {

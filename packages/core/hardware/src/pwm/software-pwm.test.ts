@@ -66,7 +66,7 @@ describe("software PWM", () => {
     return subject;
   };
 
-  it("does not drift: a thousand turns later it is on where it should be", async () => {
+  it("does not drift over a thousand periods", async () => {
     const { clock, gpio, driver } = await begin();
     await driver.set(17, "software", { ...setting, frequencyHz: 30 });
     await clock.advance((1_000 * 1_000) / 30 + 500);
@@ -75,12 +75,12 @@ describe("software PWM", () => {
   });
 
   it.each([
-    ["the centre of a servo", 50, 0.075],
-    ["the end of its way", 50, 0.025],
-    ["next to nothing", 100, 0.001],
-    ["nearly all", 100, 0.999],
-    ["a third", 99, 1 / 3],
-  ])("makes %s", async (_, frequencyHz, dutyCycle) => {
+    ["a servo's centre position", 50, 0.075],
+    ["a servo's end position", 50, 0.025],
+    ["an almost-off signal", 100, 0.001],
+    ["an almost-on signal", 100, 0.999],
+    ["a signal that is on a third of the time", 99, 1 / 3],
+  ])("generates the duty cycle for %s", async (_, frequencyHz, dutyCycle) => {
     const { clock, gpio, driver } = await begin();
     const became = await driver.set(17, "software", { frequencyHz, dutyCycle, inverted: false });
     expect(became.dutyCycle).toBeCloseTo(dutyCycle, 3);
@@ -88,7 +88,7 @@ describe("software PWM", () => {
     expect(measured(gpio.since(17, 0), false)?.dutyCycle).toBeCloseTo(dutyCycle, 3);
   });
 
-  it("switches nothing at duty cycles of 0 and 1", async () => {
+  it("does not toggle at duty cycles of 0 and 1", async () => {
     const { clock, gpio, driver } = await begin();
     for (const dutyCycle of [0, 1]) {
       await driver.set(17, "software", { ...setting, dutyCycle });
@@ -102,21 +102,18 @@ describe("software PWM", () => {
   it.each([
     [false, "low"],
     [true, "high"],
-  ] as const)(
-    "leaves the pin off when it ends in the midst of a pulse (inverted: %s)",
-    async (inverted, off) => {
-      const { clock, gpio, driver } = await begin();
-      await driver.set(17, "software", { ...setting, inverted });
-      await clock.advance(1);
-      expect(gpio.level(17)).not.toBe(off);
-      await driver.end(17);
-      expect(gpio.level(17)).toBe(off);
-      await clock.advance(1_000);
-      expect(gpio.level(17)).toBe(off);
-    },
-  );
+  ] as const)("leaves the pin off when it is stopped mid-pulse (inverted: %s)", async (inverted, off) => {
+    const { clock, gpio, driver } = await begin();
+    await driver.set(17, "software", { ...setting, inverted });
+    await clock.advance(1);
+    expect(gpio.level(17)).not.toBe(off);
+    await driver.end(17);
+    expect(gpio.level(17)).toBe(off);
+    await clock.advance(1_000);
+    expect(gpio.level(17)).toBe(off);
+  });
 
-  it("goes on by itself after a pin failed, and ends one that failed to end when it is asked again", async () => {
+  it("recovers from pin failures, both while running and while stopping", async () => {
     const { clock, gpio, driver } = await begin();
     await driver.set(17, "software", setting);
     gpio.failure = new Error("broken wire");
@@ -153,7 +150,7 @@ describe("hardware and software PWM together", () => {
     return { driver, hardware, gpio, clock };
   };
 
-  it("offer the outputs of both, and drive the one asked for", async () => {
+  it("offer the outputs of both, and drive the requested one", async () => {
     const { driver, hardware, gpio } = await begin();
     expect(driver.outputs().map(({ line, method }) => `${line} ${method}`)).toEqual([
       "17 hardware",
@@ -167,7 +164,7 @@ describe("hardware and software PWM together", () => {
     expect(gpio.level(27)).toBe("high");
   });
 
-  it("let a line have one signal at a time, and another one after its end", async () => {
+  it("allow only one signal on a line at a time", async () => {
     const { driver, hardware, gpio } = await begin();
     await driver.set(17, "hardware", setting);
     await expect(driver.set(17, "software", setting)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
@@ -177,7 +174,7 @@ describe("hardware and software PWM together", () => {
     expect(gpio.level(17)).toBe("high");
   });
 
-  it("leave a line free whose signal could not begin", async () => {
+  it("leave a line free if its signal failed to start", async () => {
     const { driver, hardware, gpio } = await begin();
     hardware.control.fail(17, "no power");
     await expect(driver.set(17, "hardware", setting)).rejects.toMatchObject({ code: "UNAVAILABLE" });

@@ -25,8 +25,8 @@ function write(before: SysfsPwmState, { file, value }: SysfsWrite): SysfsPwmStat
   return after;
 }
 
-describe("the writes from one state of a PWM channel to another", () => {
-  it("lead there from any state, through none that the kernel refuses", () => {
+describe("the writes between two PWM channel states", () => {
+  it("reach the target from any state, without a step that the kernel rejects", () => {
     fc.assert(
       fc.property(fc.oneof(state, fc.constant(fresh)), state, (from, to) => {
         expect(writesBetween(from, to).reduce(write, from)).toEqual(to);
@@ -34,7 +34,7 @@ describe("the writes from one state of a PWM channel to another", () => {
     );
   });
 
-  it("do not stop a signal whose polarity stays", () => {
+  it("do not interrupt a signal whose polarity is unchanged", () => {
     fc.assert(
       fc.property(state, state, (from, to) => {
         fc.pre(from.enabled && to.enabled && from.inverted === to.inverted);
@@ -43,7 +43,7 @@ describe("the writes from one state of a PWM channel to another", () => {
     );
   });
 
-  it("are none when nothing changes", () => {
+  it("are empty when nothing changes", () => {
     fc.assert(
       fc.property(state, (same) => {
         expect(writesBetween(same, same)).toEqual([]);
@@ -53,7 +53,7 @@ describe("the writes from one state of a PWM channel to another", () => {
 });
 
 describe("a setting in whole nanoseconds", () => {
-  it("is the nearest one there is, and comes back as a setting", () => {
+  it("is rounded to the nearest value, and converts back", () => {
     expect(stateOf({ frequencyHz: 3, dutyCycle: 0.5, inverted: true })).toEqual({
       periodNs: 333_333_333,
       dutyNs: 166_666_667,

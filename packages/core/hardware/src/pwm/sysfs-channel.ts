@@ -16,7 +16,7 @@ const WRITABLE_DEADLINE_MS = 2_000;
 const LOOK_INTERVAL_MS = 20;
 
 const PERMISSION_HINT =
-  "the user of this process must be in the group gpio, and a udev rule must give that group the files of PWM (see firmware-notes)";
+  "this process's user must be in the group gpio, and a udev rule must give that group access to the PWM files (see firmware-notes)";
 
 /** One channel of a PWM controller in sysfs. Its calls must not overlap. */
 export interface SysfsChannel {
@@ -128,14 +128,14 @@ function sysfsError(error: unknown, path: string, value?: string): MeshError {
       case "EBUSY":
         return [
           "FAILED_PRECONDITION",
-          `The kernel says that the PWM channel of ${path} is in use: by one of its drivers, such as that of a fan or of audio, or by another process`,
+          `The PWM channel of ${path} is in use by a kernel driver, such as the fan or audio driver, or by another process`,
         ];
       case "EINVAL":
       case "ERANGE":
       case "EOPNOTSUPP":
-        return ["OUT_OF_RANGE", `The PWM hardware does not take ${value ?? "that"} for ${path}`];
+        return ["OUT_OF_RANGE", `The PWM hardware rejected ${value ?? "the value"} for ${path}`];
       default:
-        return ["UNAVAILABLE", `PWM fails at ${path}: ${code || "unknown"}`];
+        return ["UNAVAILABLE", `PWM failed at ${path}: ${code || "unknown"}`];
     }
   });
 }

@@ -18,7 +18,7 @@ describe("PWM through sysfs", () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it("starts without a controller, and says how to turn it on", async () => {
+  it("starts without a controller, and explains how to enable it", async () => {
     const driver = sysfsPwm({ clock: systemClock() }, { pins, root });
     await driver.start(AbortSignal.timeout(1_000));
     expect(driver.outputs()).toEqual([]);
@@ -29,7 +29,7 @@ describe("PWM through sysfs", () => {
     await driver.stop();
   });
 
-  it("gives up on a channel whose files never come, and says what to do", async () => {
+  it("times out with advice if a channel's files never appear", async () => {
     writeFiles(root, { "sys/class/pwm/pwmchip0/npwm": "2\n", "sys/class/pwm/pwmchip0/export": "" });
     const clock = new VirtualClock();
     const driver = sysfsPwm({ clock }, { pins, root, chip: "pwmchip0" });
@@ -74,7 +74,7 @@ const pi5 = {
   ...chip("pwmchip6", "axi/1000120000.pcie/1f00098000.pwm", 4),
 };
 
-describe("the PWM controller of the header", () => {
+describe("the header's PWM controller", () => {
   let root: string;
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), "pwm-"));
@@ -86,24 +86,24 @@ describe("the PWM controller of the header", () => {
     return findHeaderPwmChip(new FileTree(root), name);
   };
 
-  it("is told from that of the audio jack on a Pi 4", async () => {
+  it("is distinguished from the audio jack's on a Pi 4", async () => {
     expect(await find(pi4)).toEqual({ name: "pwmchip1", channels: 2, connected: undefined });
   });
 
-  it("is told from that of the fan on a Pi 5", async () => {
+  it("is distinguished from the fan's on a Pi 5", async () => {
     expect(await find(pi5)).toEqual({ name: "pwmchip6", channels: 4, connected: undefined });
   });
 
-  it("is not there while it is off", async () => {
+  it("is not found while it is disabled", async () => {
     expect(await find(chip("pwmchip0", "soc/fe20c800.pwm", 2))).toBeUndefined();
     expect(await find({})).toBeUndefined();
   });
 
-  it("can be named on a machine that is no Raspberry Pi", async () => {
+  it("can be selected by name on a non-Pi machine", async () => {
     expect(await find(chip("pwmchip3", "tegra.pwm", 1), "pwmchip3")).toMatchObject({ name: "pwmchip3" });
   });
 
-  it("leads to the pins that an overlay has set up, by their numbers", async () => {
+  it("maps to the pins that an overlay configured by number", async () => {
     const base = "sys/firmware/devicetree/base";
     const found = await find({
       ...pi4,
@@ -119,7 +119,7 @@ describe("the PWM controller of the header", () => {
     expect(found?.connected).toEqual(new Set([18, 19]));
   });
 
-  it("leads to the pins that an overlay has set up, by their names", async () => {
+  it("maps to the pins that an overlay configured by name", async () => {
     const base = "sys/firmware/devicetree/base";
     const found = await find({
       ...pi5,
@@ -134,8 +134,8 @@ describe("the PWM controller of the header", () => {
   });
 });
 
-describe("a channel of the header", () => {
-  it("has the number at the end of its name", () => {
+describe("a header PWM channel", () => {
+  it("takes its number from the end of its name", () => {
     expect(channelNumber({ channel: "pwm0" })).toBe(0);
     expect(channelNumber({ channel: "pwm3" })).toBe(3);
   });

@@ -99,7 +99,7 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
 function pwmOff(): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
-    `The PWM of the header is off: ${interfaceSwitch("pwm")}, or add dtoverlay=pwm-2chan to config.txt. Then restart`,
+    `PWM is turned off for the header: ${interfaceSwitch("pwm")}, or add dtoverlay=pwm-2chan to config.txt. Then restart`,
   );
 }
 

@@ -93,7 +93,7 @@ function switchedLine(
   /** The write is retried at the next transition. */
   function onError(error: unknown): void {
     log.limit("drive", (suppressed) =>
-      logger.warn({ error, line, suppressed }, "A pin could not be driven for its PWM signal"),
+      logger.warn({ error, line, suppressed }, "Failed to drive a pin for software PWM"),
     );
   }
 

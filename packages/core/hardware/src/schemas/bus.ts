@@ -110,7 +110,7 @@ export function safeTransactionProblems(
   if (steps === undefined) return [...problems, { field, message: "is required" }];
   const sizes = steps.map((step) => ("bytes" in step ? step.bytes.length : step.length));
   if (sizes.reduce((sum, size) => sum + size, 0) > SAFE_TRANSACTION_LIMITS.bytes) {
-    problems.push({ field, message: `must have at most ${SAFE_TRANSACTION_LIMITS.bytes} bytes in all` });
+    problems.push({ field, message: `must have at most ${SAFE_TRANSACTION_LIMITS.bytes} bytes in total` });
   }
   if (bus === "i2c" && !operations?.some(isI2cWrite))
     problems.push({ field, message: "must include a write" });

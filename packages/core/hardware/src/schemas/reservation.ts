@@ -23,7 +23,7 @@ export type OnExpire = z.infer<typeof onExpireSchema>;
 /** `<first 8 hex digits of the SHA-256 of the owner's node id>-<ULID>`, so that any peer can find the owner. */
 export const reservationIdSchema = z
   .string()
-  .regex(/^[0-9a-f]{8}-[0-7][0-9A-HJKMNP-TV-Z]{25}$/, "must be the id of a reservation");
+  .regex(/^[0-9a-f]{8}-[0-7][0-9A-HJKMNP-TV-Z]{25}$/, "must be a reservation id");
 export type ReservationId = z.infer<typeof reservationIdSchema>;
 
 export const reservationNameSchema = dnsLabelSchema;

@@ -14,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("parseBoardFaults", () => {
-  it("takes names apart by spaces, commas or lines, and tells which are none", () => {
+  it("splits on spaces, commas and newlines, and reports unknown names", () => {
     expect(parseBoardFaults(" Overheat,brown-out\n")).toEqual({
       faults: new Set(["overheat", "brown-out"]),
       unknown: [],
@@ -41,7 +41,7 @@ describe("faultFile", () => {
     return { file, clock, machine, faults, warnings };
   }
 
-  it("heats the board and takes its voltage away while the file says so", async () => {
+  it("simulates overheating and under-voltage while the file lists them", async () => {
     const { file, clock, machine, faults } = make();
     writeFileSync(file, "overheat brown-out\n");
     await faults.start();
@@ -57,14 +57,14 @@ describe("faultFile", () => {
     await faults.stop();
   });
 
-  it("warns of a fault that there is none of, once, and goes on", async () => {
+  it("warns once about an unknown fault, and continues", async () => {
     const { file, machine, faults, warnings } = make();
     await faults.start();
     writeFileSync(file, "brownout");
     await faults.look();
     await faults.look();
     expect(warnings).toEqual([
-      "There are no such faults of a simulated board; there are overheat, brown-out, worn-disk",
+      "Unknown faults for a simulated board; valid faults are overheat, brown-out, worn-disk",
     ]);
     expect((await machine.sample()).throttling).toMatchObject({ underVoltage: false });
     await faults.stop();

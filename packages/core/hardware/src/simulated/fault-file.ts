@@ -63,7 +63,7 @@ export function faultFile(
       if (unknown.length > 0) {
         logger.warn(
           { file, unknown },
-          `There are no such faults of a simulated board; there are ${boardFaults.join(", ")}`,
+          `Unknown faults for a simulated board; valid faults are ${boardFaults.join(", ")}`,
         );
       }
       applyBoardFaults(control, faults);
@@ -73,5 +73,5 @@ export function faultFile(
 }
 
 function told(faults: ReadonlySet<BoardFault>): string {
-  return faults.size === 0 ? "The simulated board is well" : "The simulated board was given faults";
+  return faults.size === 0 ? "The simulated board has no faults" : "Applied faults to the simulated board";
 }

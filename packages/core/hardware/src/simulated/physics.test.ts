@@ -13,21 +13,21 @@ const state = (fields: Partial<BoardState>): BoardState => ({
 const next = (fields: Partial<BoardState>) => step(state(fields), thermal, 4, random);
 
 describe("step", () => {
-  it("makes less heat of the same load once the firmware slows the board down", () => {
+  it("produces less heat for the same load once the firmware throttles", () => {
     // At full speed it would settle at 90 degrees, throttled at 70.
     const surroundings = { extraHeatCelsius: 10 };
     expect(next({ ...surroundings, temperatureCelsius: 79 }).temperatureCelsius).toBeGreaterThan(79);
     expect(next({ ...surroundings, temperatureCelsius: 86 }).temperatureCelsius).toBeLessThan(86);
   });
 
-  it("covers 63 % of the way to where it settles in its time constant", () => {
+  it("covers 63 % of the way to equilibrium in one time constant", () => {
     let current = state({ cpuUsage: 0, cpuBaseline: 0, temperatureCelsius: 70, burstUntilMs: 0 });
     const calm = { next: () => 0.5 };
     for (let second = 0; second < 20; second++) current = step(current, thermal, 4, calm);
     expect(current.temperatureCelsius).toBeCloseTo(70 - 30 * (1 - Math.exp(-1)), 1);
   });
 
-  it("remembers low voltage and throttling after they are over", () => {
+  it("remembers past under-voltage and throttling", () => {
     const low = next({ underVoltage: true });
     const later = step({ ...low, underVoltage: false }, thermal, 4, random);
     expect(later).toMatchObject({ underVoltageOccurred: true, throttledOccurred: true });

@@ -19,7 +19,7 @@ for (const board of simulatedBoardNames) {
 }
 
 describe("a simulated board", () => {
-  it("repeats itself for the same seed, and is another board for another seed", async () => {
+  it("is deterministic for a seed, and differs between seeds", async () => {
     const day = async (seed: number) => {
       const { clock, machine } = make("pi-4", seed);
       const temperatures = [];
@@ -33,7 +33,7 @@ describe("a simulated board", () => {
     expect(await day(1)).not.toEqual(await day(2));
   });
 
-  it.each(simulatedBoardNames)("works for an hour within believable bounds: %s", async (board) => {
+  it.each(simulatedBoardNames)("stays within plausible bounds for an hour: %s", async (board) => {
     const { clock, machine } = make(board, 7);
     const usages: number[] = [];
     await machine.sample();
@@ -51,7 +51,7 @@ describe("a simulated board", () => {
   });
 
   it.each(simulatedBoardNames)(
-    "overheats by and by, is capped at 80 and throttled at 85 degrees, and cools: %s",
+    "overheats gradually, caps at 80 °C, throttles at 85 °C and cools down: %s",
     async (board) => {
       const { clock, machine } = make(board);
       machine.control.overheat();
@@ -75,7 +75,7 @@ describe("a simulated board", () => {
     },
   );
 
-  it("reports low voltage while it lasts, and remembers it after", async () => {
+  it("reports under-voltage while it lasts, and remembers it afterwards", async () => {
     const { machine } = make();
     machine.control.brownOut();
     expect((await machine.sample()).throttling).toMatchObject({ underVoltage: true, throttled: true });
@@ -87,7 +87,7 @@ describe("a simulated board", () => {
     });
   });
 
-  it("lets only a Pi 3 B+ reach a soft limit, at 60 degrees", async () => {
+  it("has a soft limit of 60 °C only on a Pi 3 B+", async () => {
     const limits = async (board: SimulatedBoardName) => {
       const { clock, machine } = make(board);
       machine.control.overheat();
@@ -101,7 +101,7 @@ describe("a simulated board", () => {
     expect(await limits("pi-4")).toMatchObject({ softTemperatureLimit: false });
   });
 
-  it("catches up after a day that nobody looked, without a day of steps", async () => {
+  it("catches up after an idle day without simulating every step", async () => {
     const { clock, machine } = make();
     const before = await machine.sample();
     await clock.advance(86_400_000);

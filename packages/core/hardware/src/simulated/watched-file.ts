@@ -58,7 +58,7 @@ export function watchedFile(
       return decodeTyped(buffer.subarray(0, bytesRead));
     } catch (error) {
       if (errorCode(error) === "ENOENT") return "";
-      logger.debug({ error, file }, "The file of a simulated board cannot be read");
+      logger.debug({ error, file }, "Failed to read a simulated board's file");
       return undefined;
     }
   }

@@ -1,5 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
-import { KeptOpen } from "../device-queue.ts";
+import { LazyDeviceFile } from "../device-queue.ts";
 import { interfaceSwitch } from "../interface-switch.ts";
 import { deviceError, loadNativePart } from "../native-part.ts";
 import { checkWholeWords, noSuchDevice, type SpiDriver, type SpiSettings } from "./spi-driver.ts";
@@ -12,7 +12,7 @@ export interface LinuxSpiOptions {
 /** SPI through `/dev/spidevB.C`, using the npm package spi-device, which is loaded on first use. */
 export function linuxSpi(options: LinuxSpiOptions): SpiDriver {
   const keptOpen = (name: string) =>
-    new KeptOpen({ open: () => opened(name), close: (open) => completed((done) => open.close(done)) });
+    new LazyDeviceFile({ open: () => opened(name), close: (open) => completed((done) => open.close(done)) });
   const devices = new Map(options.devices.map((name) => [name, keptOpen(name)]));
 
   return {
@@ -57,7 +57,7 @@ async function opened(device: string): Promise<NativeSpiDevice> {
   await completed((done) => {
     open = spi.open(bus ?? 0, chipSelect ?? 0, done);
   });
-  if (open === undefined) throw new MeshError("UNAVAILABLE", `SPI device ${device} did not open`);
+  if (open === undefined) throw new MeshError("UNAVAILABLE", `Could not open SPI device ${device}`);
   return open;
 }
 
@@ -115,12 +115,12 @@ function spiError(error: unknown, device: string, settings: SpiSettings): MeshEr
       case "EMSGSIZE":
         return [
           "OUT_OF_RANGE",
-          "All transfers of one transaction together are longer than the kernel takes: 4096 bytes unless spidev.bufsiz on its command line says more",
+          "The transaction's transfers exceed the kernel's total limit: 4096 bytes, unless spidev.bufsiz on the kernel command line raises it",
         ];
       case "EINVAL":
         return [
           "OUT_OF_RANGE",
-          `The controller of SPI device ${device} does not support mode ${settings.mode} with words of ${settings.bitsPerWord} bits at ${settings.speedHz} Hz`,
+          `The controller of SPI device ${device} does not support mode ${settings.mode} with ${settings.bitsPerWord}-bit words at ${settings.speedHz} Hz`,
         ];
       case "EBUSY":
         return ["FAILED_PRECONDITION", `Another process is using SPI device ${device}`];

@@ -26,7 +26,7 @@ describeSpiDriverContract("simulated SPI", async () => ({
 }));
 
 describe("simulated SPI", () => {
-  it("has a device that answers by a script, and zeros to what it does not know", async () => {
+  it("has a scripted device that returns zeros for unknown commands", async () => {
     const flash = scriptedDevice({ "9f000000": "00ef4018" });
     const driver = simulatedSpi({ devices: new Map([["0.1", flash]]) });
     expect(await driver.transact("0.1", settings, [[0x9f, 0, 0, 0], [1]])).toEqual([
@@ -35,7 +35,7 @@ describe("simulated SPI", () => {
     ]);
   });
 
-  it("tells a device when its chip is selected: once for all transfers of a transaction", async () => {
+  it("selects the chip once for all transfers of a transaction", async () => {
     const selections: boolean[] = [];
     const device = {
       exchange(bytes: readonly number[], selected: boolean) {
@@ -49,7 +49,7 @@ describe("simulated SPI", () => {
     expect(selections).toEqual([true, false, true]);
   });
 
-  it("fails as it is told to, until it is told otherwise", async () => {
+  it("fails until a simulated failure is cleared", async () => {
     const driver = simulatedSpi({ devices: new Map([["0.0", loopbackDevice()]]) });
     driver.control.fail("0.0", "no power");
     await expect(driver.transact("0.0", settings, [[1]])).rejects.toMatchObject({ code: "UNAVAILABLE" });

@@ -37,7 +37,8 @@ export function simulatedSpi(
       checkWholeWords(settings, transfers);
       return queue.run(async () => {
         const reason = failing.get(device);
-        if (reason !== undefined) throw new MeshError("UNAVAILABLE", `SPI device ${device} fails: ${reason}`);
+        if (reason !== undefined)
+          throw new MeshError("UNAVAILABLE", `SPI device ${device} failed: ${reason}`);
         const results: (readonly number[])[] = [];
         for (const [index, bytes] of transfers.entries()) {
           await Promise.resolve();

@@ -38,6 +38,6 @@ export function checkWholeWords(settings: SpiSettings, transfers: readonly (read
   if (half === -1) return;
   throw new MeshError(
     "OUT_OF_RANGE",
-    `Words of ${settings.bitsPerWord} bits are ${bytesPerWord} bytes each, and transfer ${half + 1} has ${transfers[half]?.length}`,
+    `${settings.bitsPerWord}-bit words need a multiple of ${bytesPerWord} bytes, but transfer ${half + 1} has ${transfers[half]?.length}`,
   );
 }

@@ -36,12 +36,12 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
         (await driver.transact(subject.bus, address, [{ op: "read-register", register, length }]))[0],
     });
 
-    it("tells its buses", () => {
+    it("lists its buses", () => {
       expect(driver.buses()).toContain(subject.bus);
       expect(new Set(driver.buses()).size).toBe(driver.buses().length);
     });
 
-    it("finds who answers on a bus, in the order of addresses, and nobody else", async () => {
+    it("finds exactly the responding devices on a bus, in address order", async () => {
       const found = await driver.scan(subject.bus);
       expect(found).toEqual(expect.arrayContaining([...subject.addresses]));
       expect(found).not.toContain(subject.absent);
@@ -49,14 +49,14 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect([...found].sort((a, b) => a - b)).toEqual(found);
     });
 
-    it("leaves registers as they are when it scans", async () => {
+    it("does not change registers during a scan", async () => {
       const device = at(subject.addresses[0]);
       await device.write(0x10, [0xa5]);
       await driver.scan(subject.bus);
       expect(await device.read(0x10)).toEqual([0xa5]);
     });
 
-    it("writes a register and reads it again", async () => {
+    it("writes a register and reads it back", async () => {
       const device = at(subject.addresses[0]);
       for (const value of [0x00, 0xff, 0x5a]) {
         expect(await device.write(0x10, [value])).toEqual([null]);
@@ -64,7 +64,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       }
     });
 
-    it.each([2, 3, 31, 32])("writes and reads %i registers in a row", async (length) => {
+    it.each([2, 3, 31, 32])("writes and reads %i consecutive registers", async (length) => {
       const device = at(subject.addresses[0]);
       const bytes = Array.from({ length }, (_, index) => (index * 37 + length) & 0xff);
       await device.write(0x20, bytes);
@@ -72,7 +72,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect(await device.read(0x21)).toEqual([bytes[1]]);
     });
 
-    it("does a list of operations in order, and gives one result for each", async () => {
+    it("runs operations in order, and returns one result for each", async () => {
       const results = await driver.transact(subject.bus, subject.addresses[0], [
         { op: "write-register", register: 0x10, bytes: [1] },
         { op: "read-register", register: 0x10, length: 1 },
@@ -82,7 +82,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect(results).toEqual([null, [1], null, [2, 3]]);
     });
 
-    it("keeps devices apart", async () => {
+    it("keeps the registers of different devices separate", async () => {
       const [first, second] = subject.addresses.map(at) as [ReturnType<typeof at>, ReturnType<typeof at>];
       await first.write(0x10, [1]);
       await second.write(0x10, [2]);
@@ -90,7 +90,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect(await second.read(0x10)).toEqual([2]);
     });
 
-    it("lets nobody in between the operations of one transaction", async () => {
+    it("does not interleave concurrent transactions", async () => {
       const { bus, addresses } = subject;
       const increments = Array.from({ length: 8 }, (_, value) =>
         driver.transact(bus, addresses[0], [
@@ -102,7 +102,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect(results.map((result) => result[1])).toEqual(results.map((_, value) => [value]));
     });
 
-    it("says which operation a device did not answer, and where", async () => {
+    it("names the operation, address and bus when a device does not respond", async () => {
       const { bus, absent } = subject;
       const address = `0x${absent.toString(16).padStart(2, "0")}`;
       await expect(at(absent).read(0)).rejects.toMatchObject({
@@ -113,7 +113,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       });
     });
 
-    it("goes on after a device that did not answer", async () => {
+    it("keeps working after a device fails to respond", async () => {
       const device = at(subject.addresses[0]);
       const [failed, written] = await Promise.allSettled([
         at(subject.absent).read(0),
@@ -124,7 +124,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect(await device.read(0x10)).toEqual([7]);
     });
 
-    it("knows no bus that is not there", async () => {
+    it("rejects a bus that does not exist", async () => {
       const absent = Math.max(...driver.buses()) + 1;
       await expect(driver.scan(absent)).rejects.toMatchObject({ code: "NOT_FOUND" });
       await expect(
@@ -132,7 +132,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       ).rejects.toMatchObject({ code: "NOT_FOUND", message: expect.stringContaining(`${absent}`) });
     });
 
-    it("opens again what it needs after a stop", async () => {
+    it("reopens the bus after a stop", async () => {
       const device = at(subject.addresses[0]);
       await device.write(0x10, [9]);
       await driver.stop();
@@ -140,7 +140,7 @@ export function describeI2cDriverContract(name: string, make: () => Promise<I2cU
       expect(await device.read(0x10)).toEqual([9]);
     });
 
-    it("sends and receives bytes as they are, where the bus can, and else says that it cannot", async () => {
+    it("transfers raw bytes, or reports that the bus does not support that", async () => {
       const { bus, addresses, rawTransfers } = subject;
       const transaction = driver.transact(bus, addresses[0], [
         { op: "write", bytes: [0x10, 0xca, 0xfe] },

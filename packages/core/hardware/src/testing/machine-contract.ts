@@ -11,7 +11,7 @@ export interface MachineUnderTest {
 /** Contract tests for every `Machine` adapter. */
 export function describeMachineContract(name: string, make: () => Promise<MachineUnderTest>): void {
   describe(`${name} as a Machine`, () => {
-    it("describes a board that the schema accepts, the same one each time", async () => {
+    it("returns the same valid board description each time", async () => {
       const { machine } = await make();
       const board = await machine.detect();
       expect(boardSchema.parse(board)).toEqual(board);
@@ -19,7 +19,7 @@ export function describeMachineContract(name: string, make: () => Promise<Machin
       expect(board.storage.filter((device) => device.root).length).toBeLessThanOrEqual(1);
     });
 
-    it("gives samples that the schema accepts, with CPU usage from the second on", async () => {
+    it("returns valid samples, with CPU usage from the second one on", async () => {
       const { machine, work } = await make();
       const first = await machine.sample();
       expect(metricsSampleSchema.parse(first)).toEqual(first);
@@ -30,7 +30,7 @@ export function describeMachineContract(name: string, make: () => Promise<Machin
       expect(second.cpuUsage).not.toBeNull();
     });
 
-    it("never uses more memory than there is, and its counters never go back", async () => {
+    it("reports memory use within the total, and counters that never decrease", async () => {
       const { machine, work } = await make();
       let previous = await machine.sample();
       for (let round = 0; round < 5; round++) {
@@ -47,7 +47,7 @@ export function describeMachineContract(name: string, make: () => Promise<Machin
       }
     });
 
-    it("counts what is written to the disk that its board names, and never back", async () => {
+    it("reports a write counter for the board's disk that never decreases", async () => {
       const { machine, work } = await make();
       const root = (await machine.detect()).storage.find((device) => device.root);
       const before = await machine.diskCounters();
@@ -59,7 +59,7 @@ export function describeMachineContract(name: string, make: () => Promise<Machin
       }
     });
 
-    it("answers calls that overlap", async () => {
+    it("handles concurrent calls", async () => {
       const { machine, work } = await make();
       await machine.sample();
       await work();

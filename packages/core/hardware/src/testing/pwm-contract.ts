@@ -48,7 +48,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       else expectNear(signal, expected);
     }
 
-    it("tells its outputs, each once, with a range of frequencies", () => {
+    it("lists each output once, with its frequency range", () => {
       const outputs = driver.outputs();
       expect(outputs.length).toBeGreaterThan(0);
       const keys = outputs.map(({ line, method }) => `${line} ${method}`);
@@ -60,12 +60,12 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       expect(driver.outputs()).toEqual(outputs);
     });
 
-    it("begins a signal and says what it has become", async () => {
+    it("starts a signal and returns the actual setting", async () => {
       expectNear(await set(calm), calm);
       await expectSignal(output.line, calm);
     });
 
-    it("changes frequency and duty cycle up and down, in one step each", async () => {
+    it("raises and lowers frequency and duty cycle in a single step", async () => {
       const slow = possible(Math.max(calm.frequencyHz / 4, output.minFrequencyHz));
       const fast = possible(Math.min(calm.frequencyHz * 2, output.maxFrequencyHz));
       for (const [frequencyHz, dutyCycle] of [
@@ -81,7 +81,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       }
     });
 
-    it("stands still at duty cycles of 0 and 1, and comes back from there", async () => {
+    it("holds a constant level at duty cycles of 0 and 1, and resumes afterwards", async () => {
       for (const dutyCycle of [0, 1, 0.5]) {
         const setting = { ...calm, dutyCycle };
         expectNear(await set(setting), setting);
@@ -89,7 +89,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       }
     });
 
-    it("turns the signal upside down and back while it runs", async () => {
+    it("changes the polarity of a running signal", async () => {
       for (const inverted of [false, true, false]) {
         const setting = { ...calm, inverted };
         expectNear(await set(setting), setting);
@@ -97,7 +97,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       }
     });
 
-    it("reaches both ends of the range that it tells", async () => {
+    it("supports both ends of its reported frequency range", async () => {
       for (const frequencyHz of [output.minFrequencyHz, output.maxFrequencyHz]) {
         // 0.4, because pigpio has 25 steps at its highest frequency and cannot produce 0.5.
         const became = await set({ frequencyHz, dutyCycle: 0.4, inverted: false });
@@ -108,20 +108,20 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
     it.each([
       ["a frequency below the range", (at: PwmOutput) => ({ frequencyHz: at.minFrequencyHz / 2 })],
       ["a frequency above the range", (at: PwmOutput) => ({ frequencyHz: at.maxFrequencyHz * 2 })],
-      ["a frequency that is no number", () => ({ frequencyHz: Number.NaN })],
+      ["a frequency that is not a number", () => ({ frequencyHz: Number.NaN })],
       ["a negative duty cycle", () => ({ dutyCycle: -0.1 })],
       ["a duty cycle above 1", () => ({ dutyCycle: 1.1 })],
-    ])("refuses %s with OUT_OF_RANGE, and lets the signal be", async (_, wrong) => {
+    ])("rejects %s with OUT_OF_RANGE, and leaves the signal unchanged", async (_, wrong) => {
       await set(calm);
       await expect(set({ ...calm, ...wrong(output) })).rejects.toMatchObject({ code: "OUT_OF_RANGE" });
       await expectSignal(output.line, calm);
     });
 
-    it("refuses a pin that has no PWM with OUT_OF_RANGE", async () => {
+    it("rejects a pin without PWM with OUT_OF_RANGE", async () => {
       await expect(driver.set(999, output.method, calm)).rejects.toMatchObject({ code: "OUT_OF_RANGE" });
     });
 
-    it("gives a channel to one pin at a time, and to another one after its end", async () => {
+    it("gives a channel to only one pin at a time", async () => {
       const pair = outputsOfOneChannel(driver.outputs());
       if (pair === undefined) return;
       const [first, second] = pair;
@@ -137,7 +137,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await expectSignal(second.line, setting);
     });
 
-    it("drives two pins of different channels at once", async () => {
+    it("drives two pins on different channels at once", async () => {
       const other = driver
         .outputs()
         .find(({ line, channel }) => line !== output.line && channel !== output.channel);
@@ -148,7 +148,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await expectSignal(other.line, otherSetting);
     });
 
-    it("ends a signal, and begins it anew afterwards", async () => {
+    it("can restart a signal after ending it", async () => {
       await set(calm);
       await driver.end(output.line);
       await expectSignal(output.line, null);
@@ -156,7 +156,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await expectSignal(output.line, { ...calm, dutyCycle: 0.5 });
     });
 
-    it("is told to stand still and to end at once, as a pin is made safe, and begins anew afterwards", async () => {
+    it("can restart a signal after it was zeroed and ended concurrently", async () => {
       await set({ ...calm, inverted: true });
       await Promise.all([set({ ...calm, dutyCycle: 0 }), driver.end(output.line)]);
       await expectSignal(output.line, null);
@@ -164,7 +164,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await expectSignal(output.line, calm);
     });
 
-    it("leaves a signal on without holding its channel, where nothing else can make the pin what it was", async () => {
+    it("keeps a signal that is ended as is running only on a fixed-function pin", async () => {
       const high = { ...calm, dutyCycle: 1 };
       await set(high);
       await driver.end(output.line, "as-is");
@@ -178,13 +178,13 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await expectSignal(output.line, null);
     });
 
-    it("has nothing against ending what never began", async () => {
+    it("allows ending a signal that was never started", async () => {
       await driver.end(output.line);
       await driver.end(999);
       await expectSignal(output.line, null);
     });
 
-    it("lets that stand which was asked for last, however fast it comes", async () => {
+    it("applies the last of several concurrent calls", async () => {
       const settings = [0.1, 0.9, 0.3, 0.6].map((dutyCycle) => ({ ...calm, dutyCycle }));
       await Promise.all(settings.map((setting) => set(setting)));
       await expectSignal(output.line, settings.at(-1) as PwmSetting);
@@ -192,7 +192,7 @@ export function describePwmDriverContract(name: string, make: () => Promise<PwmU
       await expectSignal(output.line, null);
     });
 
-    it("ends all signals when it stops, refuses more, and can be started again", async () => {
+    it("ends all signals at a stop, and rejects new ones until it is restarted", async () => {
       await set(calm);
       await driver.stop();
       await expectSignal(output.line, null);

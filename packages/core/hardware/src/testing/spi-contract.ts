@@ -28,7 +28,7 @@ export function describeSpiDriverContract(name: string, make: () => Promise<SpiU
       await subject.dispose?.();
     });
 
-    it("tells its devices", () => {
+    it("lists its devices", () => {
       expect(driver.devices()).toContain(subject.loopback);
       for (const device of driver.devices()) expect(device).toMatch(/^\d+\.\d+$/);
     });
@@ -38,12 +38,12 @@ export function describeSpiDriverContract(name: string, make: () => Promise<SpiU
       expect(await driver.transact(subject.loopback, slow, [sent])).toEqual([sent]);
     });
 
-    it("gives one result for each transfer, in order", async () => {
+    it("returns one result for each transfer, in order", async () => {
       const sent = [[1], [2, 3], [4, 5, 6]];
       expect(await driver.transact(subject.loopback, slow, sent)).toEqual(sent);
     });
 
-    it("takes 4096 bytes at once", async () => {
+    it("transfers 4096 bytes at once", async () => {
       const sent = Array.from({ length: 4_096 }, (_, index) => (index * 31) & 0xff);
       expect(await driver.transact(subject.loopback, slow, [sent])).toEqual([sent]);
     });
@@ -52,13 +52,13 @@ export function describeSpiDriverContract(name: string, make: () => Promise<SpiU
       expect(await driver.transact(subject.loopback, { ...slow, mode }, [[0xa5]])).toEqual([[0xa5]]);
     });
 
-    it("takes words of 16 bits where the controller does, and else says that it cannot", async () => {
+    it("transfers 16-bit words, or reports that the controller does not support them", async () => {
       const transaction = driver.transact(subject.loopback, { ...slow, bitsPerWord: 16 }, [[1, 2, 3, 4]]);
       if (subject.words16) expect(await transaction).toEqual([[1, 2, 3, 4]]);
       else await expect(transaction).rejects.toMatchObject({ code: "OUT_OF_RANGE" });
     });
 
-    it("refuses half a word", async () => {
+    it("rejects an incomplete word", async () => {
       const transaction = driver.transact(subject.loopback, { ...slow, bitsPerWord: 16 }, [[1, 2], [3]]);
       await expect(transaction).rejects.toMatchObject({
         code: "OUT_OF_RANGE",
@@ -67,20 +67,20 @@ export function describeSpiDriverContract(name: string, make: () => Promise<SpiU
       expect(await driver.transact(subject.loopback, slow, [[9]])).toEqual([[9]]);
     });
 
-    it("keeps transactions apart that come at once", async () => {
+    it("does not interleave concurrent transactions", async () => {
       const sent = Array.from({ length: 16 }, (_, index) => [[index], [index, index]]);
       const results = sent.map((transfers) => driver.transact(subject.loopback, slow, transfers));
       expect(await Promise.all(results)).toEqual(sent);
     });
 
-    it.each(["7.7", "9.0"])("knows no device that is not there: %s", async (device) => {
+    it.each(["7.7", "9.0"])("rejects a device that does not exist: %s", async (device) => {
       await expect(driver.transact(device, slow, [[1]])).rejects.toMatchObject({
         code: "NOT_FOUND",
         message: expect.stringContaining(device),
       });
     });
 
-    it("opens again what it needs after a stop", async () => {
+    it("reopens the device after a stop", async () => {
       await driver.transact(subject.loopback, slow, [[1]]);
       await driver.stop();
       await driver.stop();

@@ -57,7 +57,7 @@ const CAUSES: readonly Cause[] = [
   },
   {
     pattern: /Could not connect to .*(?:Connection refused|timed out|No route to host)/,
-    explanation: "a package source does not answer",
+    explanation: "a package source is not responding",
   },
   {
     // After the one above: without IPv6, apt also prints this for each IPv6 address of a source that is down.

@@ -34,7 +34,7 @@ describe("enabling the memory cgroup", () => {
       "root=/dev/sda2 cgroup_enable=memory\ncgroup_enable=memory\n",
     ],
     ["the parameter on line 1", "cgroup_enable=memory root=/dev/sda2", "cgroup_enable=memory root=/dev/sda2"],
-  ])("leaves the parameter once on line 1 of a file with %s", async (_what, before, after) => {
+  ])("puts the parameter exactly once on line 1 of a file with %s", async (_what, before, after) => {
     expect(await afterEnabling(before)).toBe(after);
   });
 

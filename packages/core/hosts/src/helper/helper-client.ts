@@ -67,7 +67,7 @@ async function callHelper(path: string, name: string, { argument, files }: Reque
     }
   } catch (error) {
     if (error instanceof MeshError) throw error;
-    throw new MeshError("UNAVAILABLE", "The root helper of this node ended in the middle of an action", {
+    throw new MeshError("UNAVAILABLE", "This node's root helper exited in the middle of an action", {
       cause: error,
     });
   } finally {

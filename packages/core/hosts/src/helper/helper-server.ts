@@ -86,7 +86,7 @@ export class HelperServer {
   async #run(name: string, argument: unknown, caller: Caller): Promise<unknown> {
     const action = this.#actions.get(name);
     if (action === undefined) {
-      throw new MeshError("INVALID_ARGUMENT", "The root helper of this node has no such action", {
+      throw new MeshError("INVALID_ARGUMENT", "This node's root helper does not support this action", {
         fields: [{ field: "act", message: "must be an action on the helper's allow-list" }],
       });
     }
@@ -159,7 +159,7 @@ class Caller {
 function privilegedActions(sets: readonly RootActionSet[]): ReadonlyMap<string, PrivilegedAction> {
   const byName = new Map<string, PrivilegedAction>();
   for (const [name, action] of sets.flatMap(({ actions }) => Object.entries(actions))) {
-    if (byName.has(name)) throw new Error(`Two root actions are named ${name}`);
+    if (byName.has(name)) throw new Error(`Duplicate root action: ${name}`);
     if (action.needsRoot) byName.set(name, action);
   }
   return byName;

@@ -96,7 +96,7 @@ export function localFiles({
         if ((error as { readonly errcode?: number }).errcode === SQLITE_FULL) throw diskFull(target);
         if (errorCode(error) !== "ERR_SQLITE_ERROR") throw fileErrorOf(error, path);
         const reason = errorMessage(error);
-        throw new MeshError("INTERNAL", `The database ${path} cannot be copied: ${reason}`, { cause: error });
+        throw new MeshError("INTERNAL", `Could not copy the database ${path}: ${reason}`, { cause: error });
       }
     },
 
@@ -149,16 +149,13 @@ function fileErrorOf(error: unknown, path: string): MeshError {
   const code = errorCode(error) ?? "unknown error";
   if (code === "ENOSPC" || code === "EDQUOT") return diskFull(path);
   if (code === "EROFS") {
-    return new MeshError(
-      "FAILED_PRECONDITION",
-      `The disk of this machine is read-only: cannot write ${path}`,
-    );
+    return new MeshError("FAILED_PRECONDITION", `This machine's disk is read-only: cannot write ${path}`);
   }
   return new MeshError("INTERNAL", `Cannot use ${path}: ${code}`, { cause: error });
 }
 
 function diskFull(path: string): MeshError {
-  return new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${path}`);
+  return new MeshError("RESOURCE_EXHAUSTED", `This machine's disk is full: cannot write ${path}`);
 }
 
 /** Computes the SHA-256 of a local file. */

@@ -31,7 +31,7 @@ export function runProgram(
   const late = `${program} took longer than ${timeoutMs / 1_000} s on this machine`;
   const timer = setTimeout(() => fail(new MeshError("DEADLINE_EXCEEDED", late)), timeoutMs);
   const tooMuch = () =>
-    fail(new MeshError("INTERNAL", `${program} writes more than expected on this machine`));
+    fail(new MeshError("INTERNAL", `${program} produced too much output on this machine`));
   const stdout = collectOutput(child.stdout, tooMuch);
   const stderr = collectOutput(child.stderr, tooMuch);
   child.on("error", (error: NodeJS.ErrnoException) => {
@@ -39,7 +39,7 @@ export function runProgram(
     if (error.code === "ENOENT") {
       resolve({ exitCode: NOT_FOUND_EXIT_CODE, stdout: "", stderr: `${program}: not found` });
     } else {
-      reject(new MeshError("INTERNAL", `${program} cannot be run on this machine: ${error.code}`));
+      reject(new MeshError("INTERNAL", `Could not run ${program} on this machine: ${error.code}`));
     }
   });
   child.on("close", (code) => {

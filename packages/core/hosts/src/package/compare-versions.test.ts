@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { comparePackageVersions } from "./compare-versions.ts";
 
-it("orders versions of Debian packages as dpkg does", () => {
+it("orders Debian package versions as dpkg does", () => {
   // The order of `dpkg --compare-versions`.
   const sorted = [
     "0.1.0~rc1",

@@ -5,19 +5,19 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { writePeerPackage } from "../testing/peer-package.ts";
 import { readPackage } from "./read-package.ts";
 
-describe("a file that somebody takes for our package", () => {
+describe("reading a package file", () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "pi-controller-package-"));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("says its version and architecture", async () => {
+  it("returns its version and architecture", async () => {
     const { path } = writePeerPackage(folder, { version: "0.2.0+build7", processor: "arm64" });
     expect(await readPackage(path)).toEqual({ version: "0.2.0+build7", architecture: "arm64" });
   });
 
-  it("is refused when it is another package, none at all, or not whole", async () => {
+  it("rejects another package, a file that is not a package, and a truncated one", async () => {
     const other = writePeerPackage(folder, { name: "nginx", version: "1.2", processor: "x64" });
     await expect(readPackage(other.path)).rejects.toThrow("the Debian package nginx");
     const { path } = writePeerPackage(folder, { version: "0.2.0", processor: "x64" });

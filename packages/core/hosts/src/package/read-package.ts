@@ -34,7 +34,7 @@ export async function readPackage(path: string): Promise<PackageFacts> {
   if (control.get("package") !== "pi-controller") {
     throw new MeshError(
       "INVALID_ARGUMENT",
-      `This is the Debian package ${control.get("package") ?? "of something else"}, not that of Pi-Controller`,
+      `Expected the Debian package pi-controller, but got ${control.get("package") ?? "one without a name"}`,
     );
   }
   const facts = factsSchema.safeParse(Object.fromEntries(control));
@@ -60,8 +60,7 @@ async function controlText(file: FileHandle): Promise<string> {
       });
       return controlIn(archive);
     }
-    if (name !== "debian-binary")
-      throw damaged("This Debian package is packed in a way that peers cannot read");
+    if (name !== "debian-binary") throw damaged("This Debian package uses an unsupported compression format");
     at += HEADER_BYTES + bytes + (bytes % 2);
   }
 }
@@ -75,7 +74,7 @@ function controlIn(archive: Buffer): string {
     if (name === "control" || name === "./control") return archive.toString("utf8", start, start + bytes);
     at = start + Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
   }
-  throw damaged("This Debian package does not say what it is");
+  throw damaged("This Debian package has no control file");
 }
 
 function fieldsOf(control: string): ReadonlyMap<string, string> {
@@ -85,7 +84,7 @@ function fieldsOf(control: string): ReadonlyMap<string, string> {
 
 async function read(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
-  if (bytesRead < length) throw damaged("This is not a whole Debian package");
+  if (bytesRead < length) throw damaged("This Debian package is truncated");
   return buffer;
 }
 

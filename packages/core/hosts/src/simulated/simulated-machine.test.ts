@@ -13,7 +13,7 @@ describe("a simulated machine", () => {
     await Promise.all(machines.splice(0).map((machine) => machine.stop()));
   });
 
-  it("suffers from what its fault file says, as long as it says so", async () => {
+  it("has the faults in its fault file while they are listed", async () => {
     const { access, host, fault } = await start();
     fault("Port 6443 taken, disk full\nno default route; disk slow");
     const facts = await host.facts([6443, 10250]);
@@ -33,7 +33,7 @@ describe("a simulated machine", () => {
     expect(() => rootClient(unlisted)).toThrow("not on the allow-list: other");
   });
 
-  it("has a memory cgroup once it was turned on and the machine has rebooted", async () => {
+  it("has a memory cgroup after it is enabled and the machine reboots", async () => {
     const { host, fault } = await start();
     expect(await host.enableMemoryCgroup()).toEqual({ rebootNeeded: false });
     fault("memory cgroup off");

@@ -96,7 +96,7 @@ export class SimulatedMachine implements Service {
     }
     await this.#install().catch((error: unknown) => {
       // For example on a read-only disk, where the rest of the peer still works.
-      this.#components.logger.warn({ error }, "The simulated machine's programs could not be installed");
+      this.#components.logger.warn({ error }, "Failed to install the simulated machine's programs");
     });
     await this.#boot();
   }
@@ -167,7 +167,7 @@ export class SimulatedMachine implements Service {
       await this.#systemd.shutDown();
       await this.#boot();
     } catch (error) {
-      this.#components.logger.error({ error }, "The simulated machine did not start again");
+      this.#components.logger.error({ error }, "The simulated machine failed to restart");
     }
   }
 
@@ -205,7 +205,7 @@ export class SimulatedMachine implements Service {
     const unknown = found.unknown.join(", ");
     if (unknown !== this.#unknownFaults) {
       this.#unknownFaults = unknown;
-      const message = `There are no such faults of a simulated machine; there are: ${hostFaults.join(", ")}`;
+      const message = `Unknown faults for a simulated machine; valid faults are: ${hostFaults.join(", ")}`;
       if (unknown !== "") this.#components.logger.warn({ unknown: found.unknown }, message);
     }
     return found;
@@ -213,7 +213,7 @@ export class SimulatedMachine implements Service {
 
   async #requireSpace(path: string): Promise<void> {
     if (!(await this.#readFaults()).faults.has("disk full")) return;
-    throw new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: ${path} cannot be written`);
+    throw new MeshError("RESOURCE_EXHAUSTED", `This machine's disk is full: cannot write ${path}`);
   }
 
   async #environment(): Promise<Readonly<Record<string, string>>> {

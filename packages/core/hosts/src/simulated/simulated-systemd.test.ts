@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { localFiles } from "../local/local-access.ts";
 import { SimulatedSystemd } from "./simulated-systemd.ts";
 
-it("starts the units that are enabled, and nothing else beside them", async () => {
+it("starts only the enabled units at boot", async () => {
   const root = mkdtempSync(join(tmpdir(), "simulated-systemd-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const units = join(root, "etc/systemd/system");

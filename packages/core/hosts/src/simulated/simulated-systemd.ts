@@ -102,7 +102,7 @@ export class SimulatedSystemd {
         // A simulated machine runs no pods as processes.
         return { exitCode: 1, stdout: "", stderr: `Unit ${name} not loaded.` };
       default:
-        throw new MeshError("UNIMPLEMENTED", `A simulated machine has no systemctl ${verb}`);
+        throw new MeshError("UNIMPLEMENTED", `A simulated machine does not support systemctl ${verb}`);
     }
   }
 
@@ -133,7 +133,7 @@ export class SimulatedSystemd {
     const socket = simulatedSocket(root, await this.#read(name), await this.#read(service));
     this.#sockets.set(name, socket);
     await socket.open().catch((error: unknown) => {
-      logger.warn({ error, name }, "A socket of the simulated machine cannot be opened");
+      logger.warn({ error, name }, "Failed to open a socket of the simulated machine");
     });
   }
 

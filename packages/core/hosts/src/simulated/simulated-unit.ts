@@ -94,7 +94,7 @@ export class SimulatedUnit {
         const exitCode = await this.#process.ended;
         this.#process = undefined;
         if (signal.aborted) return;
-        logger.warn({ command, exitCode }, "A program of the simulated machine has ended");
+        logger.warn({ command, exitCode }, "A program on the simulated machine exited");
         this.#write(`Main process exited, code=exited, status=${exitCode}`);
         // The unit may have been changed while the program ran.
         if (settingOf(await this.#components.readUnit(), "Restart") !== "always") {
@@ -108,7 +108,7 @@ export class SimulatedUnit {
       }
     } catch (error) {
       if (signal.aborted) return;
-      logger.warn({ error }, "A program of the simulated machine cannot be started");
+      logger.warn({ error }, "Failed to start a program on the simulated machine");
       this.#write(`Failed to start: ${errorMessage(error)}`);
       this.#failed = true;
     } finally {

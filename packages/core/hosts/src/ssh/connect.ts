@@ -72,7 +72,7 @@ export async function logIn(options: ConnectOptions): Promise<Session> {
   });
   const fail = (error: SshError): void => {
     if (error.level === "client-authentication") return reject(authentication.refusal());
-    const message = `No SSH connection to ${address} on port ${port}: ${reasonFor(error, socket, greeting)}`;
+    const message = `Could not connect to ${address} on port ${port} over SSH: ${reasonFor(error, socket, greeting)}`;
     reject(authentication.explainedRefusal() ?? new MeshError("UNAVAILABLE", message));
   };
   client.once("ready", resolve).on("error", fail);

@@ -91,7 +91,7 @@ export class SshConnection {
     const framed = frame(words);
     const { promise, resolve, reject } = Promise.withResolvers<ProgramResult>();
     const tooMuch = () =>
-      reject(new MeshError("INTERNAL", `${name} writes more than expected on the machine`));
+      reject(new MeshError("INTERNAL", `${name} produced too much output on the machine`));
     const started = this.#start(commandLine(framed.words), (channel) => {
       const stdout = collectOutput(channel, tooMuch);
       const stderr = collectOutput(channel.stderr, tooMuch);

@@ -9,7 +9,7 @@ const K3S_PORT = 6_443;
 export const hostContractSuite: ContractSuite = (machine) => {
   const host = machine.rootClient(hostActions);
 
-  it("says how the machine is", async () => {
+  it("returns valid facts about the machine", async () => {
     const facts = await host.facts([K3S_PORT]);
     expect(hostFactsSchema.parse(facts)).toEqual(facts);
     expect(facts.simulated).toBe(machine.simulated);
@@ -21,7 +21,7 @@ export const hostContractSuite: ContractSuite = (machine) => {
     expect(facts.k3s.state).toBe("removed");
   });
 
-  it("refuses a time that cannot be right", async () => {
+  it("rejects an implausible time", async () => {
     expect((await refusal(host.setClock(-1))).code).toBe("INVALID_ARGUMENT");
   });
 };

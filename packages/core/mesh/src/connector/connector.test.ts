@@ -82,7 +82,7 @@ describe("Connector", () => {
     for (const peer of peers) expect(peer.connected()).toEqual(others(roster, peer.id));
   });
 
-  it("keeps the bounded overlay of a large roster, and no more", async () => {
+  it("keeps a bounded number of connections in a large roster", async () => {
     const { clock, startPeer } = simulation();
     const roster = names(64);
     const peers = await Promise.all(roster.map((id) => startPeer(id, roster)));
@@ -90,7 +90,7 @@ describe("Connector", () => {
     for (const peer of peers) expect(peer.connected().length).toBe(11);
   });
 
-  it("connects again at once when a killed peer is back", async () => {
+  it("reconnects promptly when a killed peer restarts", async () => {
     const { clock, hub, startPeer } = simulation();
     const roster = names(3);
     const [first] = await Promise.all(roster.map((id) => startPeer(id, roster)));
@@ -103,7 +103,7 @@ describe("Connector", () => {
     expect(first?.connected()).toEqual(["peer-0001", "peer-0002"]);
   });
 
-  it("connects again within 15 s of the end of a cut that lasted five minutes", async () => {
+  it("reconnects within 15 s after a five-minute partition", async () => {
     const { clock, hub, startPeer } = simulation();
     const roster = names(5);
     const peers = await Promise.all(roster.map((id) => startPeer(id, roster)));
@@ -116,7 +116,7 @@ describe("Connector", () => {
     for (const peer of peers) expect(peer.connected()).toEqual(others(roster, peer.id));
   });
 
-  it("leaves the dial to the lower id, and takes over, first from the members next to it on the ring", async () => {
+  it("waits for lower ids to dial, and then dials them itself, ring neighbours first", async () => {
     const { clock, startPeer } = simulation();
     for (const id of names(3)) await startPeer(id, []);
     const highest = await startPeer("peer-0003", names(4));
@@ -130,7 +130,7 @@ describe("Connector", () => {
     expect(highest.connected()).toEqual(names(3));
   });
 
-  it("joins through a named host as soon as somebody answers there, and says why not before", async () => {
+  it("retries a --join host until it responds, and logs each failure reason once", async () => {
     const { clock, startPeer } = simulation();
     const peer = await startPeer("peer-0000", [], { join: ["peer-0001:4101", "nowhere"] });
     await clock.advance(10_000);
@@ -142,7 +142,7 @@ describe("Connector", () => {
     expect(peer.log.some((line) => line.startsWith("Joined the mesh"))).toBe(true);
   });
 
-  it("joins through a name of several machines, of which one is its own and another no member's", async () => {
+  it("joins through a host name that also resolves to itself and to a non-member", async () => {
     const { clock, startPeer } = simulation();
     const gater = new ScriptedGater("peer-0001");
     const join = ["peer-0000-peer-0001-peer-0002:4101"];
@@ -156,7 +156,7 @@ describe("Connector", () => {
     expect(peer.connected()).toEqual(["peer-0002"]);
   });
 
-  it("dials those that discovery finds, and announces where it can be dialled", async () => {
+  it("dials discovered peers, and announces its own address", async () => {
     const { clock, hub, startPeer } = simulation();
     const discovery = new ScriptedDiscovery();
     await startPeer("peer-0001", []);
@@ -167,7 +167,7 @@ describe("Connector", () => {
     expect(discovery.announced).toEqual([`${hub.addressOf("peer-0000")}/p2p/peer-0000`]);
   });
 
-  it("neither dials nor remembers a peer that it finds and that is not allowed, until it is", async () => {
+  it("ignores a discovered peer until it is allowed", async () => {
     const { clock, hub, startPeer } = simulation();
     const discovery = new ScriptedDiscovery();
     const gater = new ScriptedGater("peer-0001");
@@ -186,7 +186,7 @@ describe("Connector", () => {
     expect(peer.connected()).toEqual(["peer-0001"]);
   });
 
-  it("forgets a member that is no longer allowed, and dials it no more", async () => {
+  it("forgets and stops dialling a member that is no longer allowed", async () => {
     const { clock, startPeer } = simulation();
     const roster = names(3);
     const gater = new ScriptedGater();
@@ -204,7 +204,7 @@ describe("Connector", () => {
     expect(peer?.addressBook.addressesOf("peer-0002")).not.toEqual([]);
   });
 
-  it("says once that nobody who may be in the mesh answers where it should join, and joins when one does", async () => {
+  it("logs once that the --join target is not allowed, and joins when it is", async () => {
     const { clock, startPeer } = simulation();
     const gater = new ScriptedGater("peer-0001");
     await startPeer("peer-0001", []);
@@ -219,7 +219,7 @@ describe("Connector", () => {
     expect(peer.log.filter((line) => line.startsWith("Joined the mesh"))).toHaveLength(1);
   });
 
-  it("lets a stranger go that joins no roster", async () => {
+  it("eventually disconnects a peer that is not in the roster", async () => {
     const { clock, startPeer } = simulation();
     const peer = await startPeer("peer-0000", ["peer-0000"], { join: ["peer-0009"] });
     await startPeer("peer-0009", ["peer-0009"]);
@@ -229,7 +229,7 @@ describe("Connector", () => {
     expect(peer.log.some((line) => line.startsWith("Closing a connection"))).toBe(true);
   });
 
-  it("finds those that are left when most of a large roster is switched off", async () => {
+  it("connects the remaining peers when most of a large roster is switched off", async () => {
     const { clock, startPeer } = simulation();
     const roster = names(80);
     const alive = ["peer-0000", "peer-0011", "peer-0037", "peer-0062"];
@@ -238,7 +238,7 @@ describe("Connector", () => {
     for (const peer of peers) expect(peer.connected(), `seed ${SEED}`).toEqual(others(alive, peer.id));
   });
 
-  it("needs nobody but its neighbours when it has all of them, and others in their place when not", async () => {
+  it("needs only its neighbours, plus substitutes for missing ones", async () => {
     const { clock, hub, startPeer } = simulation();
     const roster = names(40);
     const peers = await Promise.all(roster.map((id) => startPeer(id, roster)));
@@ -255,7 +255,7 @@ describe("Connector", () => {
     expect(needed()).toEqual([...near, ...standIns].toSorted());
   });
 
-  it("does nothing any more once stopped", async () => {
+  it("dials no peer after it has stopped", async () => {
     const { clock, startPeer } = simulation();
     const roster = names(2);
     const peer = await startPeer("peer-0000", roster);

@@ -125,7 +125,7 @@ export class Connector implements Service {
     for (const { peer } of network.status().connections) this.#connected.set(peer, nowMs);
     for (const join of this.#joins) {
       join(running.signal).catch((error: unknown) => {
-        if (!running.signal.aborted) logger.error({ error }, "Joining the mesh was given up");
+        if (!running.signal.aborted) logger.error({ error }, "Gave up joining the mesh");
       });
     }
     this.#passIn(0);
@@ -300,7 +300,7 @@ export class Connector implements Service {
     const redial = this.#redials.get(peer);
     if (result.outcome === "connected") this.#redials.delete(peer);
     else if (redial !== undefined) {
-      if (redial.failures === 0) logger.info({ peer, ...result }, "Cannot reach a peer; trying again");
+      if (redial.failures === 0) logger.info({ peer, ...result }, "Cannot reach a peer; retrying");
       this.#dialErrors.set(peer, result.reason ?? result.outcome);
       // A failed substitute is dropped, to make room for another.
       if (this.#neighbours.has(peer) || this.#discovered.has(peer)) {
@@ -320,7 +320,7 @@ export class Connector implements Service {
       this.#discovered.delete(peer);
       network
         .disconnect(peer)
-        .catch((error: unknown) => logger.debug({ peer, error }, "A connection could not be closed"));
+        .catch((error: unknown) => logger.debug({ peer, error }, "Could not close a connection"));
     }
   }
 }

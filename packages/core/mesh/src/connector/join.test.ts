@@ -13,12 +13,12 @@ describe("parseJoinTarget", () => {
     ["raspberrypi.local", ["/ip4/10.0.0.7/tcp/4101", "/ip6/fd00::7/tcp/4101"]],
     ["raspberrypi:5000", ["/ip4/10.0.0.7/tcp/5000", "/ip6/fd00::7/tcp/5000"]],
     ["/dns4/pi.example.com/tcp/4101", ["/ip4/10.0.0.7/tcp/4101", "/ip6/fd00::7/tcp/4101"]],
-  ])("reads %s", (text, addresses) => {
+  ])("parses %s", (text, addresses) => {
     expect(addressesOf(parseJoinTarget(text), ["10.0.0.7", "fd00::7"])).toEqual(addresses);
   });
 
   it.each(["", "a b", "host:99999", "host:0", "http://host", "/ip4/1.2.3.4", "-host", "[fd00::2"])(
-    "names %j as no place to join at",
+    "rejects %j",
     (text) => {
       expect(() => parseJoinTarget(text)).toThrow(MeshError);
     },

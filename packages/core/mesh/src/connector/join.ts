@@ -124,7 +124,7 @@ export function joinLoop(
     }
     const own = new Set(network.status().addresses.map(withoutPeerId));
     const others = addressesOf(target, hosts).filter((address) => !own.has(address));
-    if (others.length === 0) return { outcome: "unreachable", reason: "only this node itself is there" };
+    if (others.length === 0) return { outcome: "unreachable", reason: "the address belongs to this node" };
     const timeoutMs = Math.max(DIAL_TIMEOUT_MS / others.length, LEAST_DIAL_TIMEOUT_MS);
     const reasons: string[] = [];
     for (const address of others) {

@@ -18,19 +18,19 @@ function hopsFrom(first: string, members: readonly string[]): number {
 }
 
 describe("neighbours", () => {
-  it("are all others in a mesh of up to 32", () => {
+  it("are all other peers in a mesh of up to 32", () => {
     const members = ids(FULL_MESH_SIZE);
     for (const member of members) {
       expect([...neighbours(member, members)]).toEqual(members.filter((other) => other !== member));
     }
   });
 
-  it("are nobody for a peer alone, whether it is in the roster or not", () => {
+  it("are empty for a lone peer, whether or not it is in the roster", () => {
     expect(neighbours("peer-00000", []).size).toBe(0);
     expect(neighbours("peer-00000", ["peer-00000"]).size).toBe(0);
   });
 
-  it("are mutual and the same whatever the order of the roster", () => {
+  it("are mutual and independent of the roster's order", () => {
     const members = ids(100);
     const random = seededRandom(3);
     for (const member of members) {
@@ -40,7 +40,7 @@ describe("neighbours", () => {
     }
   });
 
-  it("grow with the logarithm of the mesh, and reach all in as many hops", () => {
+  it("grow logarithmically in number and in hops with the mesh size", () => {
     for (const [size, most] of [
       [33, 10],
       [100, 12],
@@ -54,7 +54,7 @@ describe("neighbours", () => {
     }
   });
 
-  it("are enough to hold the rest together when a third is gone", () => {
+  it("keep the mesh connected when a third of it is down", () => {
     const seed = 11;
     const members = ids(200);
     const alive = new Set(shuffle(seededRandom(seed), members).slice(0, 133));
@@ -74,17 +74,17 @@ const LIMITS = { maxConnections: 4, spareLifetimeMs: 1_000 };
 const connection = (peer: string, connectedMs: number) => ({ peer, connectedMs });
 
 describe("connectionsToTrim", () => {
-  it("closes those that are not neighbours when they are old enough", () => {
+  it("closes old connections to peers that are not neighbours", () => {
     const connections = [connection("near", 0), connection("old", 0), connection("new", 600)];
     expect(connectionsToTrim(connections, new Set(["near"]), LIMITS, 1_000)).toEqual(["old"]);
   });
 
-  it("keeps as many others as neighbours are missing", () => {
+  it("keeps one spare connection for each missing neighbour", () => {
     const connections = [connection("a", 0), connection("b", 10), connection("c", 20)];
     expect(connectionsToTrim(connections, new Set(["x", "y"]), LIMITS, 5_000)).toEqual(["c"]);
   });
 
-  it("closes the oldest of those that are too many, however new, and never a neighbour", () => {
+  it("closes the oldest connections above the limit, but never a neighbour's", () => {
     const connections = ["a", "b", "c", "d", "e", "f"].map((peer, index) => connection(peer, index));
     expect(connectionsToTrim(connections, new Set(["a", "b"]), LIMITS, 10)).toEqual(["c", "d"]);
     const all = new Set(connections.map(({ peer }) => peer));

@@ -1,7 +1,7 @@
 import { silentLogger, sleep } from "@pi-controller/runtime";
 import { type LocalInterface, originsOn } from "./interfaces.ts";
 import { type MdnsComponents, type MdnsOptions, mdns } from "./mdns.ts";
-import type { MdnsTopic, Telling } from "./mdns-topic.ts";
+import type { MdnsTopic, ReceivedAnnouncement } from "./mdns-topic.ts";
 import { PAGE_SERVICE, type Page, pageOf } from "./pages.ts";
 
 interface Options extends MdnsOptions {
@@ -27,7 +27,7 @@ export async function browsePages(
   const topic: MdnsTopic = {
     browsed: () => [PAGE_SERVICE],
     asksSecond: () => true,
-    heard({ texts, ttlSeconds }: Telling, local: LocalInterface) {
+    heard({ texts, ttlSeconds }: ReceivedAnnouncement, local: LocalInterface) {
       const page = pageOf(texts, (urls) => originsOn(local, urls));
       if (page === undefined || pages.size >= MAX_PAGES) return;
       const key = JSON.stringify([page.nodeName, page.meshName]);

@@ -6,7 +6,7 @@ import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";
 import { freePort, start, startMachine, stopAllStarted } from "../testing/mdns-fixture.ts";
 import { SimulatedMulticast } from "../testing/simulated-multicast.ts";
-import { answeringMember, givesWay, hostAnnouncer } from "./host-announcer.ts";
+import { answeringMember, hostAnnouncer, yieldsTo } from "./host-announcer.ts";
 import type { MdnsTopic } from "./mdns-topic.ts";
 
 afterEach(stopAllStarted);
@@ -14,7 +14,7 @@ afterEach(stopAllStarted);
 const HOST = "pi-controller.local";
 
 describe("answeringMember", () => {
-  it("is the same at all members, and serves a page on that network", () => {
+  it("picks the same member on that network regardless of order", () => {
     const servers = ["c", "a", "b"].map((id) => ({ id, urls: [`https://${id}`] }));
     const isThere = ([url = ""]: readonly string[]) => url !== "https://a";
     expect(answeringMember(servers, isThere)).toBe("b");
@@ -23,14 +23,14 @@ describe("answeringMember", () => {
   });
 });
 
-describe("givesWay", () => {
+describe("yieldsTo", () => {
   const member = { id: "m", isMember: true, isAnswering: true };
-  it("leaves the name to members, to who has it, and of two that have it to one", () => {
-    expect(givesWay({ ...member, isMember: false }, { id: "z", isMember: true })).toBe(true);
-    expect(givesWay({ ...member, isAnswering: false }, { id: "a", isMember: false })).toBe(false);
-    expect(givesWay({ ...member, isAnswering: false }, { id: "z", isMember: true })).toBe(true);
-    expect(givesWay(member, { id: "z", isMember: true })).toBe(false);
-    expect(givesWay(member, { id: "a", isMember: true })).toBe(true);
+  it("prefers members, then the current holder of the name, then the lower id", () => {
+    expect(yieldsTo({ ...member, isMember: false }, { id: "z", isMember: true })).toBe(true);
+    expect(yieldsTo({ ...member, isAnswering: false }, { id: "a", isMember: false })).toBe(false);
+    expect(yieldsTo({ ...member, isAnswering: false }, { id: "z", isMember: true })).toBe(true);
+    expect(yieldsTo(member, { id: "z", isMember: true })).toBe(false);
+    expect(yieldsTo(member, { id: "a", isMember: true })).toBe(true);
   });
 });
 
@@ -104,7 +104,7 @@ function network() {
 }
 
 describe("hostAnnouncer", () => {
-  it("has one member answer, and another one at once when that is gone", async () => {
+  it("answers from one member, and fails over immediately when it goes down", async () => {
     const { add, found, mesh } = network();
     const home = mesh();
     const first = await add("a1", "10.0.0.1", home);
@@ -118,7 +118,7 @@ describe("hostAnnouncer", () => {
     expect(await found(600_000)).toEqual(["10.0.0.3"]);
   });
 
-  it("passes over members that do not speak multicast DNS, and leaves the name to them when they do", async () => {
+  it("skips members while they do not use mDNS", async () => {
     const { add, found, mesh } = network();
     const home = mesh();
     home.alive.set("a1", "https://10.0.0.1:8080");
@@ -133,7 +133,7 @@ describe("hostAnnouncer", () => {
     expect(await found(200_000)).toEqual(["10.0.0.3"]);
   });
 
-  it("leaves the name to the mesh that has it, until nobody of that answers", async () => {
+  it("leaves the name to another mesh until none of its members answers", async () => {
     const { add, found, mesh } = network();
     const earlier = mesh();
     const first = await add("b1", "10.0.0.2", earlier);
@@ -148,7 +148,7 @@ describe("hostAnnouncer", () => {
     expect(await found(20_000)).toEqual(["10.0.0.1"]);
   });
 
-  it("has peers of no mesh answer, one of them, only while no member does", async () => {
+  it("answers from one unclaimed peer only while no member answers", async () => {
     const { add, found, mesh } = network();
     await add("b1", "10.0.0.1");
     await add("c1", "10.0.0.2");
@@ -161,8 +161,8 @@ describe("hostAnnouncer", () => {
   });
 });
 
-describe("a question from another port", () => {
-  it("is answered there alone, as phones want it", async () => {
+describe("a query from a port other than mDNS's", () => {
+  it("gets a unicast response, as phones expect", async () => {
     const port = await freePort();
     const machine = await startMachine(port);
     const addresses = ["127.0.0.1"];

@@ -5,7 +5,7 @@ import { TTL_SECONDS, valueOf } from "./mdns-records.ts";
 import {
   type Announcement,
   type MdnsTopic,
-  type Telling,
+  type ReceivedAnnouncement,
   type TopicComponents,
   topicService,
 } from "./mdns-topic.ts";
@@ -92,7 +92,7 @@ export function answeringMember(
  * unclaimed peers, and a peer that already answers beats a candidate. If both answer, the lower id wins.
  * Pure.
  */
-export function givesWay(self: Claim & { readonly isAnswering: boolean }, other: Claim): boolean {
+export function yieldsTo(self: Claim & { readonly isAnswering: boolean }, other: Claim): boolean {
   if (self.isMember !== other.isMember) return other.isMember;
   return !self.isAnswering || other.id < self.id;
 }
@@ -114,7 +114,7 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
   const { refresh, ...service } = topicService("host-announcer", components, topic, (subscriptions) => {
     if (mesh !== undefined) subscriptions.add(mesh.observe(refresh));
     const onError = (error: unknown) =>
-      logger.error({ error }, "Looking who answers for the mesh's host name failed");
+      logger.error({ error }, "Could not determine which node answers for the mesh's host name");
     subscriptions.add(clock.setTimer(refresh, LISTEN_MS), repeat(clock, LOOK_INTERVAL_MS, refresh, onError));
   });
   return service;
@@ -126,8 +126,8 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
     const isAnswering = !local.loopback && addresses.length > 0 && isOwnTurn(place, local);
     if (isAnswering !== place.isAnswering) {
       const message = isAnswering
-        ? "Answers for the mesh's host name"
-        : "Leaves the mesh's host name to others";
+        ? "Started answering for the mesh's host name"
+        : "Stopped answering for the mesh's host name";
       logger.info({ interface: local.name, hostName: MESH_HOST_NAME }, message);
     }
     place.isAnswering = isAnswering;
@@ -140,7 +140,7 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
     };
   }
 
-  function heard({ texts, ttlSeconds }: Telling, local: LocalInterface): void {
+  function heard({ texts, ttlSeconds }: ReceivedAnnouncement, local: LocalInterface): void {
     const id = valueOf("id", texts);
     if (id === undefined || id === self) return;
     const { claims, silent } = placeOf(local);
@@ -160,7 +160,7 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
     if (mesh !== undefined && memberInTurn(mesh, place, local) !== self) return false;
     const own = { id: self, isMember: mesh !== undefined, isAnswering };
     const others = [...claims.values()];
-    return !others.some((other) => other.untilMs > nowMs && !mesh?.knows(other.id) && givesWay(own, other));
+    return !others.some((other) => other.untilMs > nowMs && !mesh?.knows(other.id) && yieldsTo(own, other));
   }
 
   function memberInTurn(mesh: HostMesh, place: Place, local: LocalInterface): NodeId | undefined {

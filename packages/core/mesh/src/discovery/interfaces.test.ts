@@ -30,7 +30,7 @@ const ETHERNET_IPV6: LocalInterface = {
 };
 
 describe("usableInterfaces", () => {
-  it("are all that have an IPv4 address, loopback included, and those with one of IPv6 that can be dialled", () => {
+  it("returns interfaces with an IPv4 address or a dialable IPv6 address", () => {
     const found = usableInterfaces({
       lo: [info("127.0.0.1", 8, { internal: true }), info("::1", 128, { internal: true })],
       eth0: [info("192.168.1.7", 24), info("fe80::7", 64), info("fd00::7", 64), info("2001:db8::7", 64)],
@@ -47,7 +47,7 @@ describe("usableInterfaces", () => {
     expect(found[2]).toMatchObject({ isSecond: false });
   });
 
-  it("are no more than 32, and of those with both families IPv4 first", () => {
+  it("returns at most 32, preferring IPv4 on dual-stack interfaces", () => {
     const bridges = Array.from({ length: 31 }, (_, index) => [
       `br-${index}`,
       [info(`172.18.${index}.1`, 24), info(`fd00:${index}::1`, 64)],
@@ -59,7 +59,7 @@ describe("usableInterfaces", () => {
 });
 
 describe("isFrom", () => {
-  it("tells packets of this interface's network from those of others", () => {
+  it("accepts only source addresses in the interface's network", () => {
     expect(isFrom(ETHERNET, "192.168.1.200")).toBe(true);
     expect(isFrom(ETHERNET, "192.168.2.200")).toBe(false);
     expect(isFrom(ETHERNET, "127.0.0.1")).toBe(false);
@@ -70,7 +70,7 @@ describe("isFrom", () => {
 });
 
 describe("originsOn", () => {
-  it("lead to machines on that network, whatever else somebody names", () => {
+  it("returns only origins in the interface's network", () => {
     const urls = [
       "https://192.168.1.20:8080/reboot?now",
       "https://admin:secret@192.168.1.21:8080",
@@ -97,16 +97,16 @@ describe("dialableOn", () => {
     "/ip4/127.0.0.1/tcp/4101",
   ];
 
-  it("are the addresses of that interface, of the family that is spoken", () => {
+  it("returns the interface's addresses of the family in use", () => {
     expect(dialableOn(ETHERNET, addresses)).toEqual(["/ip4/192.168.1.7/tcp/4101"]);
     expect(dialableOn(ETHERNET_IPV6, addresses)).toEqual(["/ip6/fd00::7/tcp/4101"]);
   });
 
-  it("are those of the other family where the peer listens on that alone", () => {
+  it("falls back to the other family if the peer listens only on that", () => {
     expect(dialableOn(ETHERNET, addresses.slice(1))).toEqual(["/ip6/fd00::7/tcp/4101"]);
   });
 
-  it("are all on loopback, behind which is this machine", () => {
+  it("returns all addresses on the loopback interface", () => {
     expect(dialableOn({ ...ETHERNET, loopback: true }, addresses)).toEqual(addresses);
   });
 });

@@ -38,7 +38,7 @@ async function startDiscovery(
 }
 
 describe("mdnsDiscovery", () => {
-  it("hears of another machine that announces the same peer, and not of itself", async () => {
+  it("detects another machine that announces the same peer id", async () => {
     const port = await freePort();
     const heard: string[] = [];
     const machines = ["a", "b"].map(async (run, index) => {
@@ -63,7 +63,7 @@ describe("mdnsDiscovery", () => {
     );
   });
 
-  it("finds the peers of its mesh on this machine, and not itself or those of another mesh", async () => {
+  it("finds other peers of its mesh, but not itself or those of another mesh", async () => {
     const port = await freePort();
     const one = await startDiscovery("peer-one", port);
     const other = await startDiscovery("peer-two", port);
@@ -83,7 +83,7 @@ describe("mdnsDiscovery", () => {
     expect(stranger.found).toEqual([]);
   });
 
-  it("finds a peer that was there before", async () => {
+  it("finds a peer that started earlier", async () => {
     const port = await freePort();
     const first = await startDiscovery("peer-one", port);
     const witness = await startDiscovery("peer-wit", port);
@@ -94,7 +94,7 @@ describe("mdnsDiscovery", () => {
     expect(late.found[0]?.peer).toBe("peer-one");
   });
 
-  it("tells new addresses at once", async () => {
+  it("announces new addresses immediately", async () => {
     const port = await freePort();
     const one = await startDiscovery("peer-one", port);
     const other = await startDiscovery("peer-two", port);
@@ -120,7 +120,7 @@ describe("mdnsDiscovery", () => {
     ]);
   });
 
-  it("says why it does not work on an interface, and still works on the others", async () => {
+  it("reports a failed interface, and keeps working on the others", async () => {
     const port = await freePort();
     const lines: string[] = [];
     const gone: NetworkInterfaceInfo = {
@@ -140,19 +140,19 @@ describe("mdnsDiscovery", () => {
     expect(lines.some((line) => line.startsWith("mDNS does not work") && line.includes("eth9"))).toBe(true);
   });
 
-  it("names the port when a program keeps it to itself", async () => {
+  it("names the port if another program uses it exclusively", async () => {
     const socket = createSocket({ type: "udp4", reuseAddr: false });
     await new Promise<void>((resolve) => socket.bind(0, resolve));
     const { port } = socket.address();
     const { discovery } = await startDiscovery("peer-one", port);
     expect(discovery.status()[0]).toMatchObject({
       status: "failed",
-      reason: `UDP port ${port} is taken by a program that does not share it`,
+      reason: `UDP port ${port} is in exclusive use by another program`,
     });
     await new Promise<void>((resolve) => socket.close(resolve));
   });
 
-  it("looks for the peers of every tag, and announces itself under the newest alone", async () => {
+  it("browses all tags, but announces itself only under the newest", async () => {
     const port = await freePort();
     const told: string[] = [];
     const stopListening = await eavesdrop(port, (packet) => {
@@ -172,7 +172,7 @@ describe("mdnsDiscovery", () => {
     await stopListening();
   });
 
-  it("says goodbye under the old tag when it gets a new one, and is found under that at once", async () => {
+  it("withdraws the old tag and announces the new one when the tag changes", async () => {
     const port = await freePort();
     const goodbyes: string[] = [];
     const stopListening = await eavesdrop(port, (packet) => {
@@ -194,7 +194,7 @@ describe("mdnsDiscovery", () => {
     await stopListening();
   });
 
-  it("says and asks nothing without a tag", async () => {
+  it("sends no announcement without a tag", async () => {
     const port = await freePort();
     const heard: Buffer[] = [];
     const stopListening = await eavesdrop(port, (packet) => heard.push(packet));

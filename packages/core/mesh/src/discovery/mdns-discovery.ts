@@ -6,7 +6,7 @@ import type { Mdns } from "./mdns.ts";
 import {
   type Announcement,
   type MdnsTopic,
-  type Telling,
+  type ReceivedAnnouncement,
   type TopicComponents,
   topicService,
 } from "./mdns-topic.ts";
@@ -51,7 +51,7 @@ export function mdnsDiscovery(
   { self, tags, duplicates }: Options,
 ): MdnsDiscovery {
   const events = new Emitter<DiscoveredPeer>((error) =>
-    logger.error({ error }, "A listener of discovery failed"),
+    logger.error({ error }, "A discovery listener failed"),
   );
   /** When each peer was last seen, oldest first. */
   const lastHeardMs = new RecentMap<NodeId, number>(MAX_PEERS);
@@ -91,11 +91,11 @@ export function mdnsDiscovery(
     return { service: serviceOf(newest), instance: self, texts };
   }
 
-  function heard(telling: Telling, local: LocalInterface): void {
-    const peer = peerOf(telling);
-    if (telling.ttlSeconds === 0 || peer === undefined) return;
+  function heard(received: ReceivedAnnouncement, local: LocalInterface): void {
+    const peer = peerOf(received);
+    if (received.ttlSeconds === 0 || peer === undefined) return;
     if (peer.peer === self) {
-      const { run, urls } = runOf(telling);
+      const { run, urls } = runOf(received);
       if (duplicates !== undefined && run !== undefined && run !== duplicates.run) {
         duplicates.onFound(originsOn(local, urls));
       }
@@ -127,8 +127,8 @@ export function mdnsDiscovery(
     logger.warn(
       { interfaces: mdns.status() },
       working.length === 0
-        ? "mDNS does not work on any network interface, so other peers are not found automatically; give one with --join"
-        : `No other peers found by mDNS within ${PATIENCE_MS / 1_000} s on ${interfaces}; if multicast is blocked (some Wi-Fi, VLANs, containers), give a peer with --join`,
+        ? "mDNS does not work on any network interface, so other peers cannot be found automatically; specify one with --join"
+        : `No other peers found by mDNS within ${PATIENCE_MS / 1_000} s on ${interfaces}; if multicast is blocked (some Wi-Fi, VLANs, containers), specify a peer with --join`,
     );
   }
 }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type Clock, type Random, toError } from "@pi-controller/runtime";
 import { AUTHORITATIVE_ANSWER, decode, encode, type Packet } from "dns-packet";
 import { isFrom, type LocalInterface } from "./interfaces.ts";
-import { MdnsSpeaker } from "./mdns-speaker.ts";
+import { MdnsResponder } from "./mdns-responder.ts";
 import type { MdnsTopic } from "./mdns-topic.ts";
 
 const GROUPS = { IPv4: "224.0.0.251", IPv6: "ff02::fb" } as const;
@@ -31,7 +31,7 @@ export class MdnsLink {
   readonly #components: Components;
   readonly #port: number;
   readonly #listeners: Listeners;
-  readonly #speakers = new Map<MdnsTopic, MdnsSpeaker>();
+  readonly #responders = new Map<MdnsTopic, MdnsResponder>();
   /** Sends in progress. */
   readonly #sending = new Set<Promise<void>>();
   #socket: Socket | undefined;
@@ -75,28 +75,28 @@ export class MdnsLink {
   /** Starts or refreshes a topic. Does nothing until the link is open. */
   speak(topic: MdnsTopic): void {
     if (this.#socket === undefined) return;
-    const mouth = {
+    const sender = {
       ask: (packet: Packet) => this.#send({ ...packet, type: "query" }),
       tell: (packet: Packet) => this.#send(response(packet)),
     };
-    const speaker =
-      this.#speakers.get(topic) ?? new MdnsSpeaker({ ...this.#components, mouth }, this.local, topic);
-    this.#speakers.set(topic, speaker);
-    speaker.refresh();
+    const responder =
+      this.#responders.get(topic) ?? new MdnsResponder({ ...this.#components, sender }, this.local, topic);
+    this.#responders.set(topic, responder);
+    responder.refresh();
   }
 
   /** Ends one topic and sends its goodbye. */
   async silence(topic: MdnsTopic): Promise<void> {
-    this.#speakers.get(topic)?.end();
-    this.#speakers.delete(topic);
+    this.#responders.get(topic)?.end();
+    this.#responders.delete(topic);
     await Promise.all(this.#sending);
   }
 
   /** Sends goodbyes for all topics and closes the socket. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    for (const speaker of this.#speakers.values()) speaker.end();
-    this.#speakers.clear();
+    for (const responder of this.#responders.values()) responder.end();
+    this.#responders.clear();
     await Promise.all(this.#sending);
     const socket = this.#socket;
     this.#socket = undefined;
@@ -110,7 +110,7 @@ export class MdnsLink {
     // An on-link sender that queries from another port gets a unicast reply.
     const isDirect = isNear && source.port !== this.#port;
     const reply = isDirect ? (answer: Packet) => this.#send(response(answer), source) : undefined;
-    for (const speaker of this.#speakers.values()) speaker.onPacket(packet, reply);
+    for (const responder of this.#responders.values()) responder.onPacket(packet, reply);
   }
 
   #send(

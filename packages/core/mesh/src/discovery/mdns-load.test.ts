@@ -43,8 +43,8 @@ function switchOn(count: number) {
   return { network, join, watch, heardBy: (index: number) => heard.get(index) ?? new Set<string>() };
 }
 
-describe("mDNS of a large mesh", () => {
-  it.each([10, 100, 250])("is a fixed load for each of %i members, at every time", async (count) => {
+describe("mDNS in a large mesh", () => {
+  it.each([10, 100, 250])("keeps the load per member bounded with %i members", async (count) => {
     const { network, watch } = switchOn(count);
     await watch(30 * 60);
     const questions = network.sent.questions;
@@ -55,7 +55,7 @@ describe("mDNS of a large mesh", () => {
     expect(steady.most).toBeLessThan(150);
   });
 
-  it("settles soon after all were switched on at once, without each asking all others", async () => {
+  it("settles without a query storm when all members start at once", async () => {
     const { network, watch } = switchOn(250);
     await watch(10);
     // Announcements, of which each makes three, are over.
@@ -64,7 +64,7 @@ describe("mDNS of a large mesh", () => {
     expect(total).toBeLessThan(10 * 250);
   });
 
-  it("tells a newcomer of all others within seconds", async () => {
+  it("lets a newcomer discover all others within seconds", async () => {
     const { join, watch, heardBy } = switchOn(250);
     await watch(30 * 60);
     join(250);
@@ -100,28 +100,28 @@ describe("mDNS over IPv4 and IPv6", () => {
     return { clock, ipv4, ipv6, known };
   }
 
-  it("says nothing over IPv6 where everybody has IPv4", async () => {
+  it("sends nothing over IPv6 if all machines have IPv4", async () => {
     const { clock, ipv6, known } = switchOnBoth(100, 0);
     await clock.advance(60 * 60_000);
     expect(new Set(known.map(({ size }) => size))).toEqual(new Set([99]));
     expect(ipv6.sent).toEqual({ questions: 0, answers: 0 });
   });
 
-  it("lets machines without IPv4 and those with both find each other", async () => {
+  it("lets IPv6-only and dual-stack machines find each other", async () => {
     const { clock, known } = switchOnBoth(3, 2);
     await clock.advance(5_000);
     expect(known.map(({ size }) => size)).toEqual([4, 4, 4, 4, 4]);
   });
 
-  it("lets one with both and one without IPv4 find each other, whichever is there first", async () => {
+  it("lets a single dual-stack machine and a single IPv6-only one find each other", async () => {
     const { clock, known } = switchOnBoth(1, 1);
     await clock.advance(5_000);
     expect(known.map(({ size }) => size)).toEqual([1, 1]);
   });
 });
 
-describe("mDNS of a small mesh", () => {
-  it("finds everybody soon where three packets in ten are lost", async () => {
+describe("mDNS in a small mesh", () => {
+  it("finds all peers within 15 s despite 30 % packet loss", async () => {
     const count = 5;
     for (let seed = 1; seed <= 60; seed++) {
       const clock = new VirtualClock();

@@ -1,6 +1,6 @@
 import { decode, encode, type Packet } from "dns-packet";
 import { describe, expect, it } from "vitest";
-import { isQuestionFor, question, records, tellingsIn } from "./mdns-records.ts";
+import { announcementsIn, isQuestionFor, question, records } from "./mdns-records.ts";
 import type { Announcement } from "./mdns-topic.ts";
 import { peerOf, peerTexts, serviceOf } from "./peer-records.ts";
 
@@ -19,19 +19,19 @@ function announcement(addresses: readonly string[], service = SERVICE): Announce
 }
 
 describe("records", () => {
-  it("tell a peer and its addresses over the wire", () => {
+  it("round-trip a peer and its addresses", () => {
     const packet = sent({ type: "response", ...records(announcement([ADDRESS])) });
-    const [telling] = tellingsIn(SERVICE, packet);
-    expect(telling?.ttlSeconds).toBe(120);
-    expect(telling && peerOf(telling)).toEqual({ peer: PEER, addresses: [ADDRESS] });
+    const [received] = announcementsIn(SERVICE, packet);
+    expect(received?.ttlSeconds).toBe(120);
+    expect(received && peerOf(received)).toEqual({ peer: PEER, addresses: [ADDRESS] });
   });
 
-  it("say goodbye with a time to live of zero", () => {
+  it("use a TTL of zero for a goodbye", () => {
     const packet = sent({ type: "response", ...records(announcement([ADDRESS]), 0) });
-    expect(tellingsIn(SERVICE, packet)[0]?.ttlSeconds).toBe(0);
+    expect(announcementsIn(SERVICE, packet)[0]?.ttlSeconds).toBe(0);
   });
 
-  it("fit into one packet with all the addresses that a machine may have", () => {
+  it("fit in one packet even with many addresses", () => {
     const addresses = Array.from(
       { length: 40 },
       (_, index) => `/ip6/2001:db8:1111:2222:3333:4444:5555:${index}/tcp/4101`,
@@ -39,18 +39,18 @@ describe("records", () => {
     expect(encode({ type: "response", ...records(announcement(addresses)) }).byteLength).toBeLessThan(1_400);
   });
 
-  it("leave out what is too long for a string of a TXT record", () => {
+  it("omit a text that is too long for a TXT record", () => {
     const packet = sent({ type: "response", ...records(announcement([`/dns/${"x".repeat(300)}`, ADDRESS])) });
-    expect(tellingsIn(SERVICE, packet)[0]?.texts).toEqual([`id=${PEER}`, `a=${ADDRESS}`]);
+    expect(announcementsIn(SERVICE, packet)[0]?.texts).toEqual([`id=${PEER}`, `a=${ADDRESS}`]);
   });
 });
 
-describe("tellingsIn", () => {
+describe("announcementsIn", () => {
   it.each<[string, Packet["answers"]]>([
     ["of another service", records(announcement([ADDRESS], OTHER_SERVICE)).answers],
     ["of another type", [{ name: `x.${SERVICE}`, type: "A", data: "192.168.1.7" }]],
   ])("skips a record %s", (_what, answers = []) => {
-    expect(tellingsIn(SERVICE, sent({ type: "response", answers }))).toEqual([]);
+    expect(announcementsIn(SERVICE, sent({ type: "response", answers }))).toEqual([]);
   });
 });
 
@@ -59,11 +59,11 @@ describe("peerOf", () => {
 
   it.each<[string, string[]]>([
     ["without addresses", [`id=${PEER}`]],
-    ["with what is no address", [`id=${PEER}`, "a=192.168.1.7"]],
-    ["with more addresses than a machine has", [`id=${PEER}`, ...addresses]],
-    ["with what is no peer id", ["id=a b", `a=${ADDRESS}`]],
-    ["with nothing", []],
-  ])("takes a record %s for no peer", (_what, texts) => {
+    ["with an invalid address", [`id=${PEER}`, "a=192.168.1.7"]],
+    ["with too many addresses", [`id=${PEER}`, ...addresses]],
+    ["with an invalid peer id", ["id=a b", `a=${ADDRESS}`]],
+    ["without any texts", []],
+  ])("rejects a record %s", (_what, texts) => {
     expect(peerOf({ texts, ttlSeconds: 120 })).toBeUndefined();
   });
 });
@@ -71,7 +71,7 @@ describe("peerOf", () => {
 describe("isQuestionFor", () => {
   const asked = (...services: string[]) => sent({ type: "query", ...question(services) });
 
-  it("knows the question of this mesh, alone or among others, however it is spelled", () => {
+  it("matches a query for the service among others, ignoring case", () => {
     expect(isQuestionFor(SERVICE, asked(SERVICE))).toBe(true);
     expect(isQuestionFor(SERVICE, asked(OTHER_SERVICE, SERVICE.toUpperCase()))).toBe(true);
     expect(isQuestionFor(SERVICE, asked("_http._tcp.local"))).toBe(false);

@@ -1,6 +1,6 @@
 import { isIPv6 } from "node:net";
 import type { Answer, Packet } from "dns-packet";
-import type { Announcement, Telling } from "./mdns-topic.ts";
+import type { Announcement, ReceivedAnnouncement } from "./mdns-topic.ts";
 
 /** Time to live of records about a host, in s (RFC 6762 section 10). */
 export const TTL_SECONDS = 120;
@@ -70,14 +70,14 @@ export function directAnswer(announcement: Announcement, question: Packet): Pack
 }
 
 /** Extracts the TXT records of a service's instances from a packet, and ignores the rest. */
-export function tellingsIn(service: string, packet: Packet): Telling[] {
-  const tellings: Telling[] = [];
+export function announcementsIn(service: string, packet: Packet): ReceivedAnnouncement[] {
+  const announcements: ReceivedAnnouncement[] = [];
   for (const record of [...(packet.answers ?? []), ...(packet.additionals ?? [])]) {
     if (record.type !== "TXT" || !record.name.toLowerCase().endsWith(`.${service}`)) continue;
     const texts = [record.data].flat().map((text) => text.toString());
-    tellings.push({ texts, ttlSeconds: record.ttl ?? 0 });
+    announcements.push({ texts, ttlSeconds: record.ttl ?? 0 });
   }
-  return tellings;
+  return announcements;
 }
 
 /** The value of the first `<key>=<value>` string. Later ones are ignored (RFC 6763 section 6.4). */

@@ -14,7 +14,7 @@ export interface Announcement {
 }
 
 /** A received announcement of one instance. Unauthenticated: anyone on the network can forge it. */
-export interface Telling {
+export interface ReceivedAnnouncement {
   readonly texts: readonly string[];
   /** Time to live in seconds; 0 for a goodbye. */
   readonly ttlSeconds: number;
@@ -27,7 +27,7 @@ export interface MdnsTopic {
   /** The announcement for an interface, if any. */
   announced?(local: LocalInterface): Announcement | undefined;
   /** Called for each announcement of a browsed service. Must not throw. */
-  heard?(telling: Telling, local: LocalInterface): void;
+  heard?(received: ReceivedAnnouncement, local: LocalInterface): void;
   /** The number of known instances; more make queries less frequent. Defaults to 0. */
   knownCount?(): number;
   /** Upper bound on the query interval. Defaults to `MAX_STEADY_INTERVAL_MS`. */

@@ -15,14 +15,14 @@ import { MdnsLink } from "./mdns-link.ts";
 import type { MdnsTalk, MdnsTopic } from "./mdns-topic.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
-  EACCES: "this user may not open the port",
+  EACCES: "this user is not allowed to open the port",
   EADDRNOTAVAIL: "the address is no longer on this interface",
-  ENODEV: "the interface does not do multicast",
+  ENODEV: "the interface does not support multicast",
   ENETUNREACH: "there is no route for multicast over this interface",
   EHOSTUNREACH: "there is no route for multicast over this interface",
   ENETDOWN: "the interface is down",
-  EPERM: "a firewall on this machine stops multicast",
-  ENOBUFS: "the machine has no buffer left for it",
+  EPERM: "a firewall on this machine blocks multicast",
+  ENOBUFS: "no buffer space is available",
 };
 
 export interface MdnsComponents {
@@ -79,7 +79,7 @@ class MdnsLinks implements Mdns {
     const { clock, logger } = this.#components;
     this.#isRunning = true;
     await this.#rescan();
-    const onError = (error: unknown) => logger.error({ error }, "Looking for network interfaces failed");
+    const onError = (error: unknown) => logger.error({ error }, "Could not list the network interfaces");
     this.#rescanning = repeat(clock, RESCAN_INTERVAL_MS, () => this.#rescan(), onError);
   }
 
@@ -151,7 +151,8 @@ class MdnsLinks implements Mdns {
         return;
       }
       for (const topic of this.#topics) link.speak(topic);
-      if (known === undefined) this.#components.logger.info(about(local), "Speaking mDNS");
+      if (known === undefined)
+        this.#components.logger.info(about(local), "Started mDNS on a network interface");
       // A link that failed before counts as working once it has sent a packet.
     } catch (error) {
       this.#onFailure(key, error);
@@ -194,7 +195,7 @@ function about({ name, address }: LocalInterface): { interface: string; address:
 /** Why multicast DNS does not work, in a sentence for the log. */
 function explainMulticastError(error: unknown, port: number): string {
   const code = errorCode(error) ?? "";
-  if (code === "EADDRINUSE") return `UDP port ${port} is taken by a program that does not share it`;
+  if (code === "EADDRINUSE") return `UDP port ${port} is in exclusive use by another program`;
   const reason = REASONS[code];
   return reason === undefined ? errorMessage(error) : `${reason} (${code})`;
 }

@@ -24,7 +24,7 @@ async function browse(port: number, meanwhile = async () => {}) {
 }
 
 describe("browsePages", () => {
-  it("finds peers of any mesh and of none, at the addresses that lead there", async () => {
+  it("finds claimed and unclaimed peers, with only their reachable URLs", async () => {
     const port = await freePort();
     const machine = await startMachine(port);
     const elsewhere = ["https://192.168.1.7:8080", ...kitchen.urls];
@@ -39,7 +39,7 @@ describe("browsePages", () => {
     expect(problems).toEqual([]);
   });
 
-  it("takes no address of another network, and nothing that is none", async () => {
+  it("ignores invalid pages and addresses in other networks", async () => {
     const port = await freePort();
     const bad: Page[] = [
       { ...kitchen, urls: ["https://169.254.169.254/latest"] },

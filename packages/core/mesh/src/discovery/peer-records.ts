@@ -3,7 +3,7 @@ import { MeshError, multiaddrTextSchema, type NodeId, nodeIdSchema } from "@pi-c
 import * as z from "zod";
 import type { DiscoveredPeer } from "../network.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
-import type { Telling } from "./mdns-topic.ts";
+import type { ReceivedAnnouncement } from "./mdns-topic.ts";
 
 /** Domain separation from other values derived from the same secret. */
 const DOMAIN = "pi-controller/discovery-tag/1";
@@ -26,7 +26,7 @@ export function discoveryTag(secret: Uint8Array): string {
  */
 export function serviceOf(tag: string): string {
   if (!TAG.test(tag)) {
-    throw new MeshError("INVALID_ARGUMENT", "A discovery tag must be 10 hexadecimal digits in lower case");
+    throw new MeshError("INVALID_ARGUMENT", "A discovery tag must be 10 lower-case hexadecimal digits");
   }
   return `_pic-${tag}._tcp.local`;
 }
@@ -45,7 +45,7 @@ export function peerTexts(peer: NodeId, addresses: readonly string[]): string[] 
 }
 
 /** Parses the output of `peerTexts`. @returns undefined if it is invalid */
-export function peerOf({ texts }: Telling): DiscoveredPeer | undefined {
+export function peerOf({ texts }: ReceivedAnnouncement): DiscoveredPeer | undefined {
   return peerSchema.safeParse({ peer: valueOf("id", texts), addresses: valuesOf("a", texts) }).data;
 }
 
@@ -58,7 +58,7 @@ export function runTexts(run: string, urls: readonly string[]): string[] {
 }
 
 /** Parses the output of `runTexts`. */
-export function runOf({ texts }: Telling): {
+export function runOf({ texts }: ReceivedAnnouncement): {
   readonly run: string | undefined;
   readonly urls: readonly string[];
 } {

@@ -14,7 +14,7 @@ const told = (table: PendingTable, nowMs: number) =>
   table.changes(nowMs).map((change) => `${change.kind} ${change.peer.name}`);
 
 describe("PendingTable", () => {
-  it("tells of a peer once, and of its end when it was not heard of for its time to live", () => {
+  it("reports a peer as found once, and as lost when its TTL expires", () => {
     const table = new PendingTable();
     table.heard(peer(), 120, 0);
     expect(table.nextDueMs).toBeLessThanOrEqual(0);
@@ -27,14 +27,14 @@ describe("PendingTable", () => {
     expect([table.size, table.nextDueMs]).toEqual([0, Number.POSITIVE_INFINITY]);
   });
 
-  it("believes no announcement for longer than the usual time", () => {
+  it("caps an announcement's TTL at the default", () => {
     const table = new PendingTable();
     table.heard(peer(), 2 ** 31, 0);
     told(table, 0);
     expect(told(table, 120_000)).toEqual(["lost pi"]);
   });
 
-  it("lets a goodbye count a second later, unless the peer contradicts it", () => {
+  it("applies a goodbye after a second, unless the peer announces itself again", () => {
     const table = new PendingTable();
     table.heard(peer(), 120, 0);
     told(table, 0);
@@ -47,7 +47,7 @@ describe("PendingTable", () => {
     expect(told(table, 8_000)).toEqual(["lost pi"]);
   });
 
-  it("adds up the addresses that a peer tells on its interfaces, as long as each is told", () => {
+  it("merges the addresses from a peer's interfaces, and expires each separately", () => {
     const table = new PendingTable();
     const [wired, wireless] = [["/ip4/10.0.0.1/tcp/1"], ["/ip4/10.0.0.2/tcp/1"]];
     table.heard(peer({ addresses: wired }), 120, 0);
@@ -62,7 +62,7 @@ describe("PendingTable", () => {
     expect(table.all()[0]?.addresses).toEqual(wired);
   });
 
-  it("keeps a bounded number of addresses, the ones told last", () => {
+  it("keeps only the 16 most recent addresses", () => {
     const table = new PendingTable();
     for (let count = 0; count < 100; count++) {
       table.heard(peer({ addresses: [`/ip4/10.0.0.${count}/tcp/1`] }), 120, count);
@@ -71,7 +71,7 @@ describe("PendingTable", () => {
     expect(table.all()[0]?.addresses).toContain("/ip4/10.0.0.99/tcp/1");
   });
 
-  it("tells of a peer's changes at most once a second, and of the last one for certain", () => {
+  it("reports a peer's changes at most once a second, including the last one", () => {
     const table = new PendingTable();
     const names: string[] = [];
     for (let nowMs = 0; nowMs < 3_000; nowMs += 10) {
@@ -83,7 +83,7 @@ describe("PendingTable", () => {
     expect(told(table, 3_000)).toEqual(["found pi-2990"]);
   });
 
-  it("keeps those that are there when a flood of others comes, and has room again later", () => {
+  it("keeps known peers during a flood, and accepts new ones after it expires", () => {
     const table = new PendingTable();
     for (let count = 0; count < 10_000; count++) table.heard(peer({ peer: `peer-${count}` }), 120, 0);
     expect(table.size).toBe(MAX_PENDING);

@@ -1,7 +1,12 @@
 import { Emitter, limitedLogger, RateLimiter, type Service, SingleTimer } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { TTL_SECONDS } from "./mdns-records.ts";
-import { type MdnsTopic, type Telling, type TopicComponents, topicService } from "./mdns-topic.ts";
+import {
+  type MdnsTopic,
+  type ReceivedAnnouncement,
+  type TopicComponents,
+  topicService,
+} from "./mdns-topic.ts";
 import { MAX_ADDRESSES } from "./peer-records.ts";
 import {
   PENDING_SERVICE,
@@ -145,11 +150,11 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
   const { clock, logger } = components;
   const limited = limitedLogger(components, LOG_PERIOD_MS);
   const events = new Emitter<PendingChange>((error) =>
-    logger.error({ error }, "A listener to pending peers failed"),
+    logger.error({ error }, "A listener for pending peers failed"),
   );
   const rate = new RateLimiter(LOG_RATE);
   const table = new PendingTable();
-  const nextTelling = new SingleTimer(clock, tell);
+  const notifyTimer = new SingleTimer(clock, tell);
   let isRunning = false;
   const topic: MdnsTopic = {
     longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,
@@ -161,22 +166,22 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
   };
   const service = topicService("pending-discovery", components, topic, (subscriptions) => {
     isRunning = true;
-    subscriptions.add(nextTelling, () => {
+    subscriptions.add(notifyTimer, () => {
       isRunning = false;
     });
     tell();
   });
   return { ...service, observe: (listener) => events.on(listener), pending: () => table.all() };
 
-  function heard(telling: Telling): void {
-    const peer = pendingPeerOf(telling);
+  function heard(received: ReceivedAnnouncement): void {
+    const peer = pendingPeerOf(received);
     if (!isRunning || peer === undefined || peer.peer === self) return;
     const nowMs = clock.monotonic();
-    if (telling.ttlSeconds === 0) table.goodbye(peer.peer, nowMs);
-    else if (!table.heard(peer, telling.ttlSeconds, nowMs)) {
+    if (received.ttlSeconds === 0) table.goodbye(peer.peer, nowMs);
+    else if (!table.heard(peer, received.ttlSeconds, nowMs)) {
       limited.warn(
         peer,
-        `Left out an unclaimed peer: ${MAX_PENDING} are known already, which somebody may have made up`,
+        `Ignored an unclaimed peer: the limit of ${MAX_PENDING} was reached, possibly by forged announcements`,
       );
     }
     tell();
@@ -189,13 +194,13 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
       events.emit(change);
     }
     const dueMs = table.nextDueMs;
-    if (!isRunning || dueMs === Number.POSITIVE_INFINITY) nextTelling.cancel();
-    else nextTelling.set(Math.max(0, dueMs - clock.monotonic()));
+    if (!isRunning || dueMs === Number.POSITIVE_INFINITY) notifyTimer.cancel();
+    else notifyTimer.set(Math.max(0, dueMs - clock.monotonic()));
   }
 
   function log({ kind, peer }: PendingChange): void {
     if (rate.take("", clock.monotonic()) > 0) return;
-    if (kind === "found") logger.info(peer, "Found a node on the local network that waits for approval");
-    else logger.info({ peer: peer.peer, name: peer.name }, "A node that waited for approval is gone");
+    if (kind === "found") logger.info(peer, "Found a node on the local network that is waiting for approval");
+    else logger.info({ peer: peer.peer, name: peer.name }, "A node that was waiting for approval is gone");
   }
 }

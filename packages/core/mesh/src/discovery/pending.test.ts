@@ -31,8 +31,8 @@ const PEER: PendingPeer = {
 };
 const read = (texts: readonly string[]) => pendingPeerOf({ texts, ttlSeconds: 120 });
 
-describe("what an unclaimed peer tells", () => {
-  it("is its id, its addresses, its name, and its join token's id if it has one", () => {
+describe("an unclaimed peer's announcement", () => {
+  it("round-trips its id, addresses, name and optional fields", () => {
     expect(read(pendingTexts(PEER))).toEqual(PEER);
     const withToken = { ...PEER, joinToken: "a1b2c3d4e5f6a7b8" };
     expect(read(pendingTexts(withToken))).toEqual(withToken);
@@ -40,18 +40,18 @@ describe("what an unclaimed peer tells", () => {
     expect(read(pendingTexts(withAdapters))).toEqual(withAdapters);
   });
 
-  it("counts once: a second value of a key changes nothing", () => {
+  it("ignores a repeated key", () => {
     expect(read([...pendingTexts(PEER), "n=cellar", "id=12D3KooWother"])).toEqual(PEER);
   });
 
   it.each<[string, string[]]>([
     ["no name", pendingTexts(PEER).filter((text) => !text.startsWith("n="))],
-    ["a name that is no host name", pendingTexts({ ...PEER, name: "<b>Green</b>" })],
+    ["an invalid name", pendingTexts({ ...PEER, name: "<b>Green</b>" })],
     ["a name that is too long", pendingTexts({ ...PEER, name: "x".repeat(64) })],
-    ["what is no id of a join token", pendingTexts({ ...PEER, joinToken: "picjoin_secret value" })],
-    ["a token's id that is too long", pendingTexts({ ...PEER, joinToken: "x".repeat(65) })],
+    ["an invalid join token id", pendingTexts({ ...PEER, joinToken: "picjoin_secret value" })],
+    ["a join token id that is too long", pendingTexts({ ...PEER, joinToken: "x".repeat(65) })],
     ["no address", pendingTexts({ ...PEER, addresses: [] })],
-  ])("is left out with %s", (_what, texts) => {
+  ])("is ignored if it has %s", (_what, texts) => {
     expect(read(texts)).toBeUndefined();
   });
 });
@@ -81,7 +81,7 @@ async function startMember(self: string, port: number) {
 }
 
 describe("pendingDiscovery", () => {
-  it("finds an unclaimed peer that comes, with its name and its join token's id, and sees it go", async () => {
+  it("reports an unclaimed peer when it appears and when it stops", async () => {
     const port = await freePort();
     const member = await startMember("peer-mem", port);
     const announcer = await startUnclaimed("peer-new", port, "a1b2c3d4e5f6a7b8");
@@ -102,7 +102,7 @@ describe("pendingDiscovery", () => {
     expect(member.pending.pending()).toEqual([]);
   });
 
-  it("finds one that was there before", async () => {
+  it("finds an unclaimed peer that started earlier", async () => {
     const port = await freePort();
     const early = await startMember("peer-one", port);
     await startUnclaimed("peer-new", port);
@@ -112,7 +112,7 @@ describe("pendingDiscovery", () => {
     expect(late.pending.pending()).toEqual([{ peer: "peer-new", addresses: [ADDRESS], name: "greenhouse" }]);
   });
 
-  it("shares its sockets with the discovery of the mesh, and neither hears what is for the other", async () => {
+  it("shares sockets with mesh discovery without mixing their results", async () => {
     const port = await freePort();
     const [one, other] = [await startMember("peer-one", port), await startMember("peer-two", port)];
     const found: string[] = [];
@@ -125,7 +125,7 @@ describe("pendingDiscovery", () => {
     expect(one.mdns.status()).toHaveLength(1);
   });
 
-  it("does not take itself for unclaimed, nor half of what others make up", async () => {
+  it("ignores malformed announcements and those with its own id", async () => {
     const port = await freePort();
     const member = await startMember("peer-mem", port);
     const random = seededRandom(7);
@@ -156,17 +156,17 @@ describe("pendingDiscovery", () => {
     expect(member.lines.filter((line) => line.includes("failed"))).toEqual([]);
   });
 
-  it("keeps no more than 256, and still answers for its mesh", async () => {
+  it("keeps at most 256 peers in a flood, and still answers for its mesh", async () => {
     const port = await freePort();
     const member = await startMember("peer-mem", port);
     const flood = Array.from({ length: 600 }, (_, count) =>
       encode(responseOf({ peer: `peer-f${count}`, addresses: [ADDRESS], name: "pi" })),
     );
-    const isFull = () => member.lines.some((line) => line.startsWith("Left out an unclaimed peer"));
+    const isFull = () => member.lines.some((line) => line.startsWith("Ignored an unclaimed peer"));
     await multicast(port, flood);
     await until(isFull);
     expect(member.pending.pending()).toHaveLength(256);
-    expect(member.lines.filter((line) => line.startsWith("Left out an unclaimed peer"))).toHaveLength(1);
+    expect(member.lines.filter((line) => line.startsWith("Ignored an unclaimed peer"))).toHaveLength(1);
     expect(
       member.lines.filter((line) => line.startsWith("Found a node on the local network")).length,
     ).toBeLessThan(60);
@@ -179,7 +179,7 @@ describe("pendingDiscovery", () => {
 });
 
 describe("pendingAnnouncer", () => {
-  it("answers those who look for unclaimed peers, and nobody who looks for a mesh; it asks nothing", async () => {
+  it("answers only queries for unclaimed peers, and sends no queries", async () => {
     const port = await freePort();
     const packets: Packet[] = [];
     const stopListening = await eavesdrop(port, (packet) => packets.push(decode(packet)));
@@ -198,7 +198,7 @@ describe("pendingAnnouncer", () => {
     await stopListening();
   });
 
-  it("tells each interface the addresses that can be dialled there", async () => {
+  it("announces on each interface the addresses that are dialable there", async () => {
     const port = await freePort();
     const far = { ...LOOPBACK, address: "192.0.2.7", cidr: "192.0.2.7/24", internal: false };
     const machine = await startMachine(port, { interfaces: () => ({ lo: [LOOPBACK], eth9: [far] }) });

@@ -4,7 +4,12 @@ import * as z from "zod";
 import type { DiscoveredPeer } from "../network.ts";
 import { dialableOn } from "./interfaces.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
-import { type MdnsTopic, type Telling, type TopicComponents, topicService } from "./mdns-topic.ts";
+import {
+  type MdnsTopic,
+  type ReceivedAnnouncement,
+  type TopicComponents,
+  topicService,
+} from "./mdns-topic.ts";
 import { peerOf, peerTexts } from "./peer-records.ts";
 
 /** A peer on the local network that belongs to no mesh yet. All fields are unauthenticated. */
@@ -59,12 +64,12 @@ export function pendingTexts({ peer, addresses, name, joinToken, macAddresses = 
 }
 
 /** Parses the output of `pendingTexts`. @returns undefined if it is invalid */
-export function pendingPeerOf(telling: Telling): PendingPeer | undefined {
-  const peer = peerOf(telling);
+export function pendingPeerOf(received: ReceivedAnnouncement): PendingPeer | undefined {
+  const peer = peerOf(received);
   const claim = claimSchema.safeParse({
-    name: valueOf("n", telling.texts),
-    joinToken: valueOf("t", telling.texts),
-    macAddresses: valuesOf("m", telling.texts),
+    name: valueOf("n", received.texts),
+    joinToken: valueOf("t", received.texts),
+    macAddresses: valuesOf("m", received.texts),
   });
   if (peer === undefined || !claim.success) return undefined;
   const { name, joinToken, macAddresses } = claim.data;

@@ -9,7 +9,7 @@ type Direction = "inbound" | "outbound";
 
 /**
  * Lets an unknown peer stay connected for the introduction, in which it can prove that it was admitted while this peer
- * was away. Its requests and gossip wait meanwhile; see `Readiness`.
+ * was away. Its requests and gossip wait meanwhile; see `ConnectionReadiness`.
  *
  * Only one inbound connection at a time is on probation. Outbound ones need no limit, since this peer chose to dial them.
  */

@@ -25,7 +25,7 @@ type AskPeer = (payload: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
  * Tracks whether a connection is usable: from the end of this side's introduction until it closes. Without an
  * introduction, it is ready immediately.
  */
-export class Readiness {
+export class ConnectionReadiness {
   readonly peer: NodeId;
   readonly #components: GatingComponents;
   readonly #waiting = new Set<(error?: MeshError) => void>();
@@ -113,7 +113,7 @@ export class Readiness {
 }
 
 /** Never rejects: errors are returned as answers. */
-export type GatedRequests = (call: Call, readiness: Readiness) => Promise<Answer>;
+export type GatedRequests = (call: Call, readiness: ConnectionReadiness) => Promise<Answer>;
 
 /**
  * The only path to the request handlers. Checks the gater on every request, and holds requests until the connection
@@ -131,7 +131,7 @@ export function gatedRequests(
     return isDue && gater.allows(call.from) ? handlers.answer(call) : answerOnceOpen(call, readiness);
   };
 
-  async function answerOnceOpen(call: Call, readiness: Readiness): Promise<Answer> {
+  async function answerOnceOpen(call: Call, readiness: ConnectionReadiness): Promise<Answer> {
     const arrivedMs = clock.monotonic();
     try {
       await readiness.whenReady(call.signal);
@@ -151,14 +151,14 @@ export function notAllowed(peer: NodeId): MeshError {
 }
 
 function tooSlow(peer: NodeId): MeshError {
-  return new MeshError("DEADLINE_EXCEEDED", `${peer} did not introduce itself in time`);
+  return new MeshError("DEADLINE_EXCEEDED", `The handshake with ${peer} timed out`);
 }
 
 function tooManyWait(): MeshError {
-  const message = "Too many requests wait for the introduction of this connection";
+  const message = "Too many requests are waiting for this connection's handshake";
   return new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: 1_000 });
 }
 
 function noLongerWanted(): MeshError {
-  return new MeshError("CANCELLED", "The caller gave up");
+  return new MeshError("CANCELLED", "The caller cancelled the request");
 }

@@ -12,7 +12,7 @@ import type {
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
-import { type Clock, errorMessage, type Logger, passingAddresses } from "@pi-controller/runtime";
+import { type Clock, errorMessage, type Logger, transientAddresses } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { createLibp2p } from "libp2p";
 import type { NetworkKeys } from "../gating/ports.ts";
@@ -166,10 +166,10 @@ export async function createNode(
  */
 function lasting(own: readonly Multiaddr[], listen: readonly string[]): Multiaddr[] {
   const asked = new Set(listen.map(machineOf));
-  const passing = passingAddresses();
+  const transient = transientAddresses();
   return own.filter((address) => {
     const host = machineOf(address.toString());
-    return asked.has(host) || !passing.has(host.replace("ip6/", ""));
+    return asked.has(host) || !transient.has(host.replace("ip6/", ""));
   });
 }
 

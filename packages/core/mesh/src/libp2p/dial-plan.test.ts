@@ -15,31 +15,31 @@ function plan(knowledge: Partial<DialKnowledge>): string[] {
 }
 
 describe("planDial", () => {
-  it("begins where the peer was last reached, which alone decides", () => {
+  it("tries the last reached address first, and makes only that one decisive", () => {
     expect(plan({ addresses: [OTHER, LAN], lastReached: LAN })).toEqual([`${LAN} decides`, OTHER]);
   });
 
-  it("prefers the machine from which the peer was seen to its other addresses", () => {
+  it("prefers the host from which the peer was seen", () => {
     expect(plan({ addresses: [OTHER, LAN], seenHosts: ["ip4/192.168.1.7"] })).toEqual([
       `${LAN} decides`,
       OTHER,
     ]);
   });
 
-  it("lets all decide when nothing better is known", () => {
+  it("makes all addresses decisive if none is preferred", () => {
     expect(plan({ addresses: [OTHER, LAN] })).toEqual([`${OTHER} decides`, `${LAN} decides`]);
   });
 
-  it("counts loopback only for a peer that announces nothing else", () => {
+  it("uses loopback only if the peer announces no other address", () => {
     expect(plan({ addresses: [LOOPBACK, LAN] })).toEqual([`${LAN} decides`]);
     expect(plan({ addresses: [LOOPBACK] })).toEqual([`${LOOPBACK} decides`]);
   });
 
-  it("leaves out this peer's own addresses: what answers there is not the other peer", () => {
+  it("omits this peer's own addresses", () => {
     expect(plan({ addresses: [LOOPBACK, OTHER], own: [LOOPBACK, OTHER] })).toEqual([]);
   });
 
-  it("leaves IPv6 for last where both sides have IPv4, unless the peer was met there", () => {
+  it("tries IPv6 last if both sides have IPv4, unless the peer was seen there", () => {
     const addresses = [IPV6, LAN];
     expect(plan({ addresses, own: [OWN_IPV4] })).toEqual([`${LAN} decides`, `${IPV6} decides, spare`]);
     expect(plan({ addresses, own: [OWN_IPV4], seenHosts: ["ip6/fd00::7"] })).toEqual([
@@ -49,12 +49,12 @@ describe("planDial", () => {
     expect(plan({ addresses, own: [OWN_IPV4], lastReached: IPV6 })).toEqual([`${IPV6} decides`, LAN]);
   });
 
-  it("takes IPv6 like any other address where one side has no IPv4", () => {
+  it("treats IPv6 like any other address if one side has no IPv4", () => {
     expect(plan({ addresses: [IPV6, LAN], own: [LOOPBACK] })).toEqual([`${IPV6} decides`, `${LAN} decides`]);
     expect(plan({ addresses: [IPV6], own: [OWN_IPV4] })).toEqual([`${IPV6} decides`]);
   });
 
-  it("tries no more than eight", () => {
+  it("tries at most eight addresses", () => {
     const addresses = Array.from({ length: 30 }, (_, index) => `/ip4/192.168.1.${index}/tcp/4101`);
     expect(plan({ addresses })).toHaveLength(8);
   });
@@ -68,18 +68,18 @@ describe("failedDial", () => {
       reason: "why",
     }));
 
-  it("is refused only when one that decides refused", () => {
+  it("reports a refusal only if a decisive address refused", () => {
     expect(failedDial(failures([false, "refused"], [true, "unreachable"])).outcome).toBe("unreachable");
     expect(failedDial(failures([true, "refused"], [false, "unreachable"])).outcome).toBe("refused");
   });
 
-  it("says that no address is known when there was none to try", () => {
+  it("reports that no address is known if there was none to try", () => {
     expect(failedDial([])).toEqual({ outcome: "unreachable", reason: "no address is known" });
   });
 });
 
 describe("explainDialError", () => {
-  it("puts a close event into words", () => {
+  it("describes a close event", () => {
     expect(explainDialError(new Event("close")).reason).toBe("the connection was closed");
   });
 });

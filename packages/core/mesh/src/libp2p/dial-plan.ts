@@ -83,11 +83,11 @@ export function isLoopback(address: string): boolean {
 
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused",
-  EHOSTUNREACH: "no route to the machine",
+  EHOSTUNREACH: "no route to the host",
   ENETUNREACH: "no route to the network",
   EACCES: "prohibited by a firewall or routing rule",
   ENETDOWN: "the network is down",
-  ETIMEDOUT: "no answer",
+  ETIMEDOUT: "the connection timed out",
   ECONNRESET: "the connection was reset",
 };
 
@@ -120,11 +120,12 @@ export function explainDialError(error: unknown): { failure: DialFailure; reason
 
 function libp2pReason(errors: readonly Error[]): string | undefined {
   const has = (...names: readonly string[]) => errors.some(({ name }) => names.includes(name));
-  if (has("AbortError", "TimeoutError")) return "no answer in time";
-  if (has("UnsupportedProtocolError")) return "the peer there is in another mesh";
-  if (has(...DENIED)) return "the peer there is not allowed in this mesh";
-  if (errors.some(({ message }) => message === "Can not dial self")) return "this is the peer itself";
-  if (has(...NO_PEER_THERE)) return "the program there is not a peer, or does not accept this one";
+  if (has("AbortError", "TimeoutError")) return "the connection timed out";
+  if (has("UnsupportedProtocolError")) return "the remote peer is in another mesh";
+  if (has(...DENIED)) return "the remote peer is not allowed in this mesh";
+  if (errors.some(({ message }) => message === "Can not dial self"))
+    return "the address belongs to this peer";
+  if (has(...NO_PEER_THERE)) return "the remote program is not a peer, or it rejected this peer";
   return errors[0]?.message;
 }
 

@@ -39,22 +39,22 @@ function listening(server: Server): Promise<string> {
 }
 
 describe("a dial that fails", () => {
-  it("says that what answers is no peer, when it is a web server", async () => {
+  it("reports that a web server is not a peer", async () => {
     const network = await startNetwork();
     const address = await listening(createServer());
     const result = await network.dial({ addresses: [address] }, 60_000);
     expect(result).toMatchObject({
       outcome: "unreachable",
-      reason: expect.stringContaining("the program there is not a peer"),
+      reason: expect.stringContaining("the remote program is not a peer"),
     });
   });
 
-  it("says that it is this peer itself", async () => {
+  it("reports that the address is this peer's own", async () => {
     const network = await startNetwork();
     const result = await network.dial({ addresses: network.status().addresses }, 60_000);
     expect(result).toMatchObject({
       outcome: "unreachable",
-      reason: expect.stringContaining("this is the peer itself"),
+      reason: expect.stringContaining("the address belongs to this peer"),
     });
   });
 });

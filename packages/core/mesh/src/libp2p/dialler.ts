@@ -11,7 +11,7 @@ import type { PeerLinks } from "./peer-links.ts";
 
 /** Each address gets a share of the remaining time, but at least this much. */
 const MIN_ADDRESS_TIMEOUT_MS = 250;
-const NO_ANSWER: DialResult = { outcome: "unreachable", reason: "no answer in time" };
+const NO_ANSWER: DialResult = { outcome: "unreachable", reason: "the connection timed out" };
 
 interface Components {
   readonly addressBook: AddressBook;
@@ -78,7 +78,7 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
   async function dialOne(target: DialTarget, { address }: DialCandidate, timeoutMs: number): Promise<NodeId> {
     const deadline = new AbortController();
     const timer = clock.setTimer(
-      () => deadline.abort(new DOMException("no answer in time", "TimeoutError")),
+      () => deadline.abort(new DOMException("the connection timed out", "TimeoutError")),
       timeoutMs,
     );
     try {

@@ -23,7 +23,7 @@ describe("GossipHeartbeat", () => {
     ["router", "subscription-change", REPAIR_BEATS],
     ["router", "gossipsub:prune", REPAIR_BEATS],
     ["node", "peer:disconnect", REPAIR_BEATS],
-  ] as const)("rests until the %s reports %s, and then beats %i times", async (source, event, beats) => {
+  ] as const)("is idle until the %s emits %s, and then beats %i times", async (source, event, beats) => {
     const { beat, clock, ...sources } = startHeartbeat();
     await clock.advance(HOUR_MS);
     expect(beat).not.toHaveBeenCalled();
@@ -35,7 +35,7 @@ describe("GossipHeartbeat", () => {
     expect(beat).toHaveBeenCalledTimes(beats);
   });
 
-  it("keeps its pace under a stream of messages", async () => {
+  it("keeps a steady rate under a stream of messages", async () => {
     const { beat, clock, heartbeat } = startHeartbeat();
     for (let count = 0; count < 100; count++) {
       heartbeat.advertise();
@@ -44,7 +44,7 @@ describe("GossipHeartbeat", () => {
     expect(beat).toHaveBeenCalledTimes(10);
   });
 
-  it("does not cut a repair short for a message", async () => {
+  it("does not shorten a repair when a message arrives", async () => {
     const { beat, clock, heartbeat, node } = startHeartbeat();
     node.dispatchEvent(new Event("peer:disconnect"));
     heartbeat.advertise();

@@ -55,7 +55,7 @@ export class GossipOverlay {
     // a new stream, so it has to lose the old one.
     if (!router.getPeers().some((peer) => peer.equals(remotePeer))) {
       for (const stream of streams.filter((candidate) => !isWritable(candidate))) {
-        stream.abort(new Error("Gossip restarts on a new stream"));
+        stream.abort(new Error("Restarting gossip on a new stream"));
       }
     }
     this.join(link);

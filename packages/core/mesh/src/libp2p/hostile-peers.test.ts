@@ -114,7 +114,7 @@ async function expectHeldBytesBelow(limit: number): Promise<void> {
 }
 
 describe("libp2pNetwork among hostile peers", () => {
-  it("has room for others when one peer connects again and again", async () => {
+  it("serves others while one peer opens many connections", async () => {
     const greedy = await createNode(
       {
         privateKey: await generateKeyPair("Ed25519"),
@@ -150,7 +150,7 @@ describe("libp2pNetwork among hostile peers", () => {
     await expectOthersServed();
   });
 
-  it("cuts off a request frame of 100 MB at its head, and logs it once", async () => {
+  it("aborts a 100 MB request frame at its header, and logs it once", async () => {
     for (let attempt = 0; attempt < 3; attempt++) {
       const stream = await openStream();
       const head = new Uint8Array(4);
@@ -159,10 +159,10 @@ describe("libp2pNetwork among hostile peers", () => {
       expect(await pour(stream, repeated(new Uint8Array(MEGABYTE), 100))).toBe("cut");
     }
     await expectOthersServed();
-    expect(lines.filter((line) => line.includes("no request"))).toHaveLength(1);
+    expect(lines.filter((line) => line.includes("malformed request"))).toHaveLength(1);
   });
 
-  it("holds no more of a flood of large requests than its share", async () => {
+  it("limits the memory that one peer's large requests can hold", async () => {
     const stream = await openStream();
     const before = heldBytes();
     const request = (id: number) =>
@@ -185,7 +185,7 @@ describe("libp2pNetwork among hostile peers", () => {
     await expectOthersServed();
   });
 
-  it("keeps nothing of a gossip message of 100 MB", async () => {
+  it("does not buffer a 100 MB gossip message", async () => {
     const before = heldBytes();
     const stream = await openStream("/meshsub/1.2.0");
     // The length of what follows, as a varint.
@@ -196,7 +196,7 @@ describe("libp2pNetwork among hostile peers", () => {
     await expectOthersServed();
   });
 
-  it("lets nobody open thousands of streams", async () => {
+  it("limits the number of streams per connection", async () => {
     const connection = await hostile.dial(multiaddr(victim.network.status().addresses[0]));
     const attempts = Array.from({ length: 2_000 }, () =>
       connection.newStream(PROTOCOL, { signal: AbortSignal.timeout(3_000) }).then(
@@ -209,7 +209,7 @@ describe("libp2pNetwork among hostile peers", () => {
     await expectOthersServed();
   });
 
-  it("closes a connection on which a muxer frame of gigabytes is announced", async () => {
+  it("closes a connection that announces a 2 GB muxer frame", async () => {
     const connection = await hostile.dial(multiaddr(victim.network.status().addresses[0]));
     await until(() => victim.network.status().connections.length > 0);
     const header = new Uint8Array(12);

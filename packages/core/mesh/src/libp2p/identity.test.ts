@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 describe("loadOrCreateIdentity", () => {
-  it("makes a key at the first start and finds it at the next", async () => {
+  it("creates a key on the first start, and reuses it afterwards", async () => {
     const data = join(directory, "new", "data");
     const first = await loadOrCreateIdentity(data);
     const second = await loadOrCreateIdentity(data);
@@ -24,13 +24,13 @@ describe("loadOrCreateIdentity", () => {
     expect(first.peer).toMatch(/^12D3KooW/);
   });
 
-  it("keeps the key from other users and leaves nothing else behind", async () => {
+  it("writes only the key file, with mode 600", async () => {
     await loadOrCreateIdentity(directory);
     expect(await readdir(directory)).toEqual(["identity.key"]);
     expect((await stat(join(directory, "identity.key"))).mode & 0o777).toBe(0o600);
   });
 
-  it("refuses a key that others can read, and says what to do", async () => {
+  it("rejects a key file that others can read, and suggests chmod", async () => {
     await loadOrCreateIdentity(directory);
     await chmod(join(directory, "identity.key"), 0o644);
     await expect(loadOrCreateIdentity(directory)).rejects.toMatchObject({
@@ -41,22 +41,22 @@ describe("loadOrCreateIdentity", () => {
 
   it.each([
     ["empty", ""],
-    ["no key", "hello"],
+    ["not a key", "hello"],
     ["much too long", "A".repeat(5_000)],
-    ["a key cut short", "CAESQLxK"],
-  ])("refuses a file that is %s, and does not replace it", async (_what, content) => {
+    ["a truncated key", "CAESQLxK"],
+  ])("rejects a file that is %s, and does not replace it", async (_what, content) => {
     const path = join(directory, "identity.key");
     await writeFile(path, content, { mode: 0o600 });
     await expect(loadOrCreateIdentity(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
     expect(await readFile(path, "utf8")).toBe(content);
   });
 
-  it("refuses what is not a file", async () => {
+  it("rejects a directory in place of the key file", async () => {
     await mkdir(join(directory, "identity.key"));
     await expect(loadOrCreateIdentity(directory)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("says so when the directory cannot be made", async () => {
+  it("names the directory if it cannot be created", async () => {
     const file = join(directory, "file");
     await writeFile(file, "");
     await expect(loadOrCreateIdentity(join(file, "data"))).rejects.toMatchObject({

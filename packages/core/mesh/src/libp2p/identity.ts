@@ -86,6 +86,6 @@ function unusable(path: string, why: string, cause?: unknown): MeshError {
 }
 
 function noKey(path: string, cause?: unknown): MeshError {
-  const message = `The identity file ${path} does not hold an Ed25519 key. Restore it from a backup, or move it away to give this peer a new identity`;
+  const message = `The identity file ${path} does not contain an Ed25519 key. Restore it from a backup, or move it aside to give this peer a new identity`;
   return new MeshError("DATA_LOSS", message, { cause });
 }

@@ -3,8 +3,8 @@ import { StreamMessageEvent } from "@libp2p/interface";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
+import { ByteBudget } from "./payload-assembler.ts";
 import { KEEP_ALIVE_INTERVAL_MS, PeerLink } from "./peer-link.ts";
-import { ByteBudget } from "./request-assembly.ts";
 import { encodeFrame, type Frame, FrameReader } from "./request-frames.ts";
 
 /** A link whose opening ping has been answered, and whose first interval has ended. */
@@ -50,7 +50,7 @@ describe("the keep-alive of a link", () => {
     expect(takePackets()).toEqual([["ping"], ["ping"]]);
   });
 
-  it("pings in the packet of an interval's first request instead", async () => {
+  it("piggybacks the ping on an interval's first request", async () => {
     const { endInterval, request, takePackets } = await openLink();
     for (let interval = 0; interval < 2; interval++) {
       request();
@@ -60,7 +60,7 @@ describe("the keep-alive of a link", () => {
     }
   });
 
-  it("measures the round trip with such a ping", async () => {
+  it("measures the round trip with a piggybacked ping", async () => {
     const { answerPings, clock, link, request } = await openLink();
     request();
     await clock.advance(7);

@@ -28,7 +28,7 @@ export function libp2pGater({ probation, clock, logger, connectionsOf, isCrowded
   const turnsAway = (peerId: PeerId) => {
     const peer = peerId.toString();
     if (probation.admits(peer, "inbound")) return false;
-    limited.info({ peer }, "A peer that is not allowed in this mesh was turned away");
+    limited.info({ peer }, "Rejected a peer that is not allowed in this mesh");
     return true;
   };
   const hasEnough = (peerId: PeerId) => connectionsOf(peerId) >= MAX_CONNECTIONS_OF_PEER;

@@ -53,7 +53,7 @@ export function libp2pGossip(
       if (payload.byteLength > MAX_GOSSIP_BYTES) {
         throw new MeshError(
           "RESOURCE_EXHAUSTED",
-          `${payload.byteLength} bytes of ${topic} are more than the ${MAX_GOSSIP_BYTES} that can be gossiped`,
+          `A message of ${payload.byteLength} bytes on ${topic} exceeds the gossip limit of ${MAX_GOSSIP_BYTES} bytes`,
         );
       }
       const result = await attached?.gossipsub.publish(prefix + topic, payload);
@@ -66,7 +66,7 @@ export function libp2pGossip(
   /** Topics are never left: listeners come and go, but a program's set of topics does not change. */
   function join(topic: string): Emitter<GossipMessage> {
     const emitter = new Emitter<GossipMessage>((error) =>
-      logger.error({ topic, error }, "A listener of gossip failed"),
+      logger.error({ topic, error }, "A gossip listener failed"),
     );
     topics.set(topic, emitter);
     listenTo(topic);

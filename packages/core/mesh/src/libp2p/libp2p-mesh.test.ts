@@ -101,7 +101,7 @@ describe("libp2pNetwork", () => {
     expect(one.network.status().connections[0]?.roundTripMs).toBeLessThan(performance.now() - startedMs);
   });
 
-  it("keeps no connection that the other side has closed first, when both dial at once", async () => {
+  it("ends with one connection per pair when both sides dial at once", async () => {
     const pairs: [TestPeer, TestPeer][] = [];
     for (let count = 0; count < 12; count++) {
       const pair = await startPair();

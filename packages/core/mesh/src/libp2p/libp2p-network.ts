@@ -35,7 +35,7 @@ import { type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
 import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { checkPort } from "./port-check.ts";
-import { answerRequests } from "./request-answerer.ts";
+import { answerRequests } from "./request-responder.ts";
 import { type Route, sendRequest } from "./request-sender.ts";
 
 export interface Libp2pNetworkComponents extends GatingComponents {
@@ -98,9 +98,7 @@ class Libp2pNetwork implements Network {
       linkTo: (peer) => this.#running?.links.of(peer),
       dial: (peer, timeoutMs) => this.dial({ peer }, timeoutMs),
     };
-    this.#events = new Emitter((error) =>
-      components.logger.error({ error }, "A listener of the network failed"),
-    );
+    this.#events = new Emitter((error) => components.logger.error({ error }, "A network listener failed"));
   }
 
   /** @throws MeshError FAILED_PRECONDITION when it cannot listen; the message names the port */
@@ -138,7 +136,7 @@ class Libp2pNetwork implements Network {
       { maxInboundStreams: MAX_REQUEST_STREAMS, maxOutboundStreams: MAX_REQUEST_STREAMS },
     );
     await startNode(node, this.#options.listen);
-    const onError = (error: unknown) => logger.error({ error }, "The keep-alive of the network failed");
+    const onError = (error: unknown) => logger.error({ error }, "The network keep-alive failed");
     this.#subscriptions.add(repeat(clock, KEEP_ALIVE_INTERVAL_MS, () => this.#tick(), onError));
     const dial = dialler({ ...this.#components, links, node, own: () => this.#addresses });
     this.#subscriptions.add(gater.observe(() => this.#cutDisallowed()));
@@ -223,7 +221,9 @@ class Libp2pNetwork implements Network {
   #forgetStranger(node: Node, peer: PeerId): void {
     const { gater, logger } = this.#components;
     if (gater.allows(peer.toString())) return;
-    node.peerStore.delete(peer).catch((error: unknown) => logger.debug({ error }, "Could not forget a peer"));
+    node.peerStore
+      .delete(peer)
+      .catch((error: unknown) => logger.debug({ error }, "Could not remove a peer from the peer store"));
   }
 
   #onConnected(link: PeerLink): void {
@@ -246,7 +246,7 @@ class Libp2pNetwork implements Network {
     if (this.#offenders.has(peer)) return;
     if (this.#offenders.size >= MAX_REMEMBERED_OFFENDERS) this.#offenders.clear();
     this.#offenders.add(peer);
-    this.#components.logger.warn({ peer, reason }, "A peer sent what is no request; its stream was closed");
+    this.#components.logger.warn({ peer, reason }, "A peer sent a malformed request; closed its stream");
   }
 
   #tick(): void {
@@ -270,7 +270,7 @@ class Libp2pNetwork implements Network {
     for (const connection of this.#running?.node.getConnections() ?? []) {
       const peer = connection.remotePeer.toString();
       if (gater.allows(peer)) continue;
-      logger.info({ peer }, "A peer is no longer allowed in this mesh: its connection is cut");
+      logger.info({ peer }, "Disconnected a peer that is no longer allowed in this mesh");
       connection.abort(notAllowed(peer));
     }
   }

@@ -35,7 +35,7 @@ async function exchange(
 
 describe("networkProtector", () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    "carries bytes both ways in whatever pieces they come (seed %i)",
+    "carries bytes both ways regardless of chunk sizes (seed %i)",
     async (seed) => {
       const random = seededRandom(seed);
       const pieces = () => ({ maxMessageSize: 1 + Math.floor(random.next() * 90) });
@@ -54,7 +54,7 @@ describe("networkProtector", () => {
     },
   );
 
-  it("passes on the parts of a message as one write", async () => {
+  it("sends the parts of a message in one write", async () => {
     const [outbound] = multiaddrConnectionPair();
     const protector = protectorOf({ accepted: () => [], dialling: () => keyOf(1) });
     const connection = await protector.protect(outbound);
@@ -63,7 +63,7 @@ describe("networkProtector", () => {
     expect(send.mock.calls).toEqual([[expect.any(Uint8Array)]]);
   });
 
-  it("asks for the key of the peer that is dialled", async () => {
+  it("looks up the key for the peer that is being dialled", async () => {
     const peer = "12D3KooWGZaFe49yE1nV7J1WTLw5rzVJbTEkrYBqo9SyeM4WaGCG";
     const [outbound] = multiaddrConnectionPair();
     const asked: (string | undefined)[] = [];
@@ -82,7 +82,7 @@ describe("networkProtector", () => {
 });
 
 describe("recogniseKey", () => {
-  it("takes no hello of which a single bit was changed", () => {
+  it("rejects a hello with a flipped bit", () => {
     const { hello } = beginCipher(keyOf(1));
     expect(hello).toHaveLength(HELLO_BYTES);
     expect(recogniseKey(hello, [keyOf(2), keyOf(1)])?.networkKey).toEqual(keyOf(1));
@@ -93,7 +93,7 @@ describe("recogniseKey", () => {
     }
   });
 
-  it("never meets the same salt or keystream twice", () => {
+  it("gets a new salt and keystream for each connection", () => {
     const [one, other] = [beginCipher(keyOf(1)), beginCipher(keyOf(1))];
     expect(one.hello.subarray(0, SALT_BYTES)).not.toEqual(other.hello.subarray(0, SALT_BYTES));
     const clear = new Uint8Array(64);

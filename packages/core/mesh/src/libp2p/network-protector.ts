@@ -9,8 +9,8 @@ import { AbstractMultiaddrConnection, type ByteStream, byteStream } from "@libp2
 import { type Clock, type Logger, limitedLogger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Uint8ArrayList } from "uint8arraylist";
+import { ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import type { NetworkKeys } from "../gating/ports.ts";
-import { InFlight } from "../in-flight.ts";
 import { machineOf } from "./dial-plan.ts";
 import {
   answerCipher,
@@ -53,11 +53,14 @@ export function networkProtector(components: {
   const { networkKeys } = components;
   const limited = limitedLogger(components, LOG_PERIOD_MS);
   /** Diallers that have not sent their hello yet, by machine. */
-  const waiting = new InFlight({
+  const waiting = new ConcurrencyLimiter({
     perSender: MAX_WAITING_PER_HOST,
     inAll: Infinity,
     refusal: (host) =>
-      new MeshError("RESOURCE_EXHAUSTED", `Too many connections from ${host} wait for their first message`),
+      new MeshError(
+        "RESOURCE_EXHAUSTED",
+        `Too many connections from ${host} have not sent their first message`,
+      ),
   });
   return {
     /** @throws MeshError PERMISSION_DENIED for a dialler without a valid key; libp2p's error on a timeout */
@@ -96,8 +99,8 @@ export function networkProtector(components: {
     const hello = await waiting.run(host, () => readHello(bytes, signal));
     const recognised = recogniseKey(hello, accepted);
     if (recognised === undefined) {
-      limited.info({ host }, "Somebody without a key of this mesh was turned away");
-      throw new MeshError("PERMISSION_DENIED", "The dialler does not have a key of this mesh");
+      limited.info({ host }, "Rejected a connection without a valid mesh key");
+      throw new MeshError("PERMISSION_DENIED", "The dialler does not have a valid mesh key");
     }
     const listenerSalt = randomBytes(SALT_BYTES);
     connection.send(listenerSalt);

@@ -2,7 +2,7 @@ import type { Connection } from "@libp2p/interface";
 import { type Clock, type Logger, toError } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { withoutPeerId } from "./dial-plan.ts";
-import type { ByteBudget } from "./request-assembly.ts";
+import type { ByteBudget } from "./payload-assembler.ts";
 import { RequestCaller } from "./request-caller.ts";
 
 /** Deadline for negotiating the request protocol. */
@@ -88,7 +88,7 @@ export class PeerLink {
     });
     const caller = new RequestCaller({ budget, clock, stream });
     caller.start((error) =>
-      logger.warn({ peer: this.peer, reason: error.message }, "A peer answered with what is no answer"),
+      logger.warn({ peer: this.peer, reason: error.message }, "A peer sent an invalid response"),
     );
     this.#caller = caller;
     caller.ping();

@@ -2,9 +2,14 @@ import type { Connection } from "@libp2p/interface";
 import { type Logger, sleep } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Probation } from "../gating/probation.ts";
-import { type GatingComponents, INTRODUCTION_METHOD, notAllowed, Readiness } from "../gating/readiness.ts";
+import {
+  ConnectionReadiness,
+  type GatingComponents,
+  INTRODUCTION_METHOD,
+  notAllowed,
+} from "../gating/readiness.ts";
+import { ByteBudget } from "./payload-assembler.ts";
 import { closeConnection, PeerLink, preferredLink } from "./peer-link.ts";
-import { ByteBudget } from "./request-assembly.ts";
 
 /** Limits on the bytes of incoming requests and responses: per peer, and in total. */
 const PEER_BUDGET_BYTES = 32 * 1024 * 1024;
@@ -43,7 +48,7 @@ export class PeerLinks {
   readonly #openings = new Map<Connection, Promise<PeerLink>>();
   readonly #budget = new ByteBudget(() => TOTAL_BUDGET_BYTES);
   readonly #budgets = new WeakMap<Connection, ByteBudget>();
-  readonly #readiness = new WeakMap<Connection, Readiness>();
+  readonly #readiness = new WeakMap<Connection, ConnectionReadiness>();
   /** The number of incoming requests that are being answered. */
   readonly #serving = new WeakMap<Connection, number>();
   readonly #stopped = new AbortController();
@@ -75,10 +80,10 @@ export class PeerLinks {
   }
 
   /** The gate that admits only introduction traffic on a connection until the introduction completes. */
-  readinessOf(connection: Connection): Readiness {
+  readinessOf(connection: Connection): ConnectionReadiness {
     const known = this.#readiness.get(connection);
     if (known !== undefined) return known;
-    const readiness = new Readiness(this.#components, connection.remotePeer.toString());
+    const readiness = new ConnectionReadiness(this.#components, connection.remotePeer.toString());
     this.#readiness.set(connection, readiness);
     return readiness;
   }
@@ -121,11 +126,11 @@ export class PeerLinks {
     try {
       await this.#components.probation.run(link.peer, connection.direction, () => this.#introduce(link));
       // No await may come between this check and the registration, or a close in between would be missed.
-      if (!link.open) throw new Error("the connection was closed at once");
+      if (!link.open) throw new Error("the connection was closed immediately");
     } catch (error) {
       this.#openings.delete(connection);
       this.readinessOf(connection).close();
-      link.abort("the connection is of no use");
+      link.abort("the connection could not be set up");
       throw this.#components.gater.allows(link.peer) ? error : notAllowed(link.peer);
     }
     const others = this.#ready.get(link.peer) ?? [];
@@ -150,9 +155,9 @@ export class PeerLinks {
       else {
         this.#components.logger.info(
           { peer: link.peer, address: link.address },
-          "A connection is silent and is given up",
+          "Closing a connection that stopped responding",
         );
-        link.abort("the peer is silent");
+        link.abort("the peer is not responding");
       }
     }
   }
@@ -165,9 +170,9 @@ export class PeerLinks {
     link.caller().catch((error: unknown) => {
       this.#components.logger.debug(
         { peer: link.peer, error },
-        "A peer no longer takes requests; its connection is closed",
+        "Closing the connection to a peer that no longer accepts requests",
       );
-      link.abort("the peer no longer takes requests");
+      link.abort("the peer no longer accepts requests");
     });
   }
 
@@ -202,9 +207,9 @@ export class PeerLinks {
     try {
       if (await this.#works(kept)) {
         for (const { link } of links) if (link !== kept) await this.#retire(link);
-      } else kept.abort("a newer connection works and this one does not");
+      } else kept.abort("this connection stopped working and was replaced by a newer one");
     } catch (error) {
-      this.#components.logger.debug({ peer, error }, "The second connection to a peer was not closed");
+      this.#components.logger.debug({ peer, error }, "Could not close a duplicate connection to a peer");
     }
   }
 

@@ -2,9 +2,9 @@ import type { Stream } from "@libp2p/interface";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { RequestOptions } from "../network.ts";
-import { RequestCalls } from "../request-calls.ts";
+import { PendingRequests } from "../request-calls.ts";
 import type { Answer } from "../request-handlers.ts";
-import { type ByteBudget, RequestAssembly } from "./request-assembly.ts";
+import { type ByteBudget, PayloadAssembler } from "./payload-assembler.ts";
 import type { Frame } from "./request-frames.ts";
 import { RequestOutbox, readFrames } from "./request-stream.ts";
 
@@ -17,8 +17,8 @@ export class RequestCaller {
   readonly #budget: ByteBudget;
   readonly #stream: Stream;
   readonly #outbox: RequestOutbox;
-  readonly #calls: RequestCalls;
-  readonly #answers = new Map<number, RequestAssembly>();
+  readonly #calls: PendingRequests;
+  readonly #answers = new Map<number, PayloadAssembler>();
   #ping: { readonly id: number; readonly sentMs: number } | undefined;
   #lastPingId = 0;
   #pingWithNextRequest = false;
@@ -32,7 +32,7 @@ export class RequestCaller {
     this.#clock = components.clock;
     this.#budget = components.budget;
     this.#outbox = new RequestOutbox(components.stream);
-    this.#calls = new RequestCalls(components);
+    this.#calls = new PendingRequests(components);
     this.#heardMs = components.clock.monotonic();
   }
 
@@ -73,7 +73,10 @@ export class RequestCaller {
   async request(method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     if (!this.#open) throw new MeshError("UNAVAILABLE", "The connection was lost");
     if (this.#calls.size >= MAX_REQUESTS || !this.#outbox.accepts(payload.byteLength)) {
-      throw new MeshError("RESOURCE_EXHAUSTED", `Too many requests wait for the peer to send ${method}`);
+      throw new MeshError(
+        "RESOURCE_EXHAUSTED",
+        `Cannot send ${method}: too many requests to this peer are pending`,
+      );
     }
     if (this.#pingWithNextRequest) {
       this.#pingWithNextRequest = false;
@@ -125,8 +128,9 @@ export class RequestCaller {
     switch (frame.kind) {
       case "answer":
         if (!this.#calls.has(frame.id)) break;
-        if (this.#answers.has(frame.id)) throw new MeshError("INVALID_ARGUMENT", "The peer answered twice");
-        this.#answers.set(frame.id, new RequestAssembly(this.#budget, frame.totalBytes));
+        if (this.#answers.has(frame.id))
+          throw new MeshError("INVALID_ARGUMENT", "The peer sent a duplicate response");
+        this.#answers.set(frame.id, new PayloadAssembler(this.#budget, frame.totalBytes));
         this.#add(frame.id, frame.part);
         break;
       case "more":
@@ -141,7 +145,10 @@ export class RequestCaller {
       case "request":
       case "cancel":
       case "ping":
-        throw new MeshError("INVALID_ARGUMENT", `The peer sent ${frame.kind} on a stream of ours`);
+        throw new MeshError(
+          "INVALID_ARGUMENT",
+          `The peer sent an unexpected ${frame.kind} frame on an outbound stream`,
+        );
     }
   }
 
@@ -150,7 +157,7 @@ export class RequestCaller {
     const assembly = this.#answers.get(id);
     if (assembly === undefined) return;
     if (!assembly.add(part)) {
-      const message = "Too many bytes of answers arrive at a time";
+      const message = "Too much response data is in flight";
       this.#settle(id, { ok: false, code: "RESOURCE_EXHAUSTED", message, details: {} });
     } else if (assembly.complete) {
       this.#settle(id, { ok: true, payload: assembly.payload() });

@@ -24,7 +24,7 @@ function joined(chunks: readonly Uint8Array[]): Uint8Array {
 }
 
 describe("FrameReader", () => {
-  it("reads every kind of frame as it was written, however the bytes are cut", () => {
+  it("round-trips every frame type regardless of chunk sizes", () => {
     const bytes = joined(frames.map(encodeFrame));
     for (const chunkBytes of [1, 3, 7, 1_000]) {
       const reader = new FrameReader();
@@ -36,7 +36,7 @@ describe("FrameReader", () => {
     }
   });
 
-  it("does not wait for a frame that is too large", () => {
+  it("rejects an oversized frame from its length prefix alone", () => {
     const bytes = new Uint8Array(4);
     new DataView(bytes.buffer).setUint32(0, 100 * 1024 * 1024);
     expect(() => [...new FrameReader().read(bytes)]).toThrow("a frame of 104857600 bytes");
@@ -44,12 +44,12 @@ describe("FrameReader", () => {
 
   it.each([
     ["a payload over the limit", { ...frames[0], totalBytes: MAX_REQUEST_BYTES + 1 } as Frame],
-    ["more payload than announced", { ...frames[1], totalBytes: 2 } as Frame],
-  ])("does not take %s", (_what, frame) => {
+    ["a larger payload than announced", { ...frames[1], totalBytes: 2 } as Frame],
+  ])("rejects %s", (_what, frame) => {
     expect(() => [...new FrameReader().read(encodeFrame(frame))]).toThrow(MeshError);
   });
 
-  it("throws nothing but MeshErrors for random bytes", () => {
+  it("throws only MeshErrors for random bytes", () => {
     const seed = 23;
     const random = seededRandom(seed);
     for (let round = 0; round < 2_000; round++) {
@@ -68,7 +68,7 @@ describe("FrameReader", () => {
     }
   });
 
-  it("sends a long error in a frame that the other side takes", () => {
+  it("can read an error frame that was encoded from an overlong message", () => {
     const error = {
       ok: false,
       code: "INTERNAL",

@@ -60,7 +60,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
     case "request": {
       const methodBytes = Buffer.byteLength(frame.method);
       if (methodBytes > MAX_METHOD_BYTES) {
-        throw new MeshError("INVALID_ARGUMENT", "The name of a method is too long");
+        throw new MeshError("INVALID_ARGUMENT", "The method name is too long");
       }
       const bytes = allocateFrame(frame, 9 + methodBytes, frame.part);
       bytes.writeUInt32BE(Math.min(Math.max(0, Math.ceil(frame.timeoutMs)), 2 ** 31 - 1), BODY_OFFSET);
@@ -114,9 +114,9 @@ function decodeFrame(bytes: Uint8Array): Frame {
   const body = bytes.subarray(HEADER_BYTES);
   switch (kind) {
     case "request": {
-      if (body.byteLength < 9) throw malformed("a request without a head");
+      if (body.byteLength < 9) throw malformed("a request with a truncated header");
       const methodEnd = 9 + view.getUint8(HEADER_BYTES + 8);
-      if (body.byteLength < methodEnd) throw malformed("a method cut short");
+      if (body.byteLength < methodEnd) throw malformed("a truncated method name");
       const totalBytes = view.getUint32(HEADER_BYTES + 4);
       const part = body.subarray(methodEnd);
       checkTotal(totalBytes, part);
@@ -124,7 +124,7 @@ function decodeFrame(bytes: Uint8Array): Frame {
       return { kind, id, timeoutMs, totalBytes, method: textOf(body.subarray(9, methodEnd)), part };
     }
     case "answer": {
-      if (body.byteLength < 4) throw malformed("an answer without a head");
+      if (body.byteLength < 4) throw malformed("a response with a truncated header");
       const totalBytes = view.getUint32(HEADER_BYTES);
       const part = body.subarray(4);
       checkTotal(totalBytes, part);
@@ -140,20 +140,20 @@ function decodeFrame(bytes: Uint8Array): Frame {
       return { kind, id };
     case undefined:
     default:
-      throw malformed("an unknown kind of frame");
+      throw malformed("an unknown frame type");
   }
 }
 
 function checkTotal(totalBytes: number, part: Uint8Array): void {
   if (totalBytes > MAX_REQUEST_BYTES) throw malformed(`a payload of ${totalBytes} bytes`);
-  if (part.byteLength > totalBytes) throw malformed("more payload than announced");
+  if (part.byteLength > totalBytes) throw malformed("a larger payload than it announced");
 }
 
 function decodeError(body: Uint8Array): Answer & { ok: false } {
   const input = decodeJson(body);
   if (input === undefined) throw malformed("an error that is not JSON");
   const parsed = errorBodySchema.safeParse(input);
-  if (!parsed.success) throw malformed("an error of another form", parsed.error);
+  if (!parsed.success) throw malformed("a malformed error", parsed.error);
   return { ok: false, ...parsed.data };
 }
 

@@ -33,7 +33,7 @@ export async function sendRequest(
     // The dial continues after a cancellation, so that the next request can use the connection.
     const dialled = await unlessCancelled(dial(peer, options.timeoutMs), method, options.signal);
     link = linkTo(peer);
-    if (link === undefined) throw notConnected(peer, dialled.reason ?? "it was lost at once");
+    if (link === undefined) throw notConnected(peer, dialled.reason ?? "the connection was lost immediately");
   }
   const caller = link.openCaller ?? (await callerOf(clock, link, method, options, endMs));
   const timeoutMs = endMs - clock.monotonic();

@@ -8,7 +8,7 @@ import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts
 const MEGABYTE = 1024 * 1024;
 
 // What is garbage already says nothing about what is kept.
-it("libp2pNetwork keeps nothing of 2,000 strangers that it turned away", async () => {
+it("libp2pNetwork retains no memory for 2,000 rejected peers", async () => {
   setFlagsFromString("--expose-gc");
   const collectGarbage = runInNewContext("gc") as () => void;
   const heldBytes = () => {

@@ -65,8 +65,8 @@ async function openSocket(victim: TestPeer): Promise<Caller> {
   return { socket, received, closed };
 }
 
-describe("libp2pNetwork among strangers", () => {
-  it("speaks not one of its protocols with an unknown id, though it has the key of the network", async () => {
+describe("libp2pNetwork with unknown peers", () => {
+  it("refuses all protocols to an unknown id, even with the network key", async () => {
     const home = await startHome({ networkKeys });
     await expectFriendServed(home);
     const stranger = await startStranger(networkKeys);
@@ -77,7 +77,7 @@ describe("libp2pNetwork among strangers", () => {
     }
     await until(() => stranger.getConnections().length === 0);
     // Once, however often the stranger came; and none of its connections was ever ready.
-    expect(home.lines).toEqual(["A peer that is not allowed in this mesh was turned away"]);
+    expect(home.lines).toEqual(["Rejected a peer that is not allowed in this mesh"]);
     expect(home.victim.network.status().connections.map(({ peer }) => peer)).toEqual([
       home.friend.network.self,
     ]);
@@ -102,7 +102,7 @@ describe("libp2pNetwork among strangers", () => {
     expect([outcome, returning.examined.length, returning.members.size]).toEqual(["unreachable", 1, 0]);
   });
 
-  it("speaks nothing but Noise without a network cipher, either", async () => {
+  it("refuses all protocols to an unknown id when there is no network cipher", async () => {
     const home = await startHome();
     const stranger = await startStranger();
     for (const protocol of home.victim.inventory().protocols) {
@@ -120,7 +120,7 @@ describe("libp2pNetwork among strangers", () => {
     expect(outcome).toBe("unreachable");
   });
 
-  it("answers not one byte to a dialler without the key, and closes", async () => {
+  it("closes the connection without a response if the dialler lacks the key", async () => {
     const home = await startHome({ networkKeys });
     const plain = await openSocket(home.victim);
     plain.socket.write("\x13/multistream/1.0.0\n\x07/noise\n");
@@ -136,7 +136,7 @@ describe("libp2pNetwork among strangers", () => {
     await expectFriendServed(home);
   });
 
-  it("gives those who are slow with their first message no more time for being many, and serves others meanwhile", async () => {
+  it("times out slow first messages on schedule, and serves others meanwhile", async () => {
     const home = await startHome({ networkKeys });
     const callers = await Promise.all(Array.from({ length: 25 }, () => openSocket(home.victim)));
     const drip = setInterval(() => {
@@ -150,7 +150,7 @@ describe("libp2pNetwork among strangers", () => {
     await expectFriendServed(home);
   });
 
-  it("keeps no more of one machine waiting than leaves room for others", async () => {
+  it("limits the connections from one host that have not sent a first message", async () => {
     const home = await startHome({ networkKeys });
     const callers = await Promise.all(Array.from({ length: 146 }, () => openSocket(home.victim)));
     const openCount = () => callers.filter(({ socket }) => !socket.destroyed).length;
@@ -160,7 +160,7 @@ describe("libp2pNetwork among strangers", () => {
     await expectFriendServed(home);
   });
 
-  it("shows a listener on the wire nothing that can be told from chance", async () => {
+  it("leaves no protocol names readable on the wire", async () => {
     const home = await startHome({ networkKeys });
     const seen: Buffer[] = [];
     const tap = createServer((socket) => {
@@ -202,7 +202,7 @@ describe("libp2pRequests", () => {
     return pending;
   }
 
-  it("answers requests of those who know its id, and of nobody else's protocol", async () => {
+  it("serves requests, and exposes only the request protocol", async () => {
     const pending = await startPending();
     const member = await createTestRequests("pending", []);
     await member.network.start(new AbortController().signal);
@@ -219,7 +219,7 @@ describe("libp2pRequests", () => {
     });
   });
 
-  it("has no more connections of one machine than it may, whatever ids they come under", async () => {
+  it("limits the connections per host, regardless of their peer ids", async () => {
     const listen = ["/ip4/127.0.0.1/tcp/0"];
     const pending = await createTestRequests("pending", listen, { maxConnectionsOfHost: 3 });
     await pending.network.start(new AbortController().signal);
@@ -236,7 +236,7 @@ describe("libp2pRequests", () => {
     expect(pending.network.status().connections).toHaveLength(3);
   });
 
-  it("speaks neither gossip nor anything that libp2p has for finding out about others", async () => {
+  it("refuses gossip and libp2p's identify and ping protocols", async () => {
     const pending = await startPending();
     const stranger = await startStranger();
     const requests = "/pi-controller/pending/request/1";

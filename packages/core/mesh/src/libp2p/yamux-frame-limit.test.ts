@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { YamuxFrameWatch } from "./yamux-frame-limit.ts";
+import { YamuxFrameTracker } from "./yamux-frame-limit.ts";
 
 const DATA = 0;
 const WINDOW_UPDATE = 1;
@@ -11,24 +11,24 @@ function frame(type: number, length: number, bodyBytes = type === DATA ? length 
   return bytes;
 }
 
-describe("YamuxFrameWatch", () => {
-  it("lets frames pass up to the limit, however the bytes are cut", () => {
+describe("YamuxFrameTracker", () => {
+  it("accepts frames up to the limit regardless of chunk sizes", () => {
     const bytes = new Uint8Array(Buffer.concat([frame(DATA, 100), frame(DATA, 0), frame(DATA, 99)]));
     for (const chunkBytes of [1, 5, 12, 64, 1_000]) {
-      const watch = new YamuxFrameWatch(100);
+      const watch = new YamuxFrameTracker(100);
       for (let start = 0; start < bytes.byteLength; start += chunkBytes) {
         expect(watch.follow(bytes.subarray(start, start + chunkBytes))).toBe(true);
       }
     }
   });
 
-  it("stops at the header of a frame that is too large", () => {
-    const watch = new YamuxFrameWatch(100);
+  it("rejects an oversized frame at its header", () => {
+    const watch = new YamuxFrameTracker(100);
     expect(watch.follow(frame(DATA, 100))).toBe(true);
     expect(watch.follow(frame(DATA, 101, 0))).toBe(false);
   });
 
-  it("does not take the length of other frames for bytes", () => {
-    expect(new YamuxFrameWatch(100).follow(frame(WINDOW_UPDATE, 2 ** 32 - 1))).toBe(true);
+  it("does not apply the limit to the length field of a window update", () => {
+    expect(new YamuxFrameTracker(100).follow(frame(WINDOW_UPDATE, 2 ** 32 - 1))).toBe(true);
   });
 });

@@ -9,7 +9,7 @@ const LENGTH_OFFSET = 8;
 const TYPE_DATA = 0;
 
 /** Tracks the frame boundaries of a Yamux connection without buffering the content. */
-export class YamuxFrameWatch {
+export class YamuxFrameTracker {
   readonly #maxFrameBytes: number;
   readonly #header = new Uint8Array(HEADER_BYTES);
   #headerBytes = 0;
@@ -63,7 +63,7 @@ export function frameLimitedYamux(
     return {
       protocol: factory.protocol,
       createStreamMuxer(connection) {
-        const watch = new YamuxFrameWatch(maxFrameBytes);
+        const watch = new YamuxFrameTracker(maxFrameBytes);
         // Registered before the muxer's own listener, so it runs before anything is buffered.
         connection.addEventListener("message", ({ data }) => {
           if (watch.follow(data.subarray())) return;

@@ -46,18 +46,21 @@ describe("batchWindowUpdates", () => {
     expect(opener.sendFrame).not.toHaveBeenCalled();
   });
 
-  it.each<Kind>(["batching", "stock"])("carries many windows to and from a %s peer", async (kind) => {
-    const { opener, acceptor } = await openStream("batching", kind);
-    const sizes = [WINDOW_BYTES / 2 - 1, WINDOW_BYTES, 1, 5 * WINDOW_BYTES, 11];
-    const totalBytes = sizes.reduce((sum, bytes) => sum + bytes);
-    for (const { stream } of [opener, acceptor]) {
-      for (const bytes of sizes) stream.send(new Uint8Array(bytes));
-    }
-    await until(() => opener.receivedBytes === totalBytes && acceptor.receivedBytes === totalBytes);
-    expect([opener.stream.status, acceptor.stream.status]).toEqual(["open", "open"]);
-  });
+  it.each<Kind>(["batching", "stock"])(
+    "transfers several windows of data to and from a %s peer",
+    async (kind) => {
+      const { opener, acceptor } = await openStream("batching", kind);
+      const sizes = [WINDOW_BYTES / 2 - 1, WINDOW_BYTES, 1, 5 * WINDOW_BYTES, 11];
+      const totalBytes = sizes.reduce((sum, bytes) => sum + bytes);
+      for (const { stream } of [opener, acceptor]) {
+        for (const bytes of sizes) stream.send(new Uint8Array(bytes));
+      }
+      await until(() => opener.receivedBytes === totalBytes && acceptor.receivedBytes === totalBytes);
+      expect([opener.stream.status, acceptor.stream.status]).toEqual(["open", "open"]);
+    },
+  );
 
-  it("holds the sender back while the reader is paused", async () => {
+  it("applies backpressure while the reader is paused", async () => {
     const { opener, acceptor } = await openStream("batching", "batching");
     acceptor.stream.pause();
     opener.stream.send(new Uint8Array(3 * WINDOW_BYTES));

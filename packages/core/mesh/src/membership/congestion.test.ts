@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
 import { SlowCpus } from "../testing/slow-cpus.ts";
-import { about, Driver, reportOf } from "../testing/swim-fixture.ts";
+import { about, reportOf, SwimDriver } from "../testing/swim-fixture.ts";
 
 describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)", (seed) => {
   async function afterBurst() {
@@ -13,7 +13,7 @@ describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)"
     return { mesh, cpus };
   }
 
-  it("returns to its idle traffic without a false death", async () => {
+  it("returns to idle traffic without declaring any member dead", async () => {
     const { mesh, cpus } = await afterBurst();
     const sent = () => mesh.all.reduce((sum, { id }) => sum + mesh.hub.countersOf(id).sent.total.messages, 0);
     await cpus.advance(45_000);
@@ -25,7 +25,7 @@ describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)"
     expect(states).not.toContain("dead");
   }, 60_000);
 
-  it("still finds a hung member", async () => {
+  it("still detects a hung member", async () => {
     const { mesh, cpus } = await afterBurst();
     const { id } = mesh.get(3);
     cpus.block(id, Infinity);
@@ -40,12 +40,12 @@ describe("A peer", () => {
 
   /** Stays busy for 30 s. */
   function busyDriver() {
-    const driver = new Driver().with(...members);
+    const driver = new SwimDriver().with(...members);
     for (let sample = 0; sample < 6; sample++) driver.do({ kind: "tick", isOverloaded: true });
     return driver;
   }
 
-  function suspectsQuickly(driver: Driver) {
+  function suspectsQuickly(driver: SwimDriver) {
     driver.pass(1_100, (id) => id !== "member-a");
     return driver.state("member-a") === "suspect";
   }
@@ -67,7 +67,7 @@ describe("A peer", () => {
     expect(driver.broadcasts()).toEqual([]);
   });
 
-  it("grants twice the silence while it backs off", () => {
+  it("doubles the suspicion timeout while it backs off", () => {
     const driver = busyDriver();
     driver.news(...refutations);
     driver.pass(9_000, (id) => id !== "member-a");
@@ -76,8 +76,8 @@ describe("A peer", () => {
     expect(driver.state("member-a")).toBe("dead");
   });
 
-  it("grants a busy suspect twice the silence, even if it is idle itself", () => {
-    const driver = new Driver().with(...members);
+  it("doubles the timeout for a busy suspect, even if it is idle itself", () => {
+    const driver = new SwimDriver().with(...members);
     driver.news(...refutations, about("member-a", "suspect", { incarnation: 1, by: "member-b", busy: true }));
     driver.pass(9_000, (id) => id !== "member-a");
     expect(driver.state("member-a")).toBe("suspect");
@@ -94,7 +94,7 @@ describe("A peer", () => {
   });
 
   it("does not back off while it has CPU to spare", () => {
-    const driver = new Driver().with(...members);
+    const driver = new SwimDriver().with(...members);
     driver.news(...refutations);
     driver.pass(1_000);
     expect(suspectsQuickly(driver)).toBe(true);

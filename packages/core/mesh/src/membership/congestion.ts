@@ -11,7 +11,7 @@ const HOLD_MS = 20_000;
  * CPU time. If they have none to spare, that delays further responses and causes more suspicions, without end.
  * Refutations reach all peers, so they back off together. Times are monotonic, in ms.
  */
-export class Congestion {
+export class CongestionDetector {
   /** The latest refutations by different members, oldest first. */
   #refutations: { readonly id: NodeId; readonly atMs: number }[] = [];
   #untilMs = -Infinity;

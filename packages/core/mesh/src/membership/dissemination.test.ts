@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Dissemination } from "./dissemination.ts";
+import { DisseminationQueue } from "./dissemination.ts";
 import type { MemberUpdate } from "./member.ts";
 
 const alive = (id: string, incarnation = 0): MemberUpdate => ({
@@ -10,10 +10,10 @@ const alive = (id: string, incarnation = 0): MemberUpdate => ({
   signature: "",
 });
 
-describe("Dissemination", () => {
-  it("passes news on a number of times that grows with the logarithm of the mesh", () => {
+describe("DisseminationQueue", () => {
+  it("retransmits an update a number of times that is logarithmic in the mesh size", () => {
     const times = (members: number) => {
-      const news = new Dissemination();
+      const news = new DisseminationQueue();
       news.add(alive("member-a"));
       let count = 0;
       while (news.take(8, members).length > 0) count++;
@@ -23,15 +23,15 @@ describe("Dissemination", () => {
     expect(times(1_000)).toBeLessThan(3 * times(10));
   });
 
-  it("passes on first what was passed on least, no more than fits", () => {
-    const news = new Dissemination();
+  it("sends the least transmitted updates first, up to the limit", () => {
+    const news = new DisseminationQueue();
     for (const id of ["a", "b", "c"]) news.add(alive(id));
     expect(news.take(2, 10).map(({ id }) => id)).toEqual(["a", "b"]);
     expect(news.take(2, 10).map(({ id }) => id)).toEqual(["c", "a"]);
   });
 
-  it("passes on what probably everybody knows a few times, after what is news", () => {
-    const news = new Dissemination();
+  it("sends widely known updates only twice, and after new ones", () => {
+    const news = new DisseminationQueue();
     news.addCommon(alive("a"), 1_000);
     news.add(alive("b"));
     expect(news.take(1, 1_000)).toEqual([alive("b")]);
@@ -42,8 +42,8 @@ describe("Dissemination", () => {
     expect(times).toBe(2);
   });
 
-  it("keeps only the latest news of a member", () => {
-    const news = new Dissemination();
+  it("keeps only the latest update for each member", () => {
+    const news = new DisseminationQueue();
     news.add(alive("a"));
     news.take(1, 10);
     news.add(alive("a", 1));

@@ -11,7 +11,7 @@ const REPETITIONS_OF_COMMON = 2;
  * with the logarithm of the mesh size, as epidemic dissemination requires (SWIM, section 4.1). The least
  * transmitted go first.
  */
-export class Dissemination {
+export class DisseminationQueue {
   /** Indexed by transmit count. Holds at most one update per member overall. */
   readonly #byCount: Map<NodeId, MemberUpdate>[] = [];
   readonly #countOf = new Map<NodeId, number>();

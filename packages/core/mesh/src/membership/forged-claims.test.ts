@@ -2,9 +2,9 @@ import { describe, expect, it } from "vitest";
 import { encodeJson } from "../json-payload.ts";
 import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
 import { simulatedSigner } from "../testing/simulated-signer.ts";
-import { ALL_BUCKETS, about, Driver, reportOf, selfReport } from "../testing/swim-fixture.ts";
+import { ALL_BUCKETS, about, reportOf, SwimDriver, selfReport } from "../testing/swim-fixture.ts";
+import { LocalMember } from "./local-member.ts";
 import { type MemberUpdate, VERSION_LIMIT } from "./member.ts";
-import { Self } from "./self.ts";
 
 const VICTIM = "member-v";
 /** Signed by somebody, but not by the member that it is about. */
@@ -17,10 +17,10 @@ const forged = (state: MemberUpdate["state"], version: Partial<MemberUpdate> = {
   signature: NOT_ITS_OWN,
 });
 
-const unproven = (driver: Driver) =>
+const unproven = (driver: SwimDriver) =>
   driver.effects.flatMap((effect) => (effect.kind === "unproven" ? [effect.teller] : []));
 
-describe("What others say of a member that it did not say itself", () => {
+describe("A forged update about a member", () => {
   it.each([
     ["that it is alive again", forged("alive", { incarnation: 1 })],
     ["that it has left", forged("left")],
@@ -28,8 +28,8 @@ describe("What others say of a member that it did not say itself", () => {
     ["that it is suspect in a version that it never had", forged("suspect", ABSURD)],
     ["that it is dead in a version that it never had", forged("dead", ABSURD)],
     ["that it is dead in the version after its own", forged("dead", { incarnation: 1 })],
-  ])("is left out: %s", (_what, update) => {
-    const driver = new Driver().with(VICTIM);
+  ])("is ignored if it claims %s", (_what, update) => {
+    const driver = new SwimDriver().with(VICTIM);
     driver.news(update);
     expect(driver.swim.members.get(VICTIM)).toMatchObject({ state: "alive", bootEpoch: 1, incarnation: 0 });
     expect(unproven(driver)).toEqual(["teller-0000"]);
@@ -39,8 +39,8 @@ describe("What others say of a member that it did not say itself", () => {
     expect(driver.state(VICTIM)).toBe("alive");
   });
 
-  it("is left out of views, too, and nobody is asked about it", () => {
-    const driver = new Driver().with("member-b", VICTIM);
+  it("is ignored in a view exchange, and triggers no challenge", () => {
+    const driver = new SwimDriver().with("member-b", VICTIM);
     const before = driver.effects.length;
     const updates = [forged("dead", ABSURD)];
     driver.do({ kind: "view", peer: "member-b", report: reportOf("member-b"), updates });
@@ -52,8 +52,8 @@ describe("What others say of a member that it did not say itself", () => {
     expect(driver.swim.view(ALL_BUCKETS).every(({ incarnation }) => incarnation === 0)).toBe(true);
   });
 
-  it("makes nobody known, neither one of the roster nor a stranger", () => {
-    const driver = new Driver();
+  it("adds no member, and leaves one in the roster unknown", () => {
+    const driver = new SwimDriver();
     driver.do({ kind: "roster", ids: new Set([VICTIM]) });
     driver.news(forged("dead"));
     driver.news({ ...about("member-new", "alive"), signature: NOT_ITS_OWN });
@@ -63,8 +63,8 @@ describe("What others say of a member that it did not say itself", () => {
     expect(driver.swim.view(ALL_BUCKETS)).toEqual([]);
   });
 
-  it("brings a member neither back from the dead nor from its farewell", () => {
-    const driver = new Driver();
+  it("cannot change the state of a dead member", () => {
+    const driver = new SwimDriver();
     driver.news(about(VICTIM, "alive", { bootEpoch: 3, incarnation: 2 }));
     driver.news(about(VICTIM, "dead", { bootEpoch: 3, incarnation: 2 }));
     // What it really said, earlier.
@@ -80,27 +80,27 @@ describe("What others say of a member that it did not say itself", () => {
     expect(driver.state(VICTIM)).toBe("dead");
   });
 
-  it("ends the reading of the message, since an honest teller checks what it passes on", () => {
-    const driver = new Driver().with(VICTIM);
+  it("causes the rest of its message to be ignored", () => {
+    const driver = new SwimDriver().with(VICTIM);
     driver.message(about("member-a", "alive"), forged("left"), about("member-b", "alive"));
     expect([driver.state("member-a"), driver.state("member-b")]).toEqual(["alive", undefined]);
   });
 
-  it("costs one signature to verify, however much of it is in a message", () => {
+  it("costs one signature check per message, however often it is repeated", () => {
     const verified: number[] = [];
     const updates = Array.from({ length: 5_000 }, (_, incarnation) =>
       about(VICTIM, "alive", { incarnation }),
     );
     for (const signed of [updates, updates.map((update) => ({ ...update, signature: NOT_ITS_OWN }))]) {
-      const driver = new Driver();
+      const driver = new SwimDriver();
       driver.message(...signed);
       verified.push(driver.verifiedCount);
     }
     expect(verified).toEqual([1, 1]);
   });
 
-  it("does not reach those who listen to an honest peer", () => {
-    const driver = new Driver().with(VICTIM, "member-b");
+  it("is relayed only with the member's verified signature", () => {
+    const driver = new SwimDriver().with(VICTIM, "member-b");
     // Of a version that is known, the signature is not looked at; what is passed on has the right one.
     driver.news({ ...about(VICTIM, "suspect", { by: "member-b" }), signature: NOT_ITS_OWN });
     expect(driver.state(VICTIM)).toBe("suspect");
@@ -108,15 +108,15 @@ describe("What others say of a member that it did not say itself", () => {
     expect(passedOn).toEqual([about(VICTIM, "suspect", { by: "member-b" })]);
   });
 
-  it("counts for nothing about those who may not be in the mesh, whether they signed it or not", () => {
-    const driver = new Driver();
+  it("is ignored if the member is not allowed, even with a valid signature", () => {
+    const driver = new SwimDriver();
     driver.disallowed.add("member-out");
     driver.news(about("member-out", "alive"), about("member-a", "alive"));
     expect([...driver.swim.members.keys()]).toEqual(["member-a"]);
   });
 
-  it("is no sign of life when a member says it of itself", () => {
-    const driver = new Driver().with("member-a");
+  it("does not count as a sign of life when the member sends it itself", () => {
+    const driver = new SwimDriver().with("member-a");
     const report = {
       ...reportOf("member-a", "alive", { bootEpoch: 1, incarnation: 1 }),
       signature: NOT_ITS_OWN,
@@ -130,8 +130,8 @@ describe("What others say of a member that it did not say itself", () => {
     expect(unproven(driver)).toEqual(["member-a"]);
   });
 
-  it("is no answer of a helper about the one that was probed", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("is ignored in the response to an indirect probe", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.pass(700, (id) => id !== "member-b");
     const asked = driver.effects.findLast((effect) => effect.kind === "ask-helpers");
     if (asked?.kind !== "ask-helpers") throw new Error("nobody was asked");
@@ -142,34 +142,34 @@ describe("What others say of a member that it did not say itself", () => {
   });
 });
 
-describe("What others say of this peer that it did not say", () => {
+describe("A forged update about this peer", () => {
   it.each([
     ["dead in a version that it never had", about("self-0000", "dead", ABSURD)],
-    ["alive in a later life", about("self-0000", "alive", { bootEpoch: 7 })],
-    ["gone in its present version", about("self-0000", "left")],
-  ])("is not worth a denial: %s", (_what, update) => {
-    const driver = new Driver();
+    ["alive in a later boot epoch", about("self-0000", "alive", { bootEpoch: 7 })],
+    ["left in its current version", about("self-0000", "left")],
+  ])("is not refuted if it says %s", (_what, update) => {
+    const driver = new SwimDriver();
     driver.news({ ...update, signature: NOT_ITS_OWN });
     expect(driver.broadcasts()).toEqual([]);
     expect(driver.swim.report).toEqual(selfReport("alive", 0));
   });
 
-  it("is denied when it is an accusation of its present version", () => {
-    const driver = new Driver();
+  it("is refuted if it accuses the current version", () => {
+    const driver = new SwimDriver();
     driver.news({ ...about("self-0000", "dead"), signature: NOT_ITS_OWN });
     expect(driver.swim.report).toEqual(selfReport("alive", 1));
   });
 });
 
-describe("Self", () => {
+describe("LocalMember", () => {
   const after = (version: { bootEpoch: number; incarnation: number }) => {
-    const self = new Self(simulatedSigner("self-0000"), "self-0000", 1);
-    self.hear(about("self-0000", "dead", version));
+    const self = new LocalMember(simulatedSigner("self-0000"), "self-0000", 1);
+    self.handleUpdate(about("self-0000", "dead", version));
     const { bootEpoch, incarnation } = self.report;
     return { bootEpoch, incarnation };
   };
 
-  it("goes on in the next boot epoch when there is no incarnation left, and never beyond what others accept", () => {
+  it("moves to the next boot epoch when the incarnation overflows, up to the limit", () => {
     expect(after({ bootEpoch: 2, incarnation: VERSION_LIMIT - 2 })).toEqual({
       bootEpoch: 2,
       incarnation: VERSION_LIMIT - 1,
@@ -188,7 +188,7 @@ describe("Self", () => {
         return signer.sign(bytes);
       },
     };
-    const self = new Self(counting, "self-0000", 1);
+    const self = new LocalMember(counting, "self-0000", 1);
     for (let count = 0; count < 10; count++) void self.report;
     self.renew();
     for (let count = 0; count < 10; count++) void self.report;
@@ -198,8 +198,8 @@ describe("Self", () => {
   });
 });
 
-describe("Members of a mesh in which one lies", () => {
-  it("are not silenced by whatever it broadcasts about them, and survive its absurd numbers", async () => {
+describe("A mesh with a lying member", () => {
+  it("keeps the victim alive despite forged updates with extreme versions", async () => {
     const mesh = await SimulatedMesh.of(6, 21);
     // Until all are connected with all.
     await mesh.clock.advance(3_000);

@@ -73,7 +73,7 @@ export function versionAfter({ bootEpoch, incarnation }: Version): Version {
 /**
  * Within one version, the more severe state wins. Only the member itself can override it, with a new version.
  */
-const gravity: Readonly<Record<MembershipState, number>> = {
+const severity: Readonly<Record<MembershipState, number>> = {
   unknown: -1,
   alive: 0,
   suspect: 1,
@@ -86,14 +86,14 @@ const gravity: Readonly<Record<MembershipState, number>> = {
  *
  * Versions are ordered by boot epoch, then by incarnation.
  */
-export function supersedes(update: MemberUpdate, belief: Version & { state: MembershipState }): boolean {
-  if (belief.state === "unknown") return true;
-  const order = compareVersions(update, belief);
-  return order > 0 || (order === 0 && gravity[update.state] > gravity[belief.state]);
+export function supersedes(update: MemberUpdate, known: Version & { state: MembershipState }): boolean {
+  if (known.state === "unknown") return true;
+  const order = compareVersions(update, known);
+  return order > 0 || (order === 0 && severity[update.state] > severity[known.state]);
 }
 
 /** Tolerance for clocks, relays and busy machines when comparing two peers' last signs of life. */
-const EVIDENCE_BLUR_MS = 300;
+const EVIDENCE_TOLERANCE_MS = 300;
 
 /** @returns undefined while the member is unknown, because there is no signature for others to verify */
 export function claim(member: Member, state: MemberUpdate["state"]): MemberUpdate | undefined {
@@ -112,11 +112,11 @@ export function withKnownSignature(update: MemberUpdate, member: Member): Member
 /** Whether this peer heard from the accused after the alleged silence began. */
 export function contradicted(update: MemberUpdate, member: Member, nowMs: number): boolean {
   if (update.silentForMs === undefined || member.lastHeardMs === null) return false;
-  return member.lastHeardMs > nowMs - update.silentForMs + EVIDENCE_BLUR_MS;
+  return member.lastHeardMs > nowMs - update.silentForMs + EVIDENCE_TOLERANCE_MS;
 }
 
 /** A human-readable reason why a member is now considered alive. */
-export function reasonToLive(update: MemberUpdate, member: Member): string {
-  if (member.state === "unknown") return "it was heard of for the first time";
-  return update.bootEpoch > member.bootEpoch ? "it has started again" : "it denied what was said of it";
+export function aliveReason(update: MemberUpdate, member: Member): string {
+  if (member.state === "unknown") return "it was seen for the first time";
+  return update.bootEpoch > member.bootEpoch ? "it restarted" : "it refuted a report that it had failed";
 }

@@ -22,7 +22,7 @@ function suspicions(observers: readonly SimulatedMember[]) {
 
 // Minutes of virtual time take seconds on a busy machine.
 describe.each(SEEDS)("Membership (seed %i)", (seed) => {
-  it("finds all members alive and keeps believing so", async () => {
+  it("keeps all members of a healthy mesh alive", async () => {
     const mesh = await SimulatedMesh.of(10, seed);
     await mesh.clock.advance(120_000);
     expect(suspicions(mesh.all)).toEqual([]);
@@ -30,7 +30,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
     for (const one of mesh.all) expect(one.membership.members().size).toBe(10);
   });
 
-  it("knows of a killed process at once, everywhere", async () => {
+  it("detects a killed process on all peers within 100 ms", async () => {
     const mesh = await SimulatedMesh.of(10, seed);
     const { id } = mesh.get(4);
     mesh.hub.kill(id);
@@ -41,7 +41,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
     expect(mesh.get(0).changes.at(-1)?.reason).toMatch(/refuses connections|reported by/);
   });
 
-  it("declares a stopped process dead between 2 and 3.5 seconds later, and takes it back when it goes on", async () => {
+  it("declares a paused process dead after 2 to 3.5 s, and alive when it resumes", async () => {
     const mesh = await SimulatedMesh.of(20, seed);
     const { id } = mesh.get(7);
     await mesh.clock.advance(1_000);
@@ -56,7 +56,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
     expect(new Set(deaths(mesh.all).map((death) => death.id))).toEqual(new Set([id]));
   });
 
-  it("never declares a process dead that stood still for two seconds, nor does that one blame others", async () => {
+  it("declares no member dead when a process stalls for two seconds", async () => {
     const mesh = await SimulatedMesh.of(20, seed);
     for (let round = 0; round < 15; round++) {
       await mesh.clock.advance(1_000 + 1_000 * mesh.random.next());
@@ -69,7 +69,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
     expect(deaths(mesh.all)).toEqual([]);
   });
 
-  it("sees two sides of a cut link part and come together again", async () => {
+  it("detects a partition, and recovers when it heals", async () => {
     const mesh = await SimulatedMesh.of(8, seed);
     const left = mesh.all.slice(0, 3);
     const right = mesh.all.slice(3);
@@ -96,7 +96,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
     expect(before).toBe(2 * left.length * right.length);
   });
 
-  it("declares nobody dead while 30 % of all messages are lost", async () => {
+  it("declares no member dead with 30 % message loss", async () => {
     const mesh = await SimulatedMesh.of(10, seed);
     mesh.hub.links.change({ lossFraction: 0.3, latencyMs: 5, latencySpreadMs: 4 });
     await mesh.clock.advance(120_000);
@@ -108,7 +108,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
 });
 
 describe("Membership", () => {
-  it("finds a machine without power dead, also when nobody can be reached there", async () => {
+  it("declares a powered-off machine dead", async () => {
     const mesh = await SimulatedMesh.of(5, 11);
     const { id } = mesh.get(2);
     mesh.hub.powerOff(id);
@@ -117,7 +117,7 @@ describe("Membership", () => {
     expect(mesh.others(id).every((one) => stateOf(one, id) === "dead")).toBe(true);
   });
 
-  it("tells of a departure at once, and nobody suspects who left", async () => {
+  it("marks a member that shuts down as left immediately, without suspecting it", async () => {
     const mesh = await SimulatedMesh.of(6, 12);
     const leaver = mesh.get(3);
     const leaving = leaver.membership.leave();
@@ -136,7 +136,7 @@ describe("Membership", () => {
     }
   });
 
-  it("takes a process that started again for the same member, with its new boot epoch", async () => {
+  it("recognises a restarted process as the same member, with its new boot epoch", async () => {
     const mesh = await SimulatedMesh.of(5, 13);
     const { id } = mesh.get(1);
     mesh.hub.kill(id);
@@ -148,7 +148,7 @@ describe("Membership", () => {
     expect(mesh.get(0).membership.members().size).toBe(5);
   });
 
-  it("suspects nobody when a connection is closed on purpose", async () => {
+  it("suspects no member when a connection is closed on purpose", async () => {
     const mesh = await SimulatedMesh.of(5, 14);
     for (let round = 0; round < 10; round++) {
       await mesh.get(0).network.disconnect(mesh.get(1 + (round % 4)).id);
@@ -158,7 +158,7 @@ describe("Membership", () => {
     expect(deaths(mesh.all)).toEqual([]);
   });
 
-  it("works for two", async () => {
+  it("detects a failure and a recovery in a mesh of two", async () => {
     const mesh = await SimulatedMesh.of(2, 15);
     await mesh.clock.advance(30_000);
     expect(suspicions(mesh.all)).toEqual([]);
@@ -169,14 +169,14 @@ describe("Membership", () => {
     expect(deaths([mesh.get(1)])).toEqual([]);
   });
 
-  it("asks through others who cannot be reached directly, and suspects nobody for it", async () => {
+  it("keeps a member alive through indirect probes when the direct link is cut", async () => {
     const mesh = await SimulatedMesh.of(6, 16);
     mesh.hub.cut(mesh.get(0).id, mesh.get(1).id);
     await mesh.clock.advance(120_000);
     expect(deaths(mesh.all)).toEqual([]);
   });
 
-  it("skips requests and broadcasts that make no sense", async () => {
+  it("ignores malformed requests and broadcasts", async () => {
     const mesh = await SimulatedMesh.of(3, 17);
     const { network, gossip } = mesh.get(0);
     const garbage = new TextEncoder().encode('{"updates":[{"id":"x","state":"undead"}]}');
@@ -194,7 +194,7 @@ describe("Membership", () => {
     for (const one of mesh.all) for (const { id } of mesh.all) expect(stateOf(one, id)).toBe("alive");
   });
 
-  it("forgets a member that may no longer be one, whatever others say of it, and knows it again when it may", async () => {
+  it("ignores a member only while the gater denies it, whatever others report", async () => {
     const mesh = await SimulatedMesh.of(4, 18);
     const gater = new ScriptedGater();
     const strict = await mesh.start("member-strict", 1, gater);
@@ -213,7 +213,7 @@ describe("Membership", () => {
     await mesh.until(() => stateOf(strict, id) === "alive");
   });
 
-  it("cannot be made with a boot epoch that other peers would not accept", async () => {
+  it("rejects a boot epoch that other peers would not accept", async () => {
     const mesh = new SimulatedMesh(19);
     await expect(mesh.start("member-000", 2 ** 48)).rejects.toThrow(MeshError);
   });

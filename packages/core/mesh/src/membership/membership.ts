@@ -13,10 +13,10 @@ import { type MembershipState, MeshError, type NodeId } from "@pi-controller/sch
 import type { ConnectionGater } from "../gating/ports.ts";
 import { encodeJson } from "../json-payload.ts";
 import type { Gossip, GossipMessage, Network, NetworkEvent } from "../network.ts";
-import { Correspondence } from "./correspondence.ts";
+import type { SelfReportSigner } from "./local-member.ts";
 import { type Member, type MemberChange, VERSION_LIMIT } from "./member.ts";
+import { MembershipRpc } from "./membership-rpc.ts";
 import { decode, newsSchema, type ProbeMessage } from "./messages.ts";
-import type { SelfReportSigner } from "./self.ts";
 import { Swim } from "./swim.ts";
 import type { SwimEffect, SwimInput } from "./swim-types.ts";
 
@@ -24,11 +24,11 @@ const TOPIC = "membership";
 /** Time allowed to connect, or to find out that the peer is gone. */
 const DIAL_TIMEOUT_MS = 1_000;
 /** How long `leave` waits for acknowledgements. */
-const FAREWELL_TIMEOUT_MS = 500;
+const LEAVE_TIMEOUT_MS = 500;
 /** Rate-limits the log, because a peer that sends garbage sends a lot of it. */
 const LOG_PERIOD_MS = 10_000;
 /** Maximum number of neighbours notified directly on leaving. They inform the rest. */
-const FAREWELLS = 64;
+const MAX_LEAVE_RECIPIENTS = 64;
 
 /** This peer's view of one member. */
 export interface MemberView {
@@ -84,7 +84,7 @@ export class Membership implements Service {
   readonly name = "membership";
   readonly #components: Components;
   readonly #swim: Swim;
-  readonly #correspondence: Correspondence;
+  readonly #rpc: MembershipRpc;
   readonly #limitedLogger: Logger;
   readonly #changes: Emitter<MembershipChange>;
   readonly #startedMs: number;
@@ -100,7 +100,7 @@ export class Membership implements Service {
     if (!(options.bootEpoch >= 0 && options.bootEpoch < VERSION_LIMIT)) {
       throw new MeshError(
         "INVALID_ARGUMENT",
-        `The boot epoch ${options.bootEpoch} is not below 2 to the 48th`,
+        `The boot epoch ${options.bootEpoch} is out of range: it must be below 2^48`,
       );
     }
     this.#components = components;
@@ -114,16 +114,16 @@ export class Membership implements Service {
       this.#timerAtMs = Infinity;
       this.#handle({ kind: "tick", isOverloaded: components.sampleOverload?.() });
     });
-    this.#correspondence = new Correspondence(components);
+    this.#rpc = new MembershipRpc(components);
     this.#limitedLogger = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
-    this.#changes = new Emitter((error) => logger.error({ error }, "A listener to membership failed"));
+    this.#changes = new Emitter((error) => logger.error({ error }, "A membership listener failed"));
   }
 
   async start(): Promise<void> {
     const { network, gossip, gater } = this.#components;
     this.#running = true;
     this.#subscriptions.add(
-      ...this.#correspondence.listen({
+      ...this.#rpc.listen({
         probed: (peer, message) => {
           this.#handle({ kind: "heard", peer, ...message });
           return this.#message(peer);
@@ -198,8 +198,8 @@ export class Membership implements Service {
   }
 
   /** Whether the verdict on a suspect is being delayed because it or this peer is busy. */
-  isPatientWith(id: NodeId): boolean {
-    return this.#swim.isPatientWith(id);
+  isVerdictDelayed(id: NodeId): boolean {
+    return this.#swim.isVerdictDelayed(id);
   }
 
   /**
@@ -209,11 +209,9 @@ export class Membership implements Service {
     const { network } = this.#components;
     if (!this.#running || this.#swim.report.state === "left") return;
     this.#handle({ kind: "leave" });
-    const neighbours = network.status().connections.slice(0, FAREWELLS);
+    const neighbours = network.status().connections.slice(0, MAX_LEAVE_RECIPIENTS);
     await Promise.all(
-      neighbours.map(({ peer }) =>
-        this.#correspondence.probe(peer, this.#message(peer), FAREWELL_TIMEOUT_MS),
-      ),
+      neighbours.map(({ peer }) => this.#rpc.probe(peer, this.#message(peer), LEAVE_TIMEOUT_MS)),
     );
   }
 
@@ -250,32 +248,32 @@ export class Membership implements Service {
         this.#changed(effect.change);
         return;
       case "unproven":
-        this.#limitedLogger.warn(effect, "Left out what a member was said to have said and did not sign");
+        this.#limitedLogger.warn(effect, "Ignored a membership update without a valid signature");
         return;
       case "outdated":
         this.#components.logger.error(
           { claim: effect.claim },
-          "The mesh knows a later start of this peer than this one: its data went back in time, or its key was copied",
+          "The mesh has seen a later boot epoch of this peer: its data was rolled back, or its key was copied",
         );
     }
   }
 
   /** Network failures are returned as results. Anything that still throws must not crash the process. */
   #run(work: Promise<unknown>): void {
-    work.catch((error: unknown) => this.#limitedLogger.warn({ error }, "Membership could not do something"));
+    work.catch((error: unknown) => this.#limitedLogger.warn({ error }, "A membership task failed"));
   }
 
   async #probe(effect: SwimEffect & { kind: "probe" }): Promise<void> {
     const { probe, target: peer, updates, watch } = effect;
     const message = this.#message(peer, updates);
-    const answer = await this.#correspondence.probe(peer, watch ? { ...message, watch } : message);
+    const answer = await this.#rpc.probe(peer, watch ? { ...message, watch } : message);
     if (answer === "unsendable") this.#handle({ kind: "unsendable", probe });
     else if (answer !== "silent") this.#handle({ kind: "heard", peer, probe, ...answer });
   }
 
   async #askHelper(effect: SwimEffect & { kind: "ask-helpers" }, helper: NodeId): Promise<void> {
     const { probe, target, timeoutMs } = effect;
-    const answer = await this.#correspondence.askHelper(helper, target, timeoutMs);
+    const answer = await this.#rpc.askHelper(helper, target, timeoutMs);
     if (typeof answer !== "string") this.#handle({ kind: "helped", probe, helper, report: answer.report });
   }
 
@@ -287,7 +285,7 @@ export class Membership implements Service {
   /** Two peers usually agree, in which case comparing digests is enough. */
   async #sync(peer: NodeId): Promise<void> {
     const comparison = { report: this.#swim.report, digest: this.#swim.digest(peer) };
-    const theirs = await this.#correspondence.compare(peer, comparison);
+    const theirs = await this.#rpc.compare(peer, comparison);
     if (typeof theirs === "string") return;
     this.#handle({ kind: "heard", peer, report: theirs.report, updates: [] });
     if (theirs.buckets === null) return;
@@ -295,7 +293,7 @@ export class Membership implements Service {
     const buckets = [...ours.keys()].filter((bucket) => ours[bucket] !== theirs.buckets?.[bucket]);
     if (buckets.length === 0) return;
     const updates = this.#swim.view(buckets, [{ id: peer, ...theirs.report }]);
-    const answer = await this.#correspondence.sync(peer, { report: this.#swim.report, buckets, updates });
+    const answer = await this.#rpc.sync(peer, { report: this.#swim.report, buckets, updates });
     if (typeof answer !== "string") this.#handle({ kind: "view", peer, ...answer });
   }
 
@@ -326,7 +324,7 @@ export class Membership implements Service {
     try {
       this.#handle({ kind: "news", peer: from, updates: decode(newsSchema, payload).updates });
     } catch (error) {
-      this.#limitedLogger.warn({ from, error }, "Skipped broadcasts about membership that make no sense");
+      this.#limitedLogger.warn({ from, error }, "Skipped an invalid membership broadcast");
     }
   }
 
@@ -334,7 +332,7 @@ export class Membership implements Service {
     const { id, state, bootEpoch, incarnation } = member;
     this.#components.logger.debug(
       { member: id, previous, state, bootEpoch, incarnation, reason },
-      `A member is ${state}`,
+      `A member's state changed to ${state}`,
     );
     this.#changes.emit({ id, previous, member: viewOf(member, this.#wallOffsetMs()), reason });
   }

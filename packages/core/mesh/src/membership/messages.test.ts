@@ -8,8 +8,8 @@ const message = (incarnation = 0) => ({
   updates: [],
 });
 
-describe("Probes as bytes", () => {
-  it("say what was to be said, the same again and then something else", () => {
+describe("ProbeCodec", () => {
+  it("encodes repeated and changed messages correctly", () => {
     const codec = new ProbeCodec();
     const news = {
       ...message(),
@@ -20,7 +20,7 @@ describe("Probes as bytes", () => {
     }
   });
 
-  it("are read as they are from each peer, the same again and then something else", () => {
+  it("decodes repeated and changed messages from each peer correctly", () => {
     const codec = new ProbeCodec();
     const news = { ...message(), updates: [about("member-b", "dead")] };
     for (const sent of [message(), message(), news, message(1), message(1), message()]) {
@@ -30,7 +30,7 @@ describe("Probes as bytes", () => {
     }
   });
 
-  it("are kept as they were, whatever becomes of the buffer that they arrived in", () => {
+  it("is not affected by later changes to the input buffer", () => {
     const codec = new ProbeCodec();
     const arrived = encodeJson(message());
     const tampered = Buffer.from(arrived);
@@ -40,7 +40,7 @@ describe("Probes as bytes", () => {
     expect(codec.decode("member-a", arrived)).toEqual(message());
   });
 
-  it("are refused again when they were refused before", () => {
+  it("rejects an invalid message every time", () => {
     const codec = new ProbeCodec();
     const garbage = encodeJson({ report: { ...message().report, bootEpoch: 2 ** 60 }, updates: [] });
     for (let count = 0; count < 2; count++) {
@@ -48,7 +48,7 @@ describe("Probes as bytes", () => {
     }
   });
 
-  it("of any number of peers are read right", () => {
+  it("decodes messages from more peers than its cache holds", () => {
     const codec = new ProbeCodec();
     for (let round = 0; round < 2; round++) {
       for (let number = 0; number < 600; number++) {

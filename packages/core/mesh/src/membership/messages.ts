@@ -2,8 +2,8 @@ import { RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { decodeJson, encodeJson } from "../json-payload.ts";
+import type { SelfReport } from "./local-member.ts";
 import { type MemberUpdate, VERSION_LIMIT } from "./member.ts";
-import type { SelfReport } from "./self.ts";
 import { VIEW_BUCKETS } from "./view-digest.ts";
 
 /** Far larger than a probe with the maximum number of updates. */
@@ -22,7 +22,7 @@ const versionNumber = z.int().nonnegative().lt(VERSION_LIMIT);
 const version = {
   bootEpoch: versionNumber,
   incarnation: versionNumber,
-  signature: z.string().regex(SIGNATURE, "must be a signature of 64 bytes in base64url"),
+  signature: z.string().regex(SIGNATURE, "must be a 64-byte signature in base64url"),
 };
 
 const updateSchema = z.object({
@@ -97,7 +97,7 @@ export function decode<Schema extends z.ZodType>(
   }
   const message = decodeJson(payload);
   if (message === undefined) {
-    throw new MeshError("INVALID_ARGUMENT", "A membership message is not JSON in UTF-8");
+    throw new MeshError("INVALID_ARGUMENT", "A membership message is not valid UTF-8 JSON");
   }
   return parseInput(schema, message, "membership message");
 }
@@ -105,7 +105,7 @@ export function decode<Schema extends z.ZodType>(
 export interface ProbeMessage {
   readonly report: SelfReport;
   readonly updates: readonly MemberUpdate[];
-  /** The sender may stall for seconds, and asks for patience. */
+  /** The sender may stall for seconds, and asks for a longer timeout. */
   readonly busy?: boolean | undefined;
   /** The sender is not connected to its predecessor on the ring, and asks to be probed regularly. */
   readonly watch?: boolean | undefined;

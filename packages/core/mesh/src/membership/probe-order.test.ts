@@ -5,7 +5,7 @@ import { ProbeOrder } from "./probe-order.ts";
 const IDS = Array.from({ length: 10 }, (_, index) => `member-${index}`);
 
 describe("ProbeOrder", () => {
-  it("gives everyone one turn a round, in another order each time", () => {
+  it("returns each member once per round, in a new order each round", () => {
     const order = new ProbeOrder(seededRandom(5));
     const round = () =>
       IDS.map(() =>
@@ -21,7 +21,7 @@ describe("ProbeOrder", () => {
     expect(second).not.toEqual(first);
   });
 
-  it("gives a newcomer its turn in the round that goes on", () => {
+  it("includes a new member in the current round", () => {
     const order = new ProbeOrder(seededRandom(6));
     order.take(
       () => IDS,
@@ -37,7 +37,7 @@ describe("ProbeOrder", () => {
     expect(rest).toContain("newcomer");
   });
 
-  it("leaves out who is not eligible, and says so when nobody is", () => {
+  it("skips ineligible members, and returns undefined if all are", () => {
     const order = new ProbeOrder(seededRandom(7));
     expect(
       order.take(
@@ -53,7 +53,7 @@ describe("ProbeOrder", () => {
     ).toBeUndefined();
   });
 
-  it("samples different members without taking their turns", () => {
+  it("samples distinct eligible members", () => {
     const order = new ProbeOrder(seededRandom(8));
     const many = Array.from({ length: 100 }, (_, index) => `member-${index}`);
     order.take(

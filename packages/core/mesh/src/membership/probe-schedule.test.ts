@@ -1,16 +1,16 @@
 import { describe, expect, it } from "vitest";
 import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
-import { about, Driver, reportOf } from "../testing/swim-fixture.ts";
+import { about, reportOf, SwimDriver } from "../testing/swim-fixture.ts";
 
-function calmDriver(): Driver {
-  const driver = new Driver().with("member-a", "member-b", "tail-a", "tail-b");
+function calmDriver(): SwimDriver {
+  const driver = new SwimDriver().with("member-a", "member-b", "tail-a", "tail-b");
   driver.pass(10_000);
   driver.effects.length = 0;
   return driver;
 }
 
 describe("The probe schedule", () => {
-  it("probes the successor twice a second when all is calm, and the others now and then", () => {
+  it("probes the successor twice a second when idle, and other members occasionally", () => {
     const driver = calmDriver();
     driver.pass(60_000);
     expect(driver.probes().filter((id) => id === "tail-a").length).toBe(120);
@@ -18,7 +18,7 @@ describe("The probe schedule", () => {
     expect(new Set(driver.probes()).size).toBe(4);
   });
 
-  it("probes quickly while there is news to spread, and then calms down", () => {
+  it("probes faster only while there are updates to spread", () => {
     const driver = calmDriver();
     driver.news(about("member-a", "alive", { incarnation: 1 }));
     driver.pass(500);
@@ -29,7 +29,7 @@ describe("The probe schedule", () => {
     expect(driver.probes().length).toBeLessThanOrEqual(5);
   });
 
-  it.each([1, 2, 3])("finds three neighbours on the ring that fail together (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("detects three ring neighbours that fail together (seed %i)", async (seed) => {
     const mesh = await SimulatedMesh.of(10, seed);
     await mesh.clock.advance(10_000);
     const lost = mesh.all.slice(2, 5).map(({ id }) => id);
@@ -41,7 +41,7 @@ describe("The probe schedule", () => {
 });
 
 describe("A member that is not connected to its predecessor", () => {
-  const askedToWatch = ({ effects }: Driver) =>
+  const askedToWatch = ({ effects }: SwimDriver) =>
     new Set(effects.flatMap((effect) => (effect.kind === "probe" && effect.watch ? [effect.target] : [])));
 
   it.each([300, 3_000, 15_000])(
@@ -73,7 +73,7 @@ describe("A member that is not connected to its predecessor", () => {
   });
 
   it("takes the highest id as its predecessor if its own is the lowest", () => {
-    const driver = new Driver().with("tail-a", "tail-b");
+    const driver = new SwimDriver().with("tail-a", "tail-b");
     driver.news(about("tail-c", "alive"));
     driver.pass(1_000);
     expect(askedToWatch(driver)).toEqual(new Set(["tail-a"]));
@@ -81,14 +81,14 @@ describe("A member that is not connected to its predecessor", () => {
 
   const ids = Array.from({ length: 100 }, (_, index) => `member-${index}`);
 
-  function crowdedDriver(): Driver {
+  function crowdedDriver(): SwimDriver {
     const driver = calmDriver().with(...ids);
     driver.pass(30_000);
     driver.effects.length = 0;
     return driver;
   }
 
-  function askToWatch(driver: Driver, peers: readonly string[]): void {
+  function askToWatch(driver: SwimDriver, peers: readonly string[]): void {
     for (const peer of peers)
       driver.do({ kind: "heard", peer, report: reportOf(peer), updates: [], watch: true });
   }
@@ -102,7 +102,7 @@ describe("A member that is not connected to its predecessor", () => {
     expect(driver.probes().filter((id) => id === "newcomer")).toHaveLength(2);
   });
 
-  it("is suspected in time while many others keep asking", () => {
+  it("is suspected in time while many others also ask to be watched", () => {
     const driver = crowdedDriver();
     const isAlive = (id: string) => id !== "member-50";
     askToWatch(driver, ids);
@@ -125,7 +125,7 @@ describe("A member that is not connected to its predecessor", () => {
 describe("An unconnected member whose address has not arrived", () => {
   const isReachable = (id: string) => id !== "newcomer";
 
-  function afterHalfAMinute(): Driver {
+  function afterHalfAMinute(): SwimDriver {
     const driver = calmDriver();
     driver.withoutAddress.add("newcomer");
     driver.news(about("newcomer", "alive"));
@@ -142,7 +142,7 @@ describe("An unconnected member whose address has not arrived", () => {
     expect(driver.probes()).toContain("newcomer");
   });
 
-  it("is still declared dead in the end if nobody reaches it", () => {
+  it("is eventually declared dead if no peer reaches it", () => {
     const driver = afterHalfAMinute();
     driver.pass(60_000, isReachable);
     expect(driver.state("newcomer")).toBe("dead");

@@ -77,7 +77,7 @@ export class Prober {
     return next;
   }
 
-  doWhatIsDue(nowMs: number): void {
+  runDueTimers(nowMs: number): void {
     // Collect first, because handling one probe may send others.
     const due: Probe[] = [];
     for (const probe of this.#probes.values()) if (probe.dueAtMs <= nowMs) due.push(probe);
@@ -139,14 +139,14 @@ export class Prober {
   }
 
   /** Discards the outstanding probes after this process stalled, because their timing is meaningless. */
-  excuse(nowMs: number): void {
+  discountStall(nowMs: number): void {
     this.#probes.clear();
     this.health.adjust(1);
     this.schedule.restart(nowMs);
   }
 
   /** Postpones all probe timeouts until this time. */
-  adjourn(untilMs: number): void {
+  postpone(untilMs: number): void {
     for (const probe of this.#probes.values()) probe.dueAtMs = Math.max(probe.dueAtMs, untilMs);
   }
 

@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
-import { confirmationsWanted, Suspicion, silenceToDieMs } from "./suspicion.ts";
+import { confirmationsWanted, Suspicion, suspicionTimeoutMs } from "./suspicion.ts";
 
 const LIMITS = { minimumMs: 2_000, maximumMs: 6_000 };
 
-describe("silenceToDieMs", () => {
-  it("falls from the maximum to the minimum with each confirmation, and no further", () => {
-    const silences = [0, 1, 2, 3].map((confirmations) => silenceToDieMs(confirmations, 2, LIMITS));
+describe("suspicionTimeoutMs", () => {
+  it("falls from the maximum to the minimum as confirmations arrive", () => {
+    const silences = [0, 1, 2, 3].map((confirmations) => suspicionTimeoutMs(confirmations, 2, LIMITS));
     expect(silences[0]).toBe(6_000);
     expect(silences[1]).toBeGreaterThan(2_000);
     expect(silences[1]).toBeLessThan(4_000);
     expect(silences.slice(2)).toEqual([2_000, 2_000]);
   });
 
-  it("is the minimum where nobody could confirm", () => {
+  it("is the minimum if no other peer could confirm", () => {
     expect(confirmationsWanted(1)).toBe(0);
-    expect(silenceToDieMs(0, 0, LIMITS)).toBe(2_000);
+    expect(suspicionTimeoutMs(0, 0, LIMITS)).toBe(2_000);
   });
 });
 
@@ -26,7 +26,7 @@ describe("Suspicion", () => {
     return suspicion;
   };
 
-  it("gives a last chance before the verdict, once", () => {
+  it("schedules exactly one final probe before the verdict", () => {
     const suspicion = witnessed(1_000);
     expect(suspicion.due(2_600, 300)).toBeUndefined();
     expect(suspicion.due(2_700, 300)).toBe("last-chance");
@@ -35,14 +35,14 @@ describe("Suspicion", () => {
     expect(suspicion.due(3_000, 300)).toBe("verdict");
   });
 
-  it("leaves time for the last chance also when it comes late", () => {
+  it("delays the verdict if the final probe is late", () => {
     const suspicion = witnessed(1_000);
     expect(suspicion.due(5_000, 300)).toBe("last-chance");
     expect(suspicion.due(5_100, 300)).toBeUndefined();
     expect(suspicion.due(5_150, 300)).toBe("verdict");
   });
 
-  it("waits longer on hearsay than as a witness", () => {
+  it("waits longer if the suspicion is only second-hand", () => {
     const suspicion = new Suspicion(0, 0.5);
     suspicion.plan(0, LIMITS, 0);
     expect(suspicion.verdictAtMs).toBe(3_000);
@@ -51,9 +51,9 @@ describe("Suspicion", () => {
     expect(suspicion.verdictAtMs).toBe(2_000);
   });
 
-  it("does not count the time that this process lost", () => {
+  it("does not count the time for which this process was stalled", () => {
     const suspicion = witnessed(0);
-    suspicion.excuse(10_000, 10_500);
+    suspicion.discountStall(10_000, 10_500);
     suspicion.plan(0, LIMITS, 0);
     expect(suspicion.verdictAtMs).toBe(12_000);
   });

@@ -17,7 +17,7 @@ export interface SilenceLimits {
  * @param wanted the confirmations needed to reach the minimum; 0 if no other peer could confirm
  * @returns how long a member must have been silent, in ms
  */
-export function silenceToDieMs(confirmations: number, wanted: number, limits: SilenceLimits): number {
+export function suspicionTimeoutMs(confirmations: number, wanted: number, limits: SilenceLimits): number {
   if (wanted === 0) return limits.minimumMs;
   const share = Math.log(Math.min(confirmations, wanted) + 1) / Math.log(wanted + 1);
   return limits.maximumMs - (limits.maximumMs - limits.minimumMs) * share;
@@ -50,16 +50,16 @@ export class Suspicion {
   checkAtMs = Infinity;
   #lastChanceGiven = false;
   #notBeforeMs = -Infinity;
-  readonly #patience: number;
+  readonly #secondHandFraction: number;
   readonly #witnesses = new Set<NodeId>();
 
   /**
-   * @param patience extra fraction of the timeout to wait while the suspicion is only second-hand, so that a
+   * @param secondHandFraction extra fraction of the timeout to wait while the suspicion is only second-hand, so that a
    * large mesh does not announce one death a thousand times
    */
-  constructor(silentSinceMs: number, patience: number) {
+  constructor(silentSinceMs: number, secondHandFraction: number) {
     this.silentSinceMs = silentSinceMs;
-    this.#patience = patience;
+    this.#secondHandFraction = secondHandFraction;
   }
 
   /** @returns true if the witness is new, and was still needed */
@@ -87,10 +87,10 @@ export class Suspicion {
    * @param busyMs the minimum silence if `isBusy`
    */
   plan(wanted: number, limits: SilenceLimits, busyMs: number): void {
-    const usualMs = silenceToDieMs(this.confirmations, wanted, limits);
+    const usualMs = suspicionTimeoutMs(this.confirmations, wanted, limits);
     this.graceMs = this.isBusy ? Math.max(busyMs - usualMs, 0) : 0;
     const silenceMs = usualMs + this.graceMs;
-    const waitMs = this.witnessed ? silenceMs : silenceMs * (1 + this.#patience);
+    const waitMs = this.witnessed ? silenceMs : silenceMs * (1 + this.#secondHandFraction);
     this.verdictAtMs = Math.max(this.silentSinceMs + waitMs, this.#notBeforeMs);
   }
 
@@ -127,20 +127,20 @@ export class Suspicion {
   /**
    * Discounts the time that this process was stalled, and delays the verdict until queued messages are read.
    */
-  excuse(lostMs: number, notBeforeMs: number): void {
+  discountStall(lostMs: number, notBeforeMs: number): void {
     this.silentSinceMs += lostMs;
     this.#lastChanceGiven = false;
-    this.adjourn(notBeforeMs);
+    this.postpone(notBeforeMs);
   }
 
   /** Postpones the verdict until this time. */
-  adjourn(notBeforeMs: number): void {
+  postpone(notBeforeMs: number): void {
     this.#notBeforeMs = Math.max(this.#notBeforeMs, notBeforeMs);
   }
 }
 
 /** A human-readable reason for a verdict. */
-export function reasonToDie({ confirmations, graceMs }: Suspicion, silentForMs: number): string {
+export function deathReason({ confirmations, graceMs }: Suspicion, silentForMs: number): string {
   const grace = graceMs > 0 ? ` (${Math.round(graceMs)} ms extra for a busy machine)` : "";
   return `no response for ${silentForMs} ms${grace}, confirmed by ${confirmations} other nodes`;
 }

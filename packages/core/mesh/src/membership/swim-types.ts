@@ -1,10 +1,10 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { DialResult } from "../network.ts";
+import type { SelfReport } from "./local-member.ts";
 import type { MemberChange, MemberUpdate } from "./member.ts";
-import type { SelfReport } from "./self.ts";
 
 /** Updates received from a peer. */
-export interface Word {
+export interface PeerUpdates {
   readonly peer: NodeId;
   readonly updates: readonly MemberUpdate[];
 }
@@ -14,7 +14,7 @@ export type SwimInput =
   /** Time has passed. `isOverloaded`: the machine has no CPU to spare, or is waiting for its disk. */
   | { readonly kind: "tick"; readonly isOverloaded?: boolean | undefined }
   /** A message directly from `peer`. `probe` is set if it answers that probe. */
-  | (Word & {
+  | (PeerUpdates & {
       readonly kind: "heard";
       readonly report: SelfReport;
       readonly probe?: number | undefined;
@@ -22,9 +22,9 @@ export type SwimInput =
       readonly watch?: boolean | undefined;
     })
   /** The peer's view of the members, which may be staler than updates from probes and gossip. */
-  | (Word & { readonly kind: "view"; readonly report: SelfReport })
+  | (PeerUpdates & { readonly kind: "view"; readonly report: SelfReport })
   /** Gossiped updates, authored by `peer`. */
-  | (Word & { readonly kind: "news" })
+  | (PeerUpdates & { readonly kind: "news" })
   /** The probe could not even be sent. */
   | { readonly kind: "unsendable"; readonly probe: number }
   /** A helper's answer: the target's report, or null when the target did not answer the helper either. */

@@ -1,28 +1,31 @@
 import type { NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { about, Driver, reportOf, selfReport } from "../testing/swim-fixture.ts";
+import { about, reportOf, SwimDriver, selfReport } from "../testing/swim-fixture.ts";
 import type { SwimInput } from "./swim-types.ts";
 
-describe("What a member believes", () => {
-  it("takes a member for alive when it speaks", () => {
-    const driver = new Driver().with("member-a");
+describe("Swim: applying updates", () => {
+  it("marks a member as alive when it sends a message", () => {
+    const driver = new SwimDriver().with("member-a");
     expect(driver.state("member-a")).toBe("alive");
   });
 
-  it("hears of members that it has no connection to", () => {
-    const driver = new Driver();
+  it("learns of members that it is not connected to", () => {
+    const driver = new SwimDriver();
     driver.news(about("member-a", "alive"));
     expect(driver.state("member-a")).toBe("alive");
   });
 
-  it.each(["suspect", "dead", "left"] as const)("does not learn of an unknown member that is %s", (state) => {
-    const driver = new Driver();
-    driver.news(about("member-a", state));
-    expect(driver.state("member-a")).toBeUndefined();
-  });
+  it.each(["suspect", "dead", "left"] as const)(
+    "does not add an unknown member that is reported as %s",
+    (state) => {
+      const driver = new SwimDriver();
+      driver.news(about("member-a", state));
+      expect(driver.state("member-a")).toBeUndefined();
+    },
+  );
 
-  it("orders statements by boot epoch first, then by incarnation", () => {
-    const driver = new Driver();
+  it("orders updates by boot epoch, and then by incarnation", () => {
+    const driver = new SwimDriver();
     driver.news(about("member-a", "alive", { bootEpoch: 2, incarnation: 0 }));
     driver.news(about("member-a", "dead", { bootEpoch: 1, incarnation: 9 }));
     expect(driver.state("member-a")).toBe("alive");
@@ -34,17 +37,17 @@ describe("What a member believes", () => {
     expect(driver.state("member-a")).toBe("alive");
   });
 
-  it("lets a member's own farewell stand over the death that others report of the same life", () => {
-    const driver = new Driver();
+  it("lets left override dead within the same version", () => {
+    const driver = new SwimDriver();
     driver.news(about("member-a", "alive"), about("member-a", "dead"), about("member-a", "left"));
     driver.news(about("member-a", "dead"));
     expect(driver.state("member-a")).toBe("left");
   });
 
-  it("does not repeat for long what it learned of all members at once when it started, but what is news", () => {
+  it("retransmits members learned from an initial view less often than new updates", () => {
     const others = Array.from({ length: 300 }, (_, index) => `member-${index}`);
-    const toldAfter = (learn: (driver: Driver) => void) => {
-      const driver = new Driver();
+    const toldAfter = (learn: (driver: SwimDriver) => void) => {
+      const driver = new SwimDriver();
       driver.do({ kind: "roster", ids: new Set(others) });
       learn(driver);
       expect(others.every((id) => driver.state(id) === "alive")).toBe(true);
@@ -63,18 +66,18 @@ describe("What a member believes", () => {
     expect(news.told).toBeGreaterThan(20 * others.length);
   });
 
-  it("tells of a restart that nobody noticed before", () => {
-    const driver = new Driver();
+  it("reports a restart that went unnoticed", () => {
+    const driver = new SwimDriver();
     driver.news(about("member-a", "alive"));
     const [effect] = driver.news(about("member-a", "alive", { bootEpoch: 2 }));
     expect(effect).toMatchObject({
       kind: "changed",
-      change: { previous: "alive", member: { state: "alive", bootEpoch: 2 }, reason: "it has started again" },
+      change: { previous: "alive", member: { state: "alive", bootEpoch: 2 }, reason: "it restarted" },
     });
   });
 
-  it("does not join an accusation when it heard of the accused later than the accuser, but asks it", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("challenges the accused instead if it heard from it more recently than the accuser", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.pass(1_000);
     const before = driver.effects.length;
     driver.news(about("member-a", "dead", { by: "member-b", silentForMs: 2_000 }));
@@ -86,8 +89,8 @@ describe("What a member believes", () => {
     expect(accusations).toContainEqual(expect.objectContaining({ id: "member-a", state: "dead" }));
   });
 
-  it("takes what a view says against a living member as a reason to ask it, no more", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("does not declare a live member dead because of another peer's view", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.pass(100_000, () => true);
     const updates = [about("member-a", "dead", { incarnation: 3 })];
     driver.do({ kind: "view", peer: "member-b", report: reportOf("member-b"), updates });
@@ -95,9 +98,9 @@ describe("What a member believes", () => {
   });
 });
 
-describe("What a member does about silence", () => {
-  it("asks helpers, then suspects, then declares dead, and tells all", () => {
-    const driver = new Driver().with("member-a", "member-b", "member-c");
+describe("Swim: silent members", () => {
+  it("probes indirectly, then suspects, and then declares the member dead", () => {
+    const driver = new SwimDriver().with("member-a", "member-b", "member-c");
     driver.pass(1_000);
     const deafToA = (id: NodeId) => id !== "member-a";
     driver.pass(1_500, deafToA);
@@ -113,8 +116,8 @@ describe("What a member does about silence", () => {
     ]);
   });
 
-  it("is satisfied with the answer that a helper got", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("keeps a member alive if an indirect probe succeeds", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     const silent = (id: NodeId) => id !== "member-b";
     for (let round = 0; round < 300; round++) {
       driver.pass(50, silent);
@@ -127,9 +130,9 @@ describe("What a member does about silence", () => {
     expect(driver.broadcasts()).toEqual([]);
   });
 
-  it("declares dead sooner when others confirm the silence", () => {
+  it("declares a member dead sooner when others confirm the suspicion", () => {
     const timeToDie = (confirming: readonly NodeId[]) => {
-      const driver = new Driver().with("member-a", "member-b", "member-c");
+      const driver = new SwimDriver().with("member-a", "member-b", "member-c");
       const silent = (id: NodeId) => id !== "member-b";
       while (driver.state("member-b") === "alive") driver.pass(10, silent);
       for (const by of confirming) driver.news(about("member-b", "suspect", { by, silentForMs: 500 }));
@@ -148,7 +151,7 @@ describe("What a member does about silence", () => {
   });
 
   it("waits for the configured stall before it declares a silent member dead", () => {
-    const driver = new Driver(1, 20_000).with("member-a");
+    const driver = new SwimDriver(1, 20_000).with("member-a");
     driver.pass(20_000, () => false);
     expect(driver.state("member-a")).toBe("suspect");
     driver.pass(2_000, () => false);
@@ -156,7 +159,7 @@ describe("What a member does about silence", () => {
   });
 
   it("probes once more before the verdict", () => {
-    const driver = new Driver().with("member-a");
+    const driver = new SwimDriver().with("member-a");
     driver.pass(10_000, () => false);
     const verdict = driver.effects.findIndex(
       (effect) => effect.kind === "changed" && effect.change.member.state === "dead",
@@ -170,7 +173,7 @@ describe("What a member does about silence", () => {
     { witnesses: ["member-1", "member-2", "member-3"], confirms: false },
   ])("confirms a suspicion later only if few others have: $witnesses", ({ witnesses, confirms }) => {
     // With this many neighbours, it is unlikely to probe the suspect by chance.
-    const driver = new Driver().with(...Array.from({ length: 300 }, (_, index) => `member-${index}`));
+    const driver = new SwimDriver().with(...Array.from({ length: 300 }, (_, index) => `member-${index}`));
     driver.pass(3_000);
     for (const by of witnesses) driver.news(about("member-77", "suspect", { by, silentForMs: 450 }));
     driver.pass(700, (id) => id !== "member-77");
@@ -179,8 +182,8 @@ describe("What a member does about silence", () => {
     expect(driver.broadcasts().map(({ id }) => id)).toEqual(confirms ? ["member-77"] : []);
   });
 
-  it("checks a suspicion of others itself, and confirms it when it has no answer either", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("probes a member that others suspect, and confirms if it gets no response", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     const silent = (id: NodeId) => id !== "member-b";
     driver.nowMs += 100;
     driver.news(about("member-b", "suspect", { by: "member-a", silentForMs: 500 }));
@@ -189,8 +192,8 @@ describe("What a member does about silence", () => {
     expect(driver.broadcasts()).toMatchObject([{ id: "member-b", state: "suspect", by: "self-0000" }]);
   });
 
-  it("drops a suspicion that the suspect denies", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("drops a suspicion that the suspect refutes", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.news(about("member-b", "suspect", { by: "member-a" }));
     expect(driver.state("member-b")).toBe("suspect");
     driver.news(about("member-b", "alive", { incarnation: 1 }));
@@ -199,8 +202,8 @@ describe("What a member does about silence", () => {
     expect(driver.broadcasts()).toEqual([]);
   });
 
-  it("starts to count anew at a sign of life that is no denial yet", () => {
-    const driver = new Driver().with("member-a");
+  it("restarts the timeout on a sign of life that is not yet a refutation", () => {
+    const driver = new SwimDriver().with("member-a");
     driver.pass(2_000, () => false);
     expect(driver.state("member-a")).toBe("suspect");
     driver.do({ kind: "heard", peer: "member-a", report: reportOf("member-a"), updates: [] });
@@ -208,8 +211,8 @@ describe("What a member does about silence", () => {
     expect(driver.state("member-a")).toBe("suspect");
   });
 
-  it("does not blame others for the time in which it did not run itself", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("does not count its own stall as other members' silence", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.pass(1_500, () => false);
     expect(driver.state("member-a")).toBe("suspect");
     driver.nowMs += 60_000;
@@ -220,8 +223,8 @@ describe("What a member does about silence", () => {
     expect(driver.state("member-a")).toBe("suspect");
   });
 
-  it("says that it is alive, after it stood still, before it reads that others think otherwise", () => {
-    const driver = new Driver().with("member-a");
+  it("raises its incarnation after a stall, before it reads any accusation", () => {
+    const driver = new SwimDriver().with("member-a");
     driver.nowMs += 2_000;
     driver.do({ kind: "tick" });
     expect(driver.broadcasts()).toEqual([{ id: "self-0000", ...selfReport("alive", 1) }]);
@@ -229,8 +232,8 @@ describe("What a member does about silence", () => {
     expect(driver.broadcasts()).toHaveLength(1);
   });
 
-  it("doubts itself when helpers are silent too, and recovers with the answers it gets", () => {
-    const driver = new Driver().with("member-a", "member-b", "member-c", "member-d");
+  it("worsens its local health while all probes fail, and recovers when they succeed", () => {
+    const driver = new SwimDriver().with("member-a", "member-b", "member-c", "member-d");
     driver.pass(2_000, () => false);
     expect(driver.swim.localHealth).toBeGreaterThan(2);
     driver.pass(60_000);
@@ -238,23 +241,23 @@ describe("What a member does about silence", () => {
   });
 });
 
-describe("What a member does about a lost connection", () => {
+describe("Swim: lost connections", () => {
   const lost = () => {
-    const driver = new Driver().with("member-a", "member-b");
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.pass(1_000);
     const effects = driver.do({ kind: "disconnected", peer: "member-a", isMissed: true });
     expect(effects).toContainEqual({ kind: "dial", peer: "member-a" });
     return driver;
   };
 
-  it("does not ask why a connection was closed that neither side needs", () => {
-    const driver = new Driver().with("member-a", "member-b");
+  it("does not redial a connection that neither side needs", () => {
+    const driver = new SwimDriver().with("member-a", "member-b");
     driver.pass(1_000);
     expect(driver.do({ kind: "disconnected", peer: "member-a", isMissed: false })).toEqual([]);
     expect(driver.state("member-a")).toBe("alive");
   });
 
-  it("declares dead at once what refuses connections", () => {
+  it("immediately declares a member dead that refuses connections", () => {
     const driver = lost();
     driver.do({ kind: "dialled", peer: "member-a", outcome: "refused", reason: "ECONNREFUSED" });
     expect(driver.state("member-a")).toBe("dead");
@@ -272,52 +275,52 @@ describe("What a member does about a lost connection", () => {
     expect(driver.state("member-a")).toBe("dead");
   });
 
-  it("suspects what cannot be reached", () => {
+  it("suspects a member that cannot be reached", () => {
     const driver = lost();
     driver.pass(900, () => false);
     driver.do({ kind: "dialled", peer: "member-a", outcome: "unreachable" });
     expect(driver.state("member-a")).toBe("suspect");
   });
 
-  it("does nothing about what can be connected to again", () => {
+  it("keeps a member alive if the redial succeeds", () => {
     const driver = lost();
     driver.do({ kind: "dialled", peer: "member-a", outcome: "connected" });
     expect(driver.state("member-a")).toBe("alive");
     expect(driver.broadcasts()).toEqual([]);
   });
 
-  it("dials nobody who has said farewell", () => {
-    const driver = new Driver().with("member-a");
+  it("does not redial a member that has left", () => {
+    const driver = new SwimDriver().with("member-a");
     driver.news(about("member-a", "left"));
     expect(driver.do({ kind: "disconnected", peer: "member-a", isMissed: true })).toEqual([]);
   });
 });
 
-describe("What a member says of itself", () => {
-  it.each(["suspect", "dead", "left"] as const)("denies being %s with a higher incarnation", (state) => {
-    const driver = new Driver();
+describe("Swim: this peer's own state", () => {
+  it.each(["suspect", "dead", "left"] as const)("refutes being %s with a higher incarnation", (state) => {
+    const driver = new SwimDriver();
     driver.news(about("self-0000", state, { incarnation: 4 }));
     expect(driver.broadcasts()).toEqual([{ id: "self-0000", ...selfReport("alive", 5) }]);
     expect(driver.swim.report).toEqual(selfReport("alive", 5));
   });
 
-  it("does not argue about what it has denied already, nor about an earlier life", () => {
-    const driver = new Driver();
+  it("ignores accusations that it has refuted, or that concern an earlier boot epoch", () => {
+    const driver = new SwimDriver();
     driver.news(about("self-0000", "dead", { incarnation: 4 }));
     driver.news(about("self-0000", "dead", { incarnation: 4 }));
     driver.news(about("self-0000", "dead", { bootEpoch: 0, incarnation: 99 }));
     expect(driver.broadcasts()).toHaveLength(1);
   });
 
-  it("says so when the mesh knows a later start of it, and goes on under that", () => {
-    const driver = new Driver();
+  it("reports and adopts a later boot epoch that the mesh knows for it", () => {
+    const driver = new SwimDriver();
     driver.news(about("self-0000", "alive", { bootEpoch: 7 }));
     expect(driver.effects.some(({ kind }) => kind === "outdated")).toBe(true);
     expect(driver.swim.report).toEqual(reportOf("self-0000", "alive", { bootEpoch: 7, incarnation: 1 }));
   });
 
-  it("tells a member that speaks of an earlier start than its last one, so that it goes on after that", () => {
-    const driver = new Driver().with("member-a");
+  it("tells a member whose boot epoch went back about its later one", () => {
+    const driver = new SwimDriver().with("member-a");
     const last = about("member-a", "alive", { bootEpoch: 7 });
     driver.news(last);
     // Until that is no news any more.
@@ -331,26 +334,26 @@ describe("What a member says of itself", () => {
     expect(told).toContainEqual(last);
   });
 
-  it("says farewell once, and then lets itself be called gone", () => {
-    const driver = new Driver().with("member-a");
+  it("announces once that it is leaving, and refutes nothing afterwards", () => {
+    const driver = new SwimDriver().with("member-a");
     driver.do({ kind: "leave" });
     driver.news(about("self-0000", "dead"));
     expect(driver.broadcasts()).toEqual([{ id: "self-0000", ...selfReport("left", 0) }]);
     expect(driver.swim.nextWakeAtMs).toBe(Infinity);
   });
 
-  it("tells a member that speaks what is believed of it, so that it can deny it", () => {
-    const driver = new Driver().with("member-a");
+  it("sends a member the accusation against it, so that it can refute it", () => {
+    const driver = new SwimDriver().with("member-a");
     driver.news(about("member-a", "dead", { silentForMs: 0 }));
     expect(driver.swim.updatesFor("member-a")[0]).toMatchObject({ id: "member-a", state: "dead" });
   });
 });
 
-describe("Who is a member", () => {
+describe("Swim: the member list", () => {
   const roster = (...ids: NodeId[]): SwimInput => ({ kind: "roster", ids: new Set(ids) });
 
-  it("holds those of the roster for unknown until they are heard of", () => {
-    const driver = new Driver();
+  it("marks roster members as unknown until it hears of them", () => {
+    const driver = new SwimDriver();
     driver.do(roster("self-0000", "member-a"));
     expect([...driver.swim.members.values()].map(({ id, state }) => [id, state])).toEqual([
       ["member-a", "unknown"],
@@ -360,8 +363,8 @@ describe("Who is a member", () => {
     expect(driver.state("member-a")).toBe("dead");
   });
 
-  it("forgets who was removed, and lets neither old news nor views bring it back", () => {
-    const driver = new Driver();
+  it("does not let old updates or views bring back a removed member", () => {
+    const driver = new SwimDriver();
     driver.do(roster("member-a", "member-b"));
     driver.news(about("member-a", "alive"), about("member-a", "dead"));
     driver.do(roster("member-b"));
@@ -375,8 +378,8 @@ describe("Who is a member", () => {
     expect(driver.state("member-a")).toBeUndefined();
   });
 
-  it("knows who was forgotten again when it speaks, or is heard of in a later life", () => {
-    const driver = new Driver();
+  it("re-adds a forgotten member that sends a message or has a later boot epoch", () => {
+    const driver = new SwimDriver();
     driver.news(about("member-a", "alive"), about("member-b", "alive"));
     driver.do({ kind: "forget", id: "member-a" });
     driver.do({ kind: "forget", id: "member-b" });
@@ -385,23 +388,23 @@ describe("Who is a member", () => {
     expect([driver.state("member-a"), driver.state("member-b")]).toEqual(["alive", "alive"]);
   });
 
-  it("keeps those that are not in the roster but speak", () => {
-    const driver = new Driver().with("member-a");
+  it("keeps a live member that is not in the roster", () => {
+    const driver = new SwimDriver().with("member-a");
     driver.do(roster("member-b"));
     expect(driver.state("member-a")).toBe("alive");
   });
 
-  it("does not keep who connected and said nothing", () => {
-    const driver = new Driver();
+  it("does not keep a peer that disconnects without sending a message", () => {
+    const driver = new SwimDriver();
     driver.do({ kind: "connected", peer: "stranger" });
     driver.do({ kind: "disconnected", peer: "stranger", isMissed: true });
     expect(driver.swim.members.size).toBe(0);
   });
 });
 
-describe("What a large mesh costs", () => {
+describe("Swim: large meshes", () => {
   const meshOf = (members: number, neighbours: number) => {
-    const driver = new Driver();
+    const driver = new SwimDriver();
     const ids = Array.from({ length: members }, (_, index) => `member-${index}`);
     driver.news(...ids.map((id) => about(id, "alive")));
     driver.with(...ids.slice(0, neighbours));
@@ -417,7 +420,7 @@ describe("What a large mesh costs", () => {
     return { driver, probesIn };
   };
 
-  it("probes a thousand members no more often than three, and hardly ever but over connections it has", () => {
+  it("sends as few probes with 1,000 members as with three, mostly over open connections", () => {
     const few = meshOf(3, 3).probesIn(60_000);
     const many = meshOf(1_000, 30).probesIn(60_000);
     expect(many.all / few.all).toBeCloseTo(1, 1);
@@ -426,26 +429,23 @@ describe("What a large mesh costs", () => {
   });
 
   it.each([
-    ["falls silent", () => {}, (id: NodeId) => id !== "member-0"],
+    ["stops responding", () => {}, (id: NodeId) => id !== "member-0"],
     [
-      "is said to be dead",
-      (driver: Driver) => driver.news(about("member-5", "dead", { by: "member-900" })),
+      "is reported dead",
+      (driver: SwimDriver) => driver.news(about("member-5", "dead", { by: "member-900" })),
       () => true,
     ],
-  ])(
-    "asks more of those that it has no connection to for a while when somebody %s",
-    (_what, happens, answers) => {
-      const { driver, probesIn } = meshOf(1_000, 30);
-      probesIn(20_000);
-      happens(driver);
-      // Until the silence was noticed.
-      probesIn(5_000, answers);
-      const after = probesIn(8_000, answers);
-      expect(after.strangers).toBeGreaterThanOrEqual(8);
-      probesIn(60_000);
-      const later = probesIn(60_000);
-      expect(later.strangers).toBeGreaterThan(0);
-      expect(later.strangers).toBeLessThanOrEqual(3);
-    },
-  );
+  ])("temporarily probes more unconnected members when a member %s", (_what, happens, answers) => {
+    const { driver, probesIn } = meshOf(1_000, 30);
+    probesIn(20_000);
+    happens(driver);
+    // Until the silence was noticed.
+    probesIn(5_000, answers);
+    const after = probesIn(8_000, answers);
+    expect(after.strangers).toBeGreaterThanOrEqual(8);
+    probesIn(60_000);
+    const later = probesIn(60_000);
+    expect(later.strangers).toBeGreaterThan(0);
+    expect(later.strangers).toBeLessThanOrEqual(3);
+  });
 });

@@ -1,18 +1,22 @@
 import { jitter, type Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { Beliefs, type BeliefsComponents, type BeliefsOptions } from "./beliefs.ts";
+import type { SelfReport } from "./local-member.ts";
 import type { Member, MemberUpdate } from "./member.ts";
 import { isPresent } from "./member-table.ts";
+import {
+  MembershipTracker,
+  type MembershipTrackerComponents,
+  type MembershipTrackerOptions,
+} from "./membership-tracker.ts";
 import { Prober } from "./prober.ts";
-import type { SelfReport } from "./self.ts";
-import type { SwimEffect, SwimInput, Word } from "./swim-types.ts";
+import type { PeerUpdates, SwimEffect, SwimInput } from "./swim-types.ts";
 import { syncIntervalMs, TIMING } from "./timing.ts";
 
-interface Components extends Omit<BeliefsComponents, "emit" | "inquiry"> {
+interface Components extends Omit<MembershipTrackerComponents, "emit" | "probeActions"> {
   readonly hasAddress?: (id: NodeId) => boolean;
 }
 
-interface Options extends BeliefsOptions {
+interface Options extends MembershipTrackerOptions {
   /** Defaults to `TIMING.syncIntervalMs`. */
   readonly syncIntervalMs?: number;
 }
@@ -24,7 +28,7 @@ interface Options extends BeliefsOptions {
 export class Swim {
   readonly #options: Options;
   readonly #random: Random;
-  readonly #beliefs: Beliefs;
+  readonly #tracker: MembershipTracker;
   readonly #prober: Prober;
   /** Start times of the dials in progress. */
   readonly #dialsAtMs = new Map<NodeId, number>();
@@ -39,11 +43,11 @@ export class Swim {
     const emit = (effect: SwimEffect) => void this.#effects.push(effect);
     this.#options = options;
     this.#random = random;
-    this.#beliefs = new Beliefs(
+    this.#tracker = new MembershipTracker(
       {
         ...components,
         emit,
-        inquiry: {
+        probeActions: {
           check: (id, atMs) => this.#prober.send(id, "check", atMs),
           challenge: (id, accusation, atMs) => this.#prober.challenge(id, accusation, atMs),
           dial: (id, atMs) => this.#dial(id, atMs),
@@ -57,13 +61,13 @@ export class Swim {
     this.#prober = new Prober(
       {
         random,
-        table: this.#beliefs.table,
+        table: this.#tracker.table,
         hasAddress: components.hasAddress ?? (() => true),
         emit,
         updatesFor: (recipient) => this.updatesFor(recipient),
         onSilence: (target, sinceMs, atMs) =>
-          this.#beliefs.noAnswer(target, sinceMs, "it did not respond", atMs),
-        isUrgent: () => this.#beliefs.isUnsettled,
+          this.#tracker.noAnswer(target, sinceMs, "a probe timed out", atMs),
+        isUrgent: () => this.#tracker.isUnsettled,
       },
       options.self,
       nowMs,
@@ -73,11 +77,11 @@ export class Swim {
 
   /** All known members except this peer. */
   get members(): ReadonlyMap<NodeId, Member> {
-    return this.#beliefs.table.all;
+    return this.#tracker.table.all;
   }
 
   get report(): SelfReport {
-    return this.#beliefs.self.report;
+    return this.#tracker.local.report;
   }
 
   /** 0 when healthy, up to 8. */
@@ -92,32 +96,32 @@ export class Swim {
 
   /** Whether this peer has lagged recently, or its machine is overloaded. */
   isBusy(nowMs: number): boolean {
-    return this.#beliefs.load.isSelfBusy(nowMs);
+    return this.#tracker.load.isSelfBusy(nowMs);
   }
 
   /** Whether the verdict on a suspect is being delayed because it or this peer is busy. */
-  isPatientWith(id: NodeId): boolean {
-    return this.#beliefs.isPatientWith(id);
+  isVerdictDelayed(id: NodeId): boolean {
+    return this.#tracker.isVerdictDelayed(id);
   }
 
   /** The updates to piggyback on a response to `recipient`. They are counted as transmitted. */
   updatesFor(recipient: NodeId): MemberUpdate[] {
-    return this.#beliefs.updatesFor(recipient);
+    return this.#tracker.updatesFor(recipient);
   }
 
   /** A digest of this peer's view of the other members, for `peer` to compare. */
   digest(peer: NodeId): string {
-    return this.#beliefs.table.digest.total(peer);
+    return this.#tracker.table.digest.total(peer);
   }
 
   /** The digest of each bucket, in order. */
   bucketDigests(peer: NodeId): string[] {
-    return this.#beliefs.table.digest.buckets(peer);
+    return this.#tracker.table.digest.buckets(peer);
   }
 
   /** This peer's view of the members in the given buckets, omitting entries that match `told`. */
   view(buckets: readonly number[], told: readonly MemberUpdate[] = []): MemberUpdate[] {
-    return this.#beliefs.view(buckets, told);
+    return this.#tracker.view(buckets, told);
   }
 
   /** Processes an input and runs whatever is due. */
@@ -125,15 +129,15 @@ export class Swim {
     this.#effects = [];
     const lateMs = nowMs - this.#wakeAtMs;
     const { ownDelayMs, ownStallMs } = TIMING;
-    this.#beliefs.load.lagged(lateMs, nowMs);
-    this.#prober.isBackingOff = this.#beliefs.load.mustBackOff(nowMs);
+    this.#tracker.load.lagged(lateMs, nowMs);
+    this.#prober.isBackingOff = this.#tracker.load.mustBackOff(nowMs);
     if (lateMs > ownStallMs) this.#recoverFromStall(lateMs, nowMs);
-    else if (lateMs > ownDelayMs) this.#adjourn(nowMs + 2 * lateMs);
+    else if (lateMs > ownDelayMs) this.#postpone(nowMs + 2 * lateMs);
     this.#take(input, nowMs);
-    if (this.#beliefs.self.leaving) {
+    if (this.#tracker.local.leaving) {
       this.#wakeAtMs = Infinity;
     } else {
-      this.#doWhatIsDue(nowMs);
+      this.#runDueTimers(nowMs);
       this.#wakeAtMs = this.#nextDueAtMs(nowMs);
     }
     return this.#effects;
@@ -142,7 +146,7 @@ export class Swim {
   #take(input: SwimInput, nowMs: number): void {
     switch (input.kind) {
       case "tick":
-        if (input.isOverloaded === true) this.#beliefs.load.overloaded(nowMs);
+        if (input.isOverloaded === true) this.#tracker.load.overloaded(nowMs);
         return;
       case "heard":
         this.#heard(input, nowMs);
@@ -159,7 +163,7 @@ export class Swim {
       case "helped": {
         const target = this.#prober.helped(input.probe, input.helper);
         if (target === undefined || input.report === null) return;
-        if (!this.#beliefs.hear(target, input.report, nowMs)) {
+        if (!this.#tracker.recordReport(target, input.report, nowMs)) {
           this.#unproven(input.helper, { id: target, ...input.report });
         }
         return;
@@ -174,14 +178,14 @@ export class Swim {
         this.#dialled(input, nowMs);
         return;
       case "roster":
-        for (const id of this.#beliefs.table.setRoster(input.ids, this.#options.self, nowMs)) this.#drop(id);
+        for (const id of this.#tracker.table.setRoster(input.ids, this.#options.self, nowMs)) this.#drop(id);
         return;
       case "forget":
-        this.#beliefs.table.forget(input.id);
+        this.#tracker.table.forget(input.id);
         this.#drop(input.id);
         return;
       case "leave":
-        this.#beliefs.leave();
+        this.#tracker.leave();
     }
   }
 
@@ -189,13 +193,13 @@ export class Swim {
     if (input.probe !== undefined) this.#prober.answered(input.probe, nowMs);
     this.#hear(input, "news", nowMs);
     if (!this.members.has(input.peer)) return;
-    if (input.busy === true) this.#beliefs.load.claimed(input.peer, nowMs);
+    if (input.busy === true) this.#tracker.load.claimed(input.peer, nowMs);
     if (input.watch === true) this.#prober.schedule.watch(input.peer, nowMs);
   }
 
   #hear(input: SwimInput & { kind: "heard" | "view" }, kind: "news" | "view", nowMs: number): void {
     const { peer, report } = input;
-    if (this.#beliefs.hear(peer, report, nowMs)) this.#learn(input, kind, nowMs);
+    if (this.#tracker.recordReport(peer, report, nowMs)) this.#learn(input, kind, nowMs);
     else this.#unproven(peer, { id: peer, ...report });
   }
 
@@ -204,13 +208,13 @@ export class Swim {
    * verification of thousands of its own reports. An honest peer relays only verified updates, so the rest of
    * a message is dropped after an invalid one.
    */
-  #learn(message: Word, kind: "news" | "view", nowMs: number): void {
+  #learn(message: PeerUpdates, kind: "news" | "view", nowMs: number): void {
     if (message.updates.length === 0) return;
     const told = new Set<NodeId>();
     const unproven = message.updates.find((update) => {
       if (told.has(update.id)) return false;
       told.add(update.id);
-      return !this.#beliefs.learn(update, kind, nowMs);
+      return !this.#tracker.applyUpdate(update, kind, nowMs);
     });
     if (unproven !== undefined) this.#unproven(message.peer, unproven);
   }
@@ -220,7 +224,7 @@ export class Swim {
   }
 
   #connected(peer: NodeId, nowMs: number): void {
-    const { table } = this.#beliefs;
+    const { table } = this.#tracker;
     const member = table.admit(peer, null, nowMs);
     table.setConnected(peer, true);
     table.heard(peer, nowMs);
@@ -238,8 +242,8 @@ export class Swim {
    * one too.
    */
   #disconnected({ peer, isMissed }: SwimInput & { kind: "disconnected" }, nowMs: number): void {
-    this.#beliefs.table.setConnected(peer, false);
-    if (isMissed && this.#beliefs.table.isPresent(peer)) this.#dial(peer, nowMs);
+    this.#tracker.table.setConnected(peer, false);
+    if (isMissed && this.#tracker.table.isPresent(peer)) this.#dial(peer, nowMs);
   }
 
   #dial(peer: NodeId, nowMs: number): void {
@@ -252,51 +256,51 @@ export class Swim {
     const { peer, outcome } = input;
     const begunAtMs = this.#dialsAtMs.get(peer);
     this.#dialsAtMs.delete(peer);
-    const member = this.#beliefs.table.get(peer);
+    const member = this.#tracker.table.get(peer);
     if (begunAtMs === undefined || !isPresent(member?.state)) return;
     const reason = input.reason === undefined ? "" : ` (${input.reason})`;
     switch (outcome) {
       case "connected":
-        this.#beliefs.table.heard(peer, nowMs);
+        this.#tracker.table.heard(peer, nowMs);
         return;
       case "refused":
-        this.#beliefs.refused(peer, `its machine refuses connections${reason}`, nowMs);
+        this.#tracker.refused(peer, `its machine refuses connections${reason}`, nowMs);
         return;
       case "unreachable":
         // The dial overlapped a stall of this process, which makes every peer seem unreachable.
         if (begunAtMs <= this.#stalledAtMs) this.#dial(peer, nowMs);
-        else this.#beliefs.noAnswer(peer, begunAtMs, `it cannot be reached${reason}`, nowMs);
+        else this.#tracker.noAnswer(peer, begunAtMs, `it cannot be reached${reason}`, nowMs);
     }
   }
 
-  #doWhatIsDue(nowMs: number): void {
-    this.#prober.doWhatIsDue(nowMs);
-    this.#beliefs.doWhatIsDue(nowMs);
+  #runDueTimers(nowMs: number): void {
+    this.#prober.runDueTimers(nowMs);
+    this.#tracker.runDueTimers(nowMs);
     if (nowMs < this.#syncAtMs) return;
     const [peer] = this.#prober.schedule.sample(1);
     if (peer !== undefined) this.#effects.push({ kind: "sync", peer });
-    const intervalMs = syncIntervalMs(this.#beliefs.table.present + 1, this.#options.syncIntervalMs);
+    const intervalMs = syncIntervalMs(this.#tracker.table.present + 1, this.#options.syncIntervalMs);
     this.#syncAtMs = nowMs + jitter(this.#random, intervalMs, 0.2);
   }
 
   #nextDueAtMs(nowMs: number): number {
-    return Math.min(this.#prober.nextDueAtMs(nowMs), this.#beliefs.nextDueAtMs, this.#syncAtMs);
+    return Math.min(this.#prober.nextDueAtMs(nowMs), this.#tracker.nextDueAtMs, this.#syncAtMs);
   }
 
   #recoverFromStall(lateMs: number, nowMs: number): void {
     this.#stalledAtMs = nowMs;
-    this.#prober.excuse(nowMs);
-    this.#beliefs.excuse(lateMs, nowMs);
+    this.#prober.discountStall(nowMs);
+    this.#tracker.discountStall(lateMs, nowMs);
   }
 
   /** Defers decisions until queued messages are read, because Node runs timers before I/O. */
-  #adjourn(untilMs: number): void {
-    this.#prober.adjourn(untilMs);
-    this.#beliefs.adjourn(untilMs);
+  #postpone(untilMs: number): void {
+    this.#prober.postpone(untilMs);
+    this.#tracker.postpone(untilMs);
   }
 
   #drop(id: NodeId): void {
     this.#prober.drop(id);
-    this.#beliefs.drop(id);
+    this.#tracker.drop(id);
   }
 }

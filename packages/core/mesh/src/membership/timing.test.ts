@@ -12,7 +12,7 @@ describe("timing", () => {
     expect(directTimeoutMs(10, 3)).toBe(630);
   });
 
-  it("never lets one slow minute blind a peer", () => {
+  it("caps the extra timeout that a slow round trip adds", () => {
     expect(minimumSilenceMs(60_000)).toBe(3_060);
   });
 
@@ -20,13 +20,13 @@ describe("timing", () => {
     for (const boundMs of [0, 1, 100, 1_000]) expect(minimumSilenceMs(boundMs)).toBeGreaterThan(2_050);
   });
 
-  it("exchanges whole views less often in a large mesh", () => {
+  it("exchanges full views less often in a large mesh", () => {
     expect([2, 32, 64, 1_000].map((members) => syncIntervalMs(members) / 30_000)).toEqual([1, 1, 2, 6]);
   });
 });
 
 describe("RoundTrip", () => {
-  it("settles on what it sees, and its bound on the variation", () => {
+  it("converges on the mean, with a bound that covers the variation", () => {
     const roundTrip = new RoundTrip();
     for (let count = 0; count < 100; count++) roundTrip.add(count % 2 === 0 ? 8 : 12);
     expect(roundTrip.smoothedMs).toBeGreaterThan(9);

@@ -17,8 +17,8 @@ function digestOf(members: readonly ReturnType<typeof belief>[]): ViewDigest {
   return digest;
 }
 
-describe("The digest of a view", () => {
-  it("is equal for equal beliefs, however they came about", () => {
+describe("ViewDigest", () => {
+  it("is equal for equal views, regardless of update order", () => {
     const one = digestOf(beliefs);
     const other = digestOf(shuffle(seededRandom(7), beliefs).map(({ id }) => ({ ...belief(0, 3), id })));
     other.set(belief(1_000));
@@ -33,7 +33,7 @@ describe("The digest of a view", () => {
     ["state", { state: "dead" as const }],
     ["boot epoch", { bootEpoch: 2 }],
     ["incarnation", { incarnation: 1 }],
-  ])("tells a member's %s, in the group of that member alone", (_what, change) => {
+  ])("reflects a change of a member's %s only in that member's bucket", (_what, change) => {
     const one = digestOf(beliefs);
     const other = digestOf(beliefs);
     other.set({ ...belief(5), ...change });
@@ -44,7 +44,7 @@ describe("The digest of a view", () => {
     expect(differing).toEqual([one.bucketOf("member-5")]);
   });
 
-  it("leaves out members of which nothing is known, and the one it is for", () => {
+  it("excludes unknown members and the recipient", () => {
     const one = digestOf(beliefs);
     const other = digestOf(beliefs);
     other.set({ ...belief(900), state: "unknown" });
@@ -55,7 +55,7 @@ describe("The digest of a view", () => {
     expect(other.total("member-6")).not.toBe(one.total("member-6"));
   });
 
-  it("spreads members over all groups", () => {
+  it("spreads members evenly over the buckets", () => {
     const counts = Array.from({ length: VIEW_BUCKETS }, () => 0);
     const many = Array.from({ length: 6_400 }, (_, number) => belief(number));
     const digest = digestOf(many);

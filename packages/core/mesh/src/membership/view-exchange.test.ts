@@ -39,8 +39,8 @@ function digestOf(updates: readonly MemberUpdate[]): ViewDigest {
   return digest;
 }
 
-describe("An exchange of views", () => {
-  it("tells each of the two what it did not know, and nothing that both know", async () => {
+describe("A view exchange", () => {
+  it("sends each side only the members that it lacks", async () => {
     const { member, ask } = await begin();
     const common = claims(50);
     await ask("sync", { buckets: ALL_BUCKETS, updates: common });
@@ -58,7 +58,7 @@ describe("An exchange of views", () => {
     expect(stateOf(member, mine.id)).toBe("alive");
   });
 
-  it("tells what is believed otherwise", async () => {
+  it("returns the entries for which it has a newer version", async () => {
     const { ask } = await begin();
     await ask("sync", { buckets: [], updates: claims(3) });
     const newer = about("claimed-1", "alive", { incarnation: 4 });
@@ -67,7 +67,7 @@ describe("An exchange of views", () => {
     expect(answer.updates).toEqual([newer]);
   });
 
-  it("costs peers that agree the same in a mesh of ten and of a thousand", async () => {
+  it("costs the same with 10 and with 1,000 members if the views agree", async () => {
     const costs: number[] = [];
     for (const count of [10, 1_000]) {
       const { member, ask, bytes } = await begin();

@@ -67,7 +67,7 @@ export async function createTestRequests(
 export async function until(condition: () => boolean, timeoutMs = 60_000): Promise<void> {
   const endMs = performance.now() + timeoutMs;
   while (!condition()) {
-    if (performance.now() > endMs) throw new Error("what was waited for did not happen");
+    if (performance.now() > endMs) throw new Error("Timed out waiting for a condition");
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }

@@ -57,7 +57,7 @@ export async function startMachine(port: number, { interfaces, lines = [] }: Mac
 
 export async function until(condition: () => boolean): Promise<void> {
   for (let attempt = 0; !condition(); attempt++) {
-    if (attempt > 400) throw new Error("what was waited for did not happen");
+    if (attempt > 400) throw new Error("Timed out waiting for a condition");
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }

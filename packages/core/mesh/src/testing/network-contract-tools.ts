@@ -74,7 +74,7 @@ export async function gossipReaches(
   const reached = new Set<ContractPeer>();
   const subscriptions = to.map((peer) => peer.gossip.subscribe("test.warm-up", () => reached.add(peer)));
   for (let attempt = 0; reached.size < to.length; attempt++) {
-    if (attempt > 200) throw new Error("gossip reaches nobody");
+    if (attempt > 200) throw new Error("Gossip did not reach the peers");
     await settle(mesh, from.gossip.publish("test.warm-up", bytes(String(attempt))));
     await mesh.passTime(50);
   }
@@ -104,7 +104,7 @@ export async function errorOf(mesh: ContractMesh, promise: Promise<unknown>): Pr
 
 export async function until(mesh: ContractMesh, condition: () => boolean): Promise<void> {
   for (let step = 0; !condition(); step++) {
-    if (step > 2_000) throw new Error("what was waited for did not happen");
+    if (step > 2_000) throw new Error("Timed out waiting for a condition");
     await mesh.passTime(STEP_MS);
   }
 }

@@ -71,7 +71,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
     });
 
     describe("dial", () => {
-      it("connects both sides, which hear of it once and count one connection", async () => {
+      it("connects both sides, with one event and one connection each", async () => {
         const { mesh, one, other } = await startPair();
         const heard: string[] = [];
         one.network.observe((event) => heard.push(`one ${event.kind}`));
@@ -92,14 +92,14 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         ]);
       });
 
-      it("finds out who is at an address", async () => {
+      it("returns the id of the peer at an address", async () => {
         const { mesh, one, other } = await startPair();
         const addresses = other.network.status().addresses.map((address) => address.replace(/\/p2p\/.*/, ""));
         const result = await settle(mesh, one.network.dial({ addresses }, TIMEOUT_MS));
         expect(result).toEqual({ outcome: "connected", peer: other.network.self });
       });
 
-      it("is refused where nobody listens", async () => {
+      it("is refused if nothing listens at the address", async () => {
         const { mesh, peers } = await startPeers(1);
         const addresses = [await mesh.refusingAddress()];
         const result = await settle(mesh, (peers[0] as ContractPeer).network.dial({ addresses }, TIMEOUT_MS));
@@ -107,7 +107,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(result.reason).toBeTruthy();
       });
 
-      it("is refused by the address of a peer that has stopped", async () => {
+      it("is refused if the peer has stopped", async () => {
         const { mesh, one, other } = await startPair();
         await settle(mesh, dial(one, other));
         await settle(mesh, other.network.stop());
@@ -115,20 +115,20 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect((await settle(mesh, dial(one, other))).outcome).toBe("refused");
       });
 
-      it("finds nobody, when its time is up, where nobody speaks", async () => {
+      it("times out as unreachable if the address does not respond", async () => {
         const { mesh, peers } = await startPeers(1);
         const addresses = [await mesh.silentAddress()];
         const result = await settle(mesh, (peers[0] as ContractPeer).network.dial({ addresses }, 200));
         expect(result.outcome).toBe("unreachable");
       });
 
-      it("finds nobody where no address is known", async () => {
+      it("reports unreachable if no address is known", async () => {
         const { mesh, one, other } = await startPair();
         one.addressBook.remove(other.network.self);
         expect((await settle(mesh, dial(one, other))).outcome).toBe("unreachable");
       });
 
-      it("does not take another peer for the one it wants", async () => {
+      it("reports unreachable if a different peer is at the address", async () => {
         const { mesh, peers } = await startPeers(3);
         const [one, other, third] = peers as [ContractPeer, ContractPeer, ContractPeer];
         const addresses = other.network.status().addresses.map((address) => address.replace(/\/p2p\/.*/, ""));
@@ -156,7 +156,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
     });
 
     describe("disconnect", () => {
-      it("tells both sides once, and leaves no connection", async () => {
+      it("notifies both sides once, and leaves no connection", async () => {
         const { mesh, one, other } = await startPair();
         await settle(mesh, dial(one, other));
         await until(mesh, () => other.network.status().connections.length === 1);
@@ -171,21 +171,21 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(other.network.status().connections).toEqual([]);
       });
 
-      it("does nothing to a peer that is not connected", async () => {
+      it("does nothing if the peer is not connected", async () => {
         const { mesh, one, other } = await startPair();
         await settle(mesh, one.network.disconnect(other.network.self));
       });
     });
 
     describe("request", () => {
-      it("dials when needed, and brings the answer and who asked", async () => {
+      it("dials on demand, and passes the caller's id to the handler", async () => {
         const { mesh, one, other } = await startPair();
         other.network.handle("test.greet", async ({ from, payload }) => bytes(`${text(payload)} ${from}`));
         const answer = await settle(mesh, ask(one, other, "test.greet", bytes("hello")));
         expect(text(answer)).toBe(`hello ${one.network.self}`);
       });
 
-      it("goes both ways over one connection", async () => {
+      it("works in both directions over one connection", async () => {
         const { mesh, one, other } = await startPair();
         one.network.handle("test.one", async () => bytes("one"));
         other.network.handle("test.other", async () => bytes("other"));
@@ -194,7 +194,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(one.network.status().connections).toHaveLength(1);
       });
 
-      it("keeps many at once apart", async () => {
+      it("matches concurrent requests with their responses", async () => {
         const { mesh, one, other } = await startPair();
         other.network.handle("test.echo", async ({ payload }) => payload);
         const numbers = Array.from({ length: 100 }, (_, index) => String(index));
@@ -205,7 +205,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(answers.map(text)).toEqual(numbers);
       });
 
-      it("carries the largest payload there and back", async () => {
+      it("round-trips a payload of the maximum size", async () => {
         const { mesh, one, other } = await startPair();
         other.network.handle("test.echo", async ({ payload }) => payload);
         const payload = new Uint8Array(MAX_REQUEST_BYTES).fill(7);
@@ -214,7 +214,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(answer.every((byte) => byte === 7)).toBe(true);
       });
 
-      it("refuses to send more than the largest payload", async () => {
+      it("rejects a payload above the maximum size", async () => {
         const { mesh, one, other } = await startPair();
         const payload = new Uint8Array(MAX_REQUEST_BYTES + 1);
         expect(await errorOf(mesh, ask(one, other, "test.echo", payload))).toMatchObject({
@@ -222,7 +222,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         });
       });
 
-      it("reports an answer that is too large", async () => {
+      it("fails if the response is too large", async () => {
         const { mesh, one, other } = await startPair();
         other.network.handle("test.flood", async () => new Uint8Array(MAX_REQUEST_BYTES + 1));
         expect(await errorOf(mesh, ask(one, other, "test.flood"))).toMatchObject({
@@ -230,7 +230,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         });
       });
 
-      it("is UNIMPLEMENTED where nobody handles the method, also after the handler has gone", async () => {
+      it("fails with UNIMPLEMENTED after the method's handler is removed", async () => {
         const { mesh, one, other } = await startPair();
         const stopHandling = other.network.handle("test.echo", async ({ payload }) => payload);
         await settle(mesh, ask(one, other, "test.echo"));
@@ -238,7 +238,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(await errorOf(mesh, ask(one, other, "test.echo"))).toMatchObject({ code: "UNIMPLEMENTED" });
       });
 
-      it("brings the error that the handler threw, with its details", async () => {
+      it("forwards the handler's MeshError with its details", async () => {
         const { mesh, one, other } = await startPair();
         other.network.handle("test.fail", async () => {
           throw new MeshError("FAILED_PRECONDITION", "The pin is taken", {
@@ -255,7 +255,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         });
       });
 
-      it("hides any other error", async () => {
+      it("reports any other error as INTERNAL, without its message", async () => {
         const { mesh, one, other } = await startPair();
         other.network.handle("test.crash", async () => {
           throw new TypeError("secret of the inside");
@@ -265,7 +265,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(error.message).not.toContain("secret");
       });
 
-      it("ends at the deadline, here and for the handler", async () => {
+      it("times out for both the caller and the handler", async () => {
         const { mesh, one, other } = await startPair();
         await settle(mesh, dial(one, other));
         const aborted = handleForEver(other, "test.slow");
@@ -275,7 +275,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         await until(mesh, () => aborted.count === 1);
       });
 
-      it("ends when the caller aborts it, here and for the handler", async () => {
+      it("aborts the handler when the caller cancels", async () => {
         const { mesh, one, other } = await startPair();
         const aborted = handleForEver(other, "test.slow");
         const controller = new AbortController();
@@ -286,13 +286,13 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         await until(mesh, () => aborted.count === 1);
       });
 
-      it("is CANCELLED when aborted before it began", async () => {
+      it("fails with CANCELLED if the signal is already aborted", async () => {
         const { mesh, one, other } = await startPair();
         const answer = ask(one, other, "test.echo", NOTHING, { signal: AbortSignal.abort() });
         expect(await errorOf(mesh, answer)).toMatchObject({ code: "CANCELLED" });
       });
 
-      it("is CANCELLED at once when aborted while it dials", async () => {
+      it("fails with CANCELLED immediately if it is aborted while dialling", async () => {
         const { mesh, one, other } = await startPair();
         one.addressBook.replace(other.network.self, [await mesh.silentAddress()]);
         const controller = new AbortController();
@@ -303,13 +303,13 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(await answer).toMatchObject({ code: "CANCELLED" });
       });
 
-      it("is UNAVAILABLE when the peer has stopped", async () => {
+      it("fails with UNAVAILABLE if the peer has stopped", async () => {
         const { mesh, one, other } = await startPair();
         await settle(mesh, other.network.stop());
         expect(await errorOf(mesh, ask(one, other, "test.echo"))).toMatchObject({ code: "UNAVAILABLE" });
       });
 
-      it("is UNAVAILABLE at once, and aborts the handler, when the connection is lost", async () => {
+      it("fails with UNAVAILABLE and aborts the handler when the connection is lost", async () => {
         const { mesh, one, other } = await startPair();
         const aborted = handleForEver(other, "test.slow");
         const answer = errorOf(mesh, ask(one, other, "test.slow", NOTHING, { timeoutMs: 60_000 }));
@@ -319,7 +319,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         await until(mesh, () => aborted.count === 1);
       });
 
-      it("has one handler a method", async () => {
+      it("allows only one handler per method", async () => {
         const { peers } = await startPeers(1);
         const [{ network }] = peers as [ContractPeer];
         network.handle("test.echo", async ({ payload }) => payload);
@@ -328,7 +328,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
     });
 
     describe("gossip", () => {
-      it("reaches all others once, says who wrote it, and does not come back", async () => {
+      it("reaches every peer except the author once, with the author's id", async () => {
         const { mesh, peers } = await startPeers(4);
         const [first, ...others] = peers as [ContractPeer, ...ContractPeer[]];
         const heard: string[] = [];
@@ -349,7 +349,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(heard.sort()).toEqual(expected.sort());
       });
 
-      it("is not heard by a listener that has unsubscribed", async () => {
+      it("is not delivered to a listener that has unsubscribed", async () => {
         const { mesh, one, other } = await startPair();
         const heard: string[] = [];
         const unsubscribe = other.gossip.subscribe("test.news", () => heard.push("left"));
@@ -362,7 +362,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(heard).toEqual(["stayed"]);
       });
 
-      it("refuses more than the largest payload, and takes the largest", async () => {
+      it("accepts payloads up to the maximum size, and rejects larger ones", async () => {
         const { mesh, one, other } = await startPair();
         const sizes: number[] = [];
         other.gossip.subscribe("test.news", ({ payload }) => sizes.push(payload.byteLength));
@@ -375,7 +375,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(sizes).toEqual([MAX_GOSSIP_BYTES]);
       });
 
-      it("has nobody to tell, and says nothing of it", async () => {
+      it("succeeds when no peer is connected", async () => {
         const { mesh, peers } = await startPeers(1);
         await settle(mesh, (peers[0] as ContractPeer).gossip.publish("test.news", bytes("anyone?")));
       });

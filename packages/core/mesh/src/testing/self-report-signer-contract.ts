@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { type SelfReportSigner, SIGNATURE_BYTES } from "../membership/self.ts";
+import { type SelfReportSigner, SIGNATURE_BYTES } from "../membership/local-member.ts";
 
 export interface SignerUnderTest {
   readonly node: NodeId;
@@ -15,7 +15,7 @@ export function describeSelfReportSignerContract(
   const bytes = new TextEncoder().encode("I am alive");
 
   describe(`${name} as a signer of self-reports`, () => {
-    it("makes signatures that others verify, the same ones each time", async () => {
+    it("creates deterministic signatures that others can verify", async () => {
       const [one, other] = await make();
       const signature = one.signer.sign(bytes);
       expect(signature).toHaveLength(SIGNATURE_BYTES);
@@ -23,12 +23,12 @@ export function describeSelfReportSignerContract(
       for (const { signer } of [one, other]) expect(signer.verify(one.node, bytes, signature)).toBe(true);
     });
 
-    it("does not take one member's signature for another's", async () => {
+    it("rejects one member's signature as another's", async () => {
       const [one, other] = await make();
       expect(one.signer.verify(other.node, bytes, one.signer.sign(bytes))).toBe(false);
     });
 
-    it("does not verify a signature of something else, nor one that was changed", async () => {
+    it("rejects an altered message or signature", async () => {
       const [one] = await make();
       const signature = one.signer.sign(bytes);
       expect(one.signer.verify(one.node, new TextEncoder().encode("I have left"), signature)).toBe(false);
@@ -36,7 +36,7 @@ export function describeSelfReportSignerContract(
       expect(one.signer.verify(one.node, bytes, changed)).toBe(false);
     });
 
-    it.each([0, 1, 63, 65, 1_000])("holds %i bytes for no signature", async (length) => {
+    it.each([0, 1, 63, 65, 1_000])("rejects a signature of %i bytes", async (length) => {
       const [one] = await make();
       expect(one.signer.verify(one.node, bytes, new Uint8Array(length))).toBe(false);
     });

@@ -108,7 +108,7 @@ export class SimulatedMesh {
     const startMs = this.clock.monotonic();
     while (!condition()) {
       if (this.clock.monotonic() - startMs > limitMs)
-        throw new Error(`It did not come true in ${limitMs} ms`);
+        throw new Error(`The condition was not met within ${limitMs} ms`);
       await this.clock.advance(10);
     }
     return this.clock.monotonic() - startMs;

@@ -1,7 +1,7 @@
 import type { Clock, Random } from "@pi-controller/runtime";
 import type { Packet } from "dns-packet";
 import type { LocalInterface } from "../discovery/interfaces.ts";
-import { MdnsSpeaker } from "../discovery/mdns-speaker.ts";
+import { MdnsResponder } from "../discovery/mdns-responder.ts";
 import type { MdnsTalk, MdnsTopic } from "../discovery/mdns-topic.ts";
 
 /** Delay from one machine on the local network to all others. */
@@ -21,7 +21,7 @@ interface SimulatedTalk extends MdnsTalk {
 export class SimulatedMulticast {
   readonly #components: { readonly clock: Clock; readonly random: Random };
   readonly #lossFraction: number;
-  readonly #speakers = new Set<MdnsSpeaker>();
+  readonly #responders = new Set<MdnsResponder>();
   readonly #listeners: ((packet: Packet) => void)[] = [];
   /** Counts of multicast packets, each of which goes to every machine. */
   readonly sent = { questions: 0, answers: 0 };
@@ -48,26 +48,26 @@ export class SimulatedMulticast {
       networks: [`${address}/${isIpv6 ? 64 : 16}`],
       isSecond,
     };
-    const mouth = {
+    const sender = {
       ask: (packet: Packet) => {
         this.sent.questions++;
-        this.#multicast(speaker, { ...packet, type: "query" });
+        this.#multicast(responder, { ...packet, type: "query" });
       },
       tell: (packet: Packet) => {
         this.sent.answers++;
-        this.#multicast(speaker, { ...packet, type: "response" });
+        this.#multicast(responder, { ...packet, type: "response" });
       },
     };
-    const speaker: MdnsSpeaker = new MdnsSpeaker({ ...this.#components, mouth }, local, topic);
-    this.#speakers.add(speaker);
-    speaker.refresh();
+    const responder: MdnsResponder = new MdnsResponder({ ...this.#components, sender }, local, topic);
+    this.#responders.add(responder);
+    responder.refresh();
     return {
-      refresh: () => speaker.refresh(),
+      refresh: () => responder.refresh(),
       end: async () => {
-        speaker.end();
-        this.#speakers.delete(speaker);
+        responder.end();
+        this.#responders.delete(responder);
       },
-      cut: () => void this.#speakers.delete(speaker),
+      cut: () => void this.#responders.delete(responder),
     };
   }
 
@@ -76,14 +76,14 @@ export class SimulatedMulticast {
     this.#listeners.push(listener);
   }
 
-  #multicast(from: MdnsSpeaker, packet: Packet): void {
-    if (!this.#speakers.has(from)) return;
+  #multicast(from: MdnsResponder, packet: Packet): void {
+    if (!this.#responders.has(from)) return;
     const { clock, random } = this.#components;
     clock.setTimer(() => {
       for (const listener of this.#listeners) listener(packet);
-      for (const speaker of [...this.#speakers]) {
-        const isLost = this.#lossFraction > 0 && speaker !== from && random.next() < this.#lossFraction;
-        if (!isLost) speaker.onPacket(packet);
+      for (const responder of [...this.#responders]) {
+        const isLost = this.#lossFraction > 0 && responder !== from && random.next() < this.#lossFraction;
+        if (!isLost) responder.onPacket(packet);
       }
     }, LATENCY_MS);
   }

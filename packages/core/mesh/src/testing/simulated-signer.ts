@@ -1,6 +1,6 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import type { NodeId } from "@pi-controller/schema";
-import type { SelfReportSigner } from "../membership/self.ts";
+import type { SelfReportSigner } from "../membership/local-member.ts";
 
 /**
  * Replaces real keys in simulations and tests, where ids are names. Signatures are cheap, deterministic, and

@@ -1,7 +1,7 @@
 import { seededRandom } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { type SelfReport, signSelfReport } from "../membership/local-member.ts";
 import type { MemberUpdate, Version } from "../membership/member.ts";
-import { type SelfReport, signSelfReport } from "../membership/self.ts";
 import { Swim } from "../membership/swim.ts";
 import type { SwimEffect, SwimInput } from "../membership/swim-types.ts";
 import { VIEW_BUCKETS } from "../membership/view-digest.ts";
@@ -24,7 +24,7 @@ export const selfReport = (state: SelfReport["state"], incarnation: number) =>
   reportOf("self-0000", state, { bootEpoch: 1, incarnation });
 
 /** A machine with its time, driven by hand. */
-export class Driver {
+export class SwimDriver {
   nowMs = 0;
   /** Signatures that were looked at. */
   verifiedCount = 0;

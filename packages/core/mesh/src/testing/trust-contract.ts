@@ -100,7 +100,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
   }
 
   describe("gate", () => {
-    it("keeps a peer from dialling one that it does not allow, and says why", async () => {
+    it("does not dial a peer that is not allowed, and gives the reason", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard } = await startPair({ gater }, {});
       gater.refuse(other.network.self);
@@ -113,7 +113,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).toEqual([]);
     });
 
-    it("turns away a peer of which only the dial tells who it is", async () => {
+    it("rejects a disallowed peer that was dialled by address alone", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard } = await startPair({ gater }, {});
       gater.refuse(other.network.self);
@@ -126,7 +126,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).toEqual([]);
     });
 
-    it("keeps out a peer that it does not allow, whose dial does not count as refused", async () => {
+    it("rejects an inbound peer that is not allowed, whose dial reports unreachable", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard, asked } = await startPair({}, { gater });
       gater.refuse(one.network.self);
@@ -138,7 +138,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(asked.count).toBe(0);
     });
 
-    it("has a peer cut at once, on both sides, when it no longer allows that peer", async () => {
+    it("disconnects both sides immediately when a peer is no longer allowed", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard } = await startPair({}, { gater });
       const aborted = handleForEver(other, "test.slow");
@@ -153,7 +153,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect((await settle(mesh, dial(one, other))).outcome).toBe("unreachable");
     });
 
-    it("is asked at each request and each message, even of a peer that is still connected", async () => {
+    it("is checked for every request and message, even on an open connection", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, asked } = await startPair({}, { gater });
       await settle(mesh, ask(one, other, "test.echo"));
@@ -168,7 +168,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).toEqual([]);
     });
 
-    it("has gossip of an author that it does not allow neither heard nor passed on", async () => {
+    it("neither delivers nor forwards gossip from an author that is not allowed", async () => {
       const gater = new ListedGater();
       const { mesh, peers } = await startPeers({}, {}, { gater }, {});
       const [author, friend, careful, last] = peers as [
@@ -204,7 +204,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
   });
 
   describe("introduction", () => {
-    it("ends on both sides before either tells of the connection", async () => {
+    it("completes before each side reports the connection", async () => {
       const said: string[] = [];
       const introductionOf = (name: string): Introduction => ({
         async introduce(_, ask) {
@@ -229,7 +229,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(connections(one, other)).toBe(2);
     });
 
-    it("keeps requests and gossip waiting at the side that has not ended its own", async () => {
+    it("holds requests and gossip until the receiver's introduction completes", async () => {
       const trusted = Promise.withResolvers<void>();
       const slow: Introduction = { ...agreeable, introduce: () => trusted.promise };
       const { mesh, one, other, heard, asked } = await startPair(
@@ -253,7 +253,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       await gossipReaches(mesh, other, [one]);
     });
 
-    it("does not answer what waited for it when it ends in mistrust", async () => {
+    it("fails waiting requests if the peer is not allowed afterwards", async () => {
       const gater = new ListedGater();
       const revelation = Promise.withResolvers<void>();
       const slow: Introduction = { ...agreeable, introduce: () => revelation.promise };
@@ -271,7 +271,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(asked.count).toBe(0);
     });
 
-    it("lets no more than a few requests wait", async () => {
+    it("limits the number of waiting requests", async () => {
       const never: Introduction = { ...agreeable, introduce: () => new Promise(() => undefined) };
       const { mesh, one, other, asked } = await startPair(
         { introduction: agreeable },
@@ -291,7 +291,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(asked.count).toBe(0);
     });
 
-    it("closes the connection when it fails, of which the dial tells why", async () => {
+    it("closes the connection when it fails, and the dial reports the reason", async () => {
       const failing: Introduction = {
         ...agreeable,
         introduce: async () => {
@@ -311,7 +311,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).not.toContain("one connected");
     });
 
-    it("closes the connection when the other side fails, and cuts it when it does not end", async () => {
+    it("closes the connection if the other side never responds", async () => {
       const never: Introduction = { ...agreeable, answer: () => new Promise(() => undefined) };
       const { mesh, one, other, heard } = await startPair(
         { introduction: agreeable },
@@ -324,7 +324,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).not.toContain("one connected");
     }, 15_000);
 
-    it("ends the connection when the gater does not let the peer in after it, and the dial says so", async () => {
+    it("fails the dial if the gater rejects the peer afterwards", async () => {
       const gater = new ListedGater();
       const introduction: Introduction = {
         ...agreeable,
@@ -362,7 +362,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       await gossipReaches(mesh, one, [other]);
     });
 
-    it("answers nothing to an unknown peer that fails to prove itself", async () => {
+    it("serves nothing to an unknown peer that fails to prove itself", async () => {
       const returning = new ReturningPeer();
       const eager: Introduction = { ...agreeable, introduce: async () => {} };
       const { mesh, one, other, heard, asked } = await startPair({ introduction: eager }, returning);
@@ -381,7 +381,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).not.toContain("other connected");
     });
 
-    it("takes one unknown peer at a time, and members meanwhile", async () => {
+    it("admits one unknown peer at a time, without blocking members", async () => {
       const returning = new ReturningPeer();
       const visitor = { introduction: agreeable };
       const { mesh, peers } = await startPeers(returning, visitor, visitor, visitor);
@@ -398,7 +398,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(returning.examined).toEqual([first.network.self, second.network.self]);
     });
 
-    it("examines all unknown peers that it dials at once", async () => {
+    it("examines unknown peers concurrently when it dials them itself", async () => {
       const returning = new ReturningPeer();
       const visitor = { introduction: agreeable };
       const { mesh, peers } = await startPeers(returning, visitor, visitor);
@@ -437,7 +437,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
   });
 
   describe("network cipher", () => {
-    it("lets those through who dial with any key of its ring", async () => {
+    it("accepts a dialler with any key of the key ring", async () => {
       const { mesh, one, other } = await startPair({ networkKeys: keysOf(1) }, { networkKeys: keysOf(2, 1) });
       expect((await settle(mesh, dial(one, other))).outcome).toBe("connected");
       const payload = new Uint8Array(200_000).map((_, index) => index % 251);
@@ -445,7 +445,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       await gossipReaches(mesh, other, [one]);
     });
 
-    it("keeps out those with another key, and those without one on either side", async () => {
+    it("rejects a connection if the keys differ, or only one side has one", async () => {
       const pairs: [ContractTrust, ContractTrust][] = [
         [{ networkKeys: keysOf(3) }, { networkKeys: keysOf(2, 1) }],
         [{}, { networkKeys: keysOf(1) }],

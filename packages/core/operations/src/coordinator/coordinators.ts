@@ -4,14 +4,20 @@ import type { OperationsComponents } from "../components.ts";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
 import { electCoordinator, leftBehind, reversibleSteps } from "./decisions.ts";
-import { Drive, type DriveComponents, type DriveOptions } from "./drive.ts";
+import {
+  OperationRunner,
+  type OperationRunnerComponents,
+  type OperationRunnerOptions,
+} from "./operation-runner.ts";
 
-export interface CoordinatorsComponents extends DriveComponents, Pick<OperationsComponents, "caughtUp"> {
+export interface CoordinatorsComponents
+  extends OperationRunnerComponents,
+    Pick<OperationsComponents, "caughtUp"> {
   /** Deletes this node's records of operations that no longer exist. */
   readonly forget: (olderThanMs: number) => Promise<void>;
 }
 
-export type CoordinatorsOptions = Omit<DriveOptions, "leastTerm">;
+export type CoordinatorsOptions = Omit<OperationRunnerOptions, "leastTerm">;
 
 /** After its start a peer believes itself alone for a moment, and would take over everything. */
 const START_DELAY_MS = 5_000;
@@ -29,7 +35,10 @@ export class Coordinators implements Service {
   readonly #components: CoordinatorsComponents;
   readonly #options: CoordinatorsOptions;
   /** The operations that this peer is coordinating, by id. */
-  readonly #drives = new Map<string, { drive: Drive; abort: AbortController; ended: Promise<void> }>();
+  readonly #runners = new Map<
+    string,
+    { runner: OperationRunner; abort: AbortController; ended: Promise<void> }
+  >();
   readonly #leastTerms = new Map<string, number>();
   readonly #subscriptions = new Subscriptions();
   #poll: Timer | undefined;
@@ -46,7 +55,7 @@ export class Coordinators implements Service {
     const { self } = this.#options;
     // Not fatal: others then leave this peer out.
     await store.takePart(self).catch((error: unknown) => {
-      logger.warn({ error }, "Others cannot be told that this peer takes part in operations");
+      logger.warn({ error }, "Failed to announce that this peer supports operations");
     });
     const begin = () => {
       if (this.#isStopped) return;
@@ -54,13 +63,13 @@ export class Coordinators implements Service {
       this.#subscriptions.add(
         nodes.observe(() => this.#reconcile()),
         ...store.observe((ids) => {
-          for (const id of ids) this.#drives.get(id)?.drive.wake();
+          for (const id of ids) this.#runners.get(id)?.runner.wake();
           this.#reconcile();
         }),
       );
       this.#reconcile();
     };
-    const onError = (error: unknown) => logger.warn({ error }, "Old operations could not be forgotten");
+    const onError = (error: unknown) => logger.warn({ error }, "Failed to delete old operations");
     this.#subscriptions.add(
       // An operation may have been cancelled, or finished by another peer, while this node was off.
       clock.setTimer(() => void caughtUp.then(begin), START_DELAY_MS),
@@ -73,8 +82,8 @@ export class Coordinators implements Service {
     this.#isRunning = false;
     this.#isStopped = true;
     this.#subscriptions.end();
-    const ending = [...this.#drives.values()];
-    for (const { abort } of ending) abort.abort(new MeshError("CANCELLED", "The peer stops"));
+    const ending = [...this.#runners.values()];
+    for (const { abort } of ending) abort.abort(new MeshError("CANCELLED", "The peer is shutting down"));
     await Promise.all(ending.map(({ ended }) => ended));
   }
 
@@ -88,17 +97,18 @@ export class Coordinators implements Service {
     const operations = store.all();
     this.#setPolling(operations.length > 0);
     for (const operation of operations) {
-      const driven = this.#drives.get(operation.id);
-      if (driven === undefined && !this.#needsWork(operation, alive)) continue;
+      const active = this.#runners.get(operation.id);
+      if (active === undefined && !this.#needsWork(operation, alive)) continue;
       const isMine = this.#isElected(operation, alive());
-      if (isMine && driven === undefined) this.#takeOver(operation);
-      if (!isMine) driven?.abort.abort(new MeshError("CANCELLED", "Another peer coordinates the operation"));
+      if (isMine && active === undefined) this.#takeOver(operation);
+      if (!isMine)
+        active?.abort.abort(new MeshError("CANCELLED", "Another peer is coordinating the operation"));
     }
   }
 
   #setPolling(isWanted: boolean): void {
     const { clock, logger } = this.#components;
-    const onError = (error: unknown) => logger.warn({ error }, "Operations could not be looked at");
+    const onError = (error: unknown) => logger.warn({ error }, "Failed to check for pending operations");
     if (isWanted) {
       this.#poll ??= repeat(clock, POLL_INTERVAL_MS, () => this.#reconcile(), onError);
     } else {
@@ -133,24 +143,23 @@ export class Coordinators implements Service {
     const { id } = operation;
     const abort = new AbortController();
     const leastTerm = this.#leastTerms.get(id) ?? 0;
-    const drive = new Drive(this.#components, operation, { ...this.#options, leastTerm });
+    const runner = new OperationRunner(this.#components, operation, { ...this.#options, leastTerm });
     const work = async () => {
       try {
-        const higherTerm = await drive.run(abort.signal);
+        const higherTerm = await runner.run(abort.signal);
         if (higherTerm === undefined) this.#leastTerms.delete(id);
         else this.#leastTerms.set(id, higherTerm);
       } catch (error) {
-        if (!abort.signal.aborted)
-          logger.warn({ error, operation: id }, "An operation could not be coordinated");
+        if (!abort.signal.aborted) logger.warn({ error, operation: id }, "Failed to coordinate an operation");
       }
-      this.#drives.delete(id);
+      this.#runners.delete(id);
       // Not at once: what stopped it would stop it again.
       if (this.#isRunning) clock.setTimer(() => this.#reconcile(), RETRY_MS);
     };
     // Registered before the work begins, because its first write triggers `#reconcile`, which reads this map.
-    const driven = { drive, abort, ended: Promise.resolve() };
-    this.#drives.set(id, driven);
-    driven.ended = work();
+    const active = { runner, abort, ended: Promise.resolve() };
+    this.#runners.set(id, active);
+    active.ended = work();
   }
 
   async #removeOld(): Promise<void> {

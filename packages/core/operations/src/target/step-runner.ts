@@ -4,19 +4,19 @@ import * as z from "zod";
 import type { OperationsComponents } from "../components.ts";
 import { hasSucceeded } from "../coordinator/decisions.ts";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
-import type { ProgressNews } from "../progress-news.ts";
-import type { Questions } from "../questions.ts";
+import type { ProgressGossip } from "../progress-gossip.ts";
 import { outcomesCollection, partKey, type StepOutcome } from "../records.ts";
 import { isCancelled, objectionTo, type SignaturesComponents } from "../signatures.ts";
 import { type StepAction, type StepContext, StepFailure } from "../step-action.ts";
+import type { StepQueries } from "../step-queries.ts";
 import type { PlannedStep } from "../use-cases.ts";
 import { highestTerm, type StepAnswer, type StepRequest } from "../wire.ts";
 
 export interface StepRunnerComponents
   extends SignaturesComponents,
     Pick<OperationsComponents, "documents" | "action" | "now" | "clock" | "logger"> {
-  readonly questions: Pick<Questions, "ask">;
-  readonly progress: Pick<ProgressNews, "report">;
+  readonly queries: Pick<StepQueries, "ask">;
+  readonly progress: Pick<ProgressGossip, "report">;
 }
 
 /** A step's current run or undo. */
@@ -34,7 +34,7 @@ interface Coordinator {
 /** The number of attempts for a retryable failure, and the pause between them. */
 const ATTEMPTS = 4;
 const RETRY_MS = 5_000;
-const UPGRADE = "Upgrade Pi-Controller on this node to the version of the others";
+const UPGRADE = "Upgrade Pi-Controller on this node to the same version as the other nodes";
 
 /**
  * Runs this node's steps. It follows one coordinator per operation, the one with the highest term, and runs nothing
@@ -62,7 +62,7 @@ export class StepRunner implements Service {
   async stop(): Promise<void> {
     this.#isStopping = true;
     const tasks = [...this.#tasks.values()];
-    for (const { abort } of tasks) abort.abort(new MeshError("CANCELLED", "The peer stops"));
+    for (const { abort } of tasks) abort.abort(new MeshError("CANCELLED", "The peer is shutting down"));
     await Promise.all(tasks.map(({ ended }) => ended));
   }
 
@@ -70,10 +70,12 @@ export class StepRunner implements Service {
   async answer(from: NodeId, request: StepRequest): Promise<StepAnswer> {
     const { clock, now, store } = this.#components;
     const operation = store.get(request.operation);
-    if (operation === undefined) return refused("It has not heard of the operation yet");
+    if (operation === undefined) return refused("It has not received the operation yet");
     const step = operation.plan.steps.find(({ id }) => id === request.step);
-    if (step?.node !== this.#self) throw new MeshError("INVALID_ARGUMENT", "That is no step of this node");
-    if (request.term > highestTerm(operation.createdAt, now())) return refused("No term is that high yet");
+    if (step?.node !== this.#self)
+      throw new MeshError("INVALID_ARGUMENT", "The step is not assigned to this node");
+    if (request.term > highestTerm(operation.createdAt, now()))
+      return refused("The coordinator's term is too high");
     const key = partKey(operation.id, step.id);
     // Nothing may be awaited between the coordinator check and the start of the task.
     const objection = this.#isSettled(key, request)
@@ -83,14 +85,16 @@ export class StepRunner implements Service {
     if (other !== undefined) return { kind: "superseded", term: other.term, coordinator: other.node };
     if (objection !== undefined) return refused(objection);
     this.#coordinators.set(operation.id, { term: request.term, node: from });
-    if (this.#isStopping) throw new MeshError("UNAVAILABLE", "The peer stops");
+    if (this.#isStopping) throw new MeshError("UNAVAILABLE", "The peer is shutting down");
     if (!this.#isSettled(key, request)) {
       const task = this.#taskOf(operation, step, request, from);
       await this.#noteCoordinator(key, { term: request.term, node: from });
       await unlessLate(clock, request.waitMs, task.ended, async () => {});
     }
     const outcome = this.#outcome(key);
-    return outcome === undefined ? refused("It could not begin yet") : { kind: "outcome", outcome };
+    return outcome === undefined
+      ? refused("It has not been able to start the step yet")
+      : { kind: "outcome", outcome };
   }
 
   /** Whether nothing is left to be done in that direction. What is undone is never run again. */
@@ -130,7 +134,7 @@ export class StepRunner implements Service {
     // Never roll back an operation that has succeeded or is still in progress.
     const isOver = hasSucceeded(operation.plan.steps, store.outcomes(operation), new Set(run?.leftOut));
     if ((run?.problem ?? null) !== null && !isOver) return undefined;
-    return "It knows of no reason to take anything back";
+    return "It has not seen a failure or cancellation that calls for a rollback";
   }
 
   #taskOf(
@@ -142,7 +146,7 @@ export class StepRunner implements Service {
     const key = partKey(operation.id, step.id);
     const earlier = this.#tasks.get(key);
     if (earlier?.direction === direction) return earlier;
-    earlier?.abort.abort(new MeshError("CANCELLED", "The operation is taken back"));
+    earlier?.abort.abort(new MeshError("CANCELLED", "The operation is being rolled back"));
     const abort = new AbortController();
     const coordinator = { term, node: from };
     const work = async () => {
@@ -155,7 +159,10 @@ export class StepRunner implements Service {
     const ended = work()
       .catch((error: unknown) => {
         if (abort.signal.aborted) return;
-        this.#components.logger.warn({ error, operation: operation.id, step: step.id }, "A step did not end");
+        this.#components.logger.warn(
+          { error, operation: operation.id, step: step.id },
+          "Failed to complete a step",
+        );
       })
       .finally(() => {
         if (this.#tasks.get(key) === task) this.#tasks.delete(key);
@@ -208,7 +215,7 @@ export class StepRunner implements Service {
   }
 
   #prepared({ operation, step, signal }: Given) {
-    const { clock, logger, progress, questions } = this.#components;
+    const { clock, logger, progress, queries } = this.#components;
     const action = this.#components.action(step.action) ?? unknownAction(step.action);
     const context: StepContext = {
       operation,
@@ -223,11 +230,11 @@ export class StepRunner implements Service {
           message: message.slice(0, 1_000),
           progress: share === undefined ? null : Math.min(Math.max(share, 0), 1),
         }),
-      ask: (node, question, payload) => questions.ask({ operation, step: step.id }, node, question, payload),
+      ask: (node, question, payload) => queries.ask({ operation, step: step.id }, node, question, payload),
     };
     const input = action.input.safeParse(step.input);
     if (input.success) return { action, context, input: input.data };
-    throw new StepFailure(`This node does not support this form of ${step.action}`, { advice: UPGRADE });
+    throw new StepFailure(`This node does not support this input for ${step.action}`, { advice: UPGRADE });
   }
 
   #problemOf(error: unknown, { operation, step }: Given): StepOutcome["problem"] {
@@ -236,7 +243,7 @@ export class StepRunner implements Service {
     }
     this.#components.logger.error({ error, operation, step: step.id }, "A step failed");
     if (error instanceof MeshError) return { message: error.message.slice(0, 1_000), advice: null };
-    return { message: "Unexpected error", advice: "See the log of this node" };
+    return { message: "Unexpected error", advice: "See this node's log" };
   }
 
   /** Records a step's new coordinator, so that lower terms are refused even after a restart. */
@@ -309,7 +316,7 @@ function refused(reason: string): StepAnswer {
 /** A stand-in that fails like a real action: this peer may run an older version than the one that made the plan. */
 function unknownAction(name: string): StepAction {
   const fail = async () => {
-    throw new StepFailure(`This node does not know the action ${name}`, { advice: UPGRADE });
+    throw new StepFailure(`This node does not support the action ${name}`, { advice: UPGRADE });
   };
   return { name, input: z.object({}) as z.ZodObject, run: fail };
 }

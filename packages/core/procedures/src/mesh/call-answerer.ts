@@ -1,4 +1,10 @@
-import { decodeJson, encodeJson, type IncomingRequest, InFlight, type Network } from "@pi-controller/mesh";
+import {
+  ConcurrencyLimiter,
+  decodeJson,
+  encodeJson,
+  type IncomingRequest,
+  type Network,
+} from "@pi-controller/mesh";
 import { type Clock, RateLimiter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId, parseInput, requireNoWait } from "@pi-controller/schema";
 import * as z from "zod";
@@ -61,8 +67,8 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
   const { network, evidence, audit, clock, earlier = [], find, run } = components;
   const rate = new RateLimiter(RATE);
   const refusals = new RateLimiter(REFUSALS);
-  const inFlight = new InFlight(IN_FLIGHT);
-  const waiting = new InFlight(WAITING);
+  const inFlight = new ConcurrencyLimiter(IN_FLIGHT);
+  const waiting = new ConcurrencyLimiter(WAITING);
 
   async function answer(
     request: IncomingRequest,
@@ -154,5 +160,8 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
 }
 
 async function notFromHere(): Promise<never> {
-  throw new MeshError("PERMISSION_DENIED", "Only the node that a user talks to can vouch for them to others");
+  throw new MeshError(
+    "PERMISSION_DENIED",
+    "Only the node that a user is connected to can forward requests on their behalf",
+  );
 }

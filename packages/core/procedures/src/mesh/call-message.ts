@@ -25,7 +25,7 @@ export type CallMessage = z.infer<typeof callMessageSchema>;
 /** @throws MeshError INVALID_ARGUMENT for a call that is too long */
 export function checkCallSize({ byteLength }: Uint8Array): void {
   if (byteLength <= MAX_CALL_BYTES) return;
-  throw new MeshError("INVALID_ARGUMENT", `The request is longer than ${MAX_CALL_BYTES} bytes`);
+  throw new MeshError("INVALID_ARGUMENT", `The request is larger than ${MAX_CALL_BYTES} bytes`);
 }
 
 type Fields = Readonly<Record<string, unknown>>;

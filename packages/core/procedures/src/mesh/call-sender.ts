@@ -87,7 +87,10 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
   return async (definition, { input, node, context, isAnswer }) => {
     expectMember(nodes, node);
     if (isGone(nodes, node)) {
-      throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} is unreachable (${nodes.stateOf(node)})`);
+      throw new MeshError(
+        "UNAVAILABLE",
+        `${nodes.nameOf(node)} ${nodes.stateOf(node) === "left" ? "was shut down" : "is down"}`,
+      );
     }
     const isTimed = definition.isUntimed !== true;
     const untimedMs = definition.effect === "read" ? UNTIMED_READ_MS : MAX_TIMEOUT_MS;
@@ -105,8 +108,8 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
       if (isLate && !isTimed) {
         const outlook =
-          definition.effect === "read" ? "" : ". It may still make the change: check before you repeat it";
-        throw new MeshError("UNAVAILABLE", `The node did not answer in time${outlook}`);
+          definition.effect === "read" ? "" : ". It may still make the change: check before you retry";
+        throw new MeshError("UNAVAILABLE", `The node did not respond in time${outlook}`);
       }
       throw forwardedError(error, node);
     });

@@ -49,7 +49,7 @@ export async function whileAlive<T>(
     if (!gone.signal.aborted || signal?.aborted === true) throw error;
     throw new MeshError(
       "UNAVAILABLE",
-      `${nodes.nameOf(node)} became unreachable (${nodes.stateOf(node)}) before it responded: the change may have been made`,
+      `${nodes.nameOf(node)} ${nodes.stateOf(node) === "left" ? "was shut down" : "went down"} before it responded: the change may have been made`,
     );
   } finally {
     unsubscribe();
@@ -74,7 +74,7 @@ export function forwardedError(error: unknown, node: NodeId): unknown {
     );
   }
   if (code === "UNAUTHENTICATED") {
-    return new MeshError("PERMISSION_DENIED", `${node} does not accept the evidence of who asks: ${message}`);
+    return new MeshError("PERMISSION_DENIED", `${node} rejected the forwarded credential: ${message}`);
   }
   if (code === "CANCELLED") return new MeshError("UNAVAILABLE", `Lost the connection to ${node}: ${message}`);
   return error;
@@ -82,7 +82,7 @@ export function forwardedError(error: unknown, node: NodeId): unknown {
 
 /** The error for an invalid response from another node. */
 export function invalidResponse(node: NodeId): MeshError {
-  return new MeshError("UNAVAILABLE", `${node} answers with what is no answer to the request`);
+  return new MeshError("UNAVAILABLE", `${node} sent an invalid response`);
 }
 
 /**

@@ -11,20 +11,20 @@ function machineIn(options: MachineClockOptions = {}): { world: VirtualClock; cl
 }
 
 describe("MachineClock", () => {
-  it("tells the world's time when nothing else is said", async () => {
+  it("follows the simulation's time by default", async () => {
     const { world, clock } = machineIn();
     await world.advance(250);
     expect([clock.now(), clock.monotonic(), clock.uptimeMs()]).toEqual([1_000_250, 250, 250]);
   });
 
-  it("drifts on both its clocks from where they began", async () => {
+  it("applies its drift to both the wall clock and the monotonic clock", async () => {
     const { world, clock } = machineIn({ rate: 1.0001, wallMs: 5_000, monotonicMs: 70_000 });
     await world.advance(HOUR_MS);
     expect(clock.monotonic()).toBeCloseTo(70_000 + HOUR_MS + 360, 3);
     expect(clock.now()).toBe(5_000 + HOUR_MS + 360);
   });
 
-  it("fires a timer after so many of its own milliseconds", async () => {
+  it("measures a timer's delay on its own clock", async () => {
     const { world, clock } = machineIn({ rate: 2 });
     let firedAtMs: number | undefined;
     clock.setTimer(() => {
@@ -36,7 +36,7 @@ describe("MachineClock", () => {
     expect(firedAtMs).toBe(150);
   });
 
-  it("fires timers that wait by its new rate when that changes, in the order set", async () => {
+  it("reschedules pending timers in order when its rate changes", async () => {
     const { world, clock } = machineIn();
     const fired: string[] = [];
     clock.setTimer(() => fired.push(`first ${world.monotonic()}`), 1_000);
@@ -52,7 +52,7 @@ describe("MachineClock", () => {
     expect(clock.monotonic()).toBe(1_400);
   });
 
-  it("never goes back and has reached a timer's time when that fires, whatever rounding does", async () => {
+  it("never runs backwards or fires a timer early, despite rounding", async () => {
     const seed = 5;
     const random = seededRandom(seed);
     const { world, clock } = machineIn({ rate: 1 + 37e-6, monotonicMs: 123_456.789 });
@@ -74,7 +74,7 @@ describe("MachineClock", () => {
     expect(late, `seed ${seed}`).toEqual([]);
   });
 
-  it("leaves durations alone when its wall clock jumps", async () => {
+  it("keeps monotonic time unchanged when the wall clock jumps", async () => {
     const { world, clock } = machineIn({ rate: 2, monotonicMs: 50 });
     await world.advance(100);
     clock.jumpTo(9_000);
@@ -82,7 +82,7 @@ describe("MachineClock", () => {
     expect([clock.now(), clock.monotonic()]).toEqual([9_200, 450]);
   });
 
-  it("begins anew with a boot, and forgets what waited", async () => {
+  it("resets monotonic time and drops timers on a reboot", async () => {
     const { world, clock } = machineIn({ rate: 2, monotonicMs: 5_000 });
     let fired = false;
     clock.setTimer(() => {
@@ -97,7 +97,7 @@ describe("MachineClock", () => {
     expect([clock.uptimeMs(), clock.monotonic(), clock.now()]).toEqual([2_000, 2_000, 2_077]);
   });
 
-  it("refuses a rate at which time would not pass", () => {
+  it("rejects a rate of zero or NaN", () => {
     const { world, clock } = machineIn();
     expect(() => new MachineClock({ clock: world }, { rate: 0 })).toThrow(RangeError);
     expect(() => clock.setRate(Number.NaN)).toThrow(RangeError);

@@ -135,7 +135,7 @@ export class MachineClock implements Clock {
 
 function checkedRate(rate: number): number {
   if (!(rate > 0 && rate < Number.POSITIVE_INFINITY)) {
-    throw new RangeError(`rate must be above 0 and finite, is ${rate}`);
+    throw new RangeError(`The rate must be positive and finite, but is ${rate}`);
   }
   return rate;
 }

@@ -3,7 +3,7 @@ import { repeat, sleep } from "../clock.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
 describe("VirtualClock", () => {
-  it("fires timers in the order they fall due, those due together in the order set", async () => {
+  it("fires timers by due time, and ties in the order in which they were set", async () => {
     const clock = new VirtualClock();
     const fired: string[] = [];
     clock.setTimer(() => fired.push("late"), 20);
@@ -27,7 +27,7 @@ describe("VirtualClock", () => {
     expect(fired).toBe(false);
   });
 
-  it("moves the wall clock with time, and leaves durations alone when it jumps", async () => {
+  it("keeps monotonic time unchanged when the wall clock jumps", async () => {
     const clock = new VirtualClock(1_000);
     await clock.advance(50);
     expect([clock.now(), clock.monotonic()]).toEqual([1_050, 50]);
@@ -38,7 +38,7 @@ describe("VirtualClock", () => {
 });
 
 describe("sleep", () => {
-  it("rejects with the signal's reason when that aborts first", async () => {
+  it("rejects with the signal's reason if it is aborted first", async () => {
     const clock = new VirtualClock();
     const controller = new AbortController();
     const sleeping = sleep(clock, 1_000, controller.signal);
@@ -48,7 +48,7 @@ describe("sleep", () => {
 });
 
 describe("repeat", () => {
-  it("waits the interval after each call has ended, reports errors and goes on", async () => {
+  it("waits the interval after each call ends, and continues after errors", async () => {
     const clock = new VirtualClock();
     const errors: unknown[] = [];
     const calledAtMs: number[] = [];

@@ -48,7 +48,7 @@ export const coreManifest = defineManifest({
     "security.login.locked": meshEvent(
       { address: z.string(), userName: z.string() },
       ({ address, userName }) =>
-        warning(`temporarily blocks logins as ${userName} from ${address}: too many failed attempts`),
+        warning(`temporarily blocked logins as ${userName} from ${address}: too many failed attempts`),
     ),
     "security.certificate.renewed": meshEvent({ expiresAt: z.string() }, ({ expiresAt }, format) =>
       good(`renewed its certificate, valid until ${format.moment(expiresAt)}`),
@@ -63,7 +63,7 @@ export const coreManifest = defineManifest({
       good(`has cooled down to ${format.celsius(celsius)}`),
     ),
     "hardware.voltage.low": meshEvent({}, () => warning("reports under-voltage: check its power supply")),
-    "hardware.voltage.normal": meshEvent({}, () => good("has enough voltage again")),
+    "hardware.voltage.normal": meshEvent({}, () => good("no longer reports under-voltage")),
     /** The disk reports that it is nearly worn out, or it may not last a year at the current rate of writes. */
     "storage.wear.high": meshEvent({ disk: z.string(), problem: z.string() }, ({ problem }) =>
       warning(`reports high disk wear: ${problem}`),

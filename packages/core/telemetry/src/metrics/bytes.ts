@@ -90,7 +90,7 @@ export class ByteReader {
   /** @returns a copy, which does not keep the whole message in memory. @throws MeshError INVALID_ARGUMENT */
   bytes(field: string, count: number): Uint8Array {
     const end = this.#position + count;
-    if (end > this.#bytes.byteLength) throw this.#error(field, "it is cut off");
+    if (end > this.#bytes.byteLength) throw this.#error(field, "it is truncated");
     const bytes = this.#bytes.slice(this.#position, end);
     this.#position = end;
     return bytes;
@@ -98,12 +98,12 @@ export class ByteReader {
 
   /** @throws MeshError INVALID_ARGUMENT if unread bytes remain */
   end(): void {
-    if (this.#position !== this.#bytes.byteLength) throw this.#error("end", "more follows");
+    if (this.#position !== this.#bytes.byteLength) throw this.#error("end", "unexpected trailing bytes");
   }
 
   #byte(field: string): number {
     const byte = this.#bytes[this.#position++];
-    if (byte === undefined) throw this.#error(field, "it is cut off");
+    if (byte === undefined) throw this.#error(field, "it is truncated");
     return byte;
   }
 

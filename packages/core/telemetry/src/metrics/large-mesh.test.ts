@@ -89,14 +89,14 @@ function expectTrueAges(all: readonly Shown[]): void {
   expect(quantile(errors, 1)).toBeLessThan(CARRYING_MS);
 }
 
-describe("metrics of a large mesh", () => {
+describe("metrics in a large mesh", () => {
   it.each([
     { count: 33, measuring: 33, seed: 5 },
     { count: 100, measuring: 100, seed: 6 },
     // All pass on what some of them have: as many rounds, and a faster test.
     { count: 500, measuring: 100, seed: 8 },
   ])(
-    "of $count peers that all start at once are known everywhere in the time that the budget says (seed $seed)",
+    "spread to all $count peers within the budgeted time after they start (seed $seed)",
     async ({ count, measuring, seed }) => {
       const { peers, run, shown } = await makeLargeMesh(count, seed, 4_000);
       const some = peers.filter((_, index) => index % (count / measuring) === 0);
@@ -108,7 +108,7 @@ describe("metrics of a large mesh", () => {
     60_000,
   );
 
-  it("are of their true ages and within the budget while nothing happens (100 peers, seed 7)", async () => {
+  it("have correct ages and stay within the budget when idle (100 peers, seed 7)", async () => {
     const count = 100;
     const { peers, run, allShown } = await makeLargeMesh(count, 7, 2_000);
     await run(spreadTimeMs(count) + publishIntervalMs(count));
@@ -134,7 +134,7 @@ describe("metrics of a large mesh", () => {
     expect(peers.flatMap(({ messages }) => messages)).toEqual([]);
   });
 
-  it("are all there after the first exchange of a peer that joins or starts again, and its own go on (seed 9)", async () => {
+  it("reach a restarted peer in its first exchange, and its own spread again (seed 9)", async () => {
     const count = 40;
     const { peers, ids, run, clock, shown, create } = await makeLargeMesh(count, 9, 2_000);
     const [first, ...others] = peers;
@@ -158,7 +158,7 @@ describe("metrics of a large mesh", () => {
     }
   });
 
-  it("are new whatever clocks show: of a node that lives in 1970, and is set to the right time, as of all others (seed 11)", async () => {
+  it("stay fresh for a node whose clock is wrong and is then corrected (seed 11)", async () => {
     const count = 40;
     const { peers, run, clock } = await makeLargeMesh(count, 11, 2_000);
     const [first, ...others] = peers;
@@ -187,7 +187,7 @@ describe("metrics of a large mesh", () => {
     expect(Math.max(...(await trueAgeMs(false)))).toBeLessThan(oldestMs);
   });
 
-  it("stay as they were heard last, and grow old, while the mesh is cut in two (seed 10)", async () => {
+  it("keep their last values and age during a partition (seed 10)", async () => {
     const count = 40;
     const { peers, ids, hub, run, shown, connectNeighbours } = await makeLargeMesh(count, 10, 2_000);
     const [one] = peers;

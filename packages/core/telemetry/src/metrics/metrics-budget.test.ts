@@ -16,8 +16,8 @@ import {
 import { decodeMetrics, encodeMetrics, packSample, unpackSample } from "./metrics-codec.ts";
 import { MetricsHistory } from "./metrics-history.ts";
 
-describe("the budget for metrics", () => {
-  it("tells of a node every 2 s in meshes of up to 32, every 10 s at 100, every 60 to 90 s at 1,000", () => {
+describe("the metrics budget", () => {
+  it("publishes every 2 s up to 32 nodes, every 10 s at 100, and every 60 to 90 s at 1,000", () => {
     expect([1, 3, 12, 32].map(publishIntervalMs)).toEqual([2_000, 2_000, 2_000, 2_000]);
     expect([33, 100, 150].map(publishIntervalMs)).toEqual([10_000, 10_000, 10_000]);
     expect(publishIntervalMs(1_000)).toBeGreaterThan(60_000);
@@ -29,7 +29,7 @@ describe("the budget for metrics", () => {
     }
   });
 
-  it("has values stand for now while nothing worse happens than a sample that is missing", () => {
+  it("does not mark values as stale when a single sample is missed", () => {
     expect(staleAfterMs(32)).toBe(7_000);
     expect(staleAfterMs(100)).toBeLessThan(90_000);
     expect(staleAfterMs(1_000)).toBeLessThan(300_000);
@@ -39,7 +39,7 @@ describe("the budget for metrics", () => {
     }
   });
 
-  it("stays within what it may spend at every size, in bytes and in signatures to verify", () => {
+  it("limits bandwidth and signature checks at every mesh size", () => {
     for (let members = 1; members <= 32; members++) expect(bytesPerSecond(members)).toBeLessThan(30_000);
     for (let members = 33; members < 5_000; members += 7) {
       // A fifth is left for what comes twice, and for peers that join.
@@ -50,11 +50,11 @@ describe("the budget for metrics", () => {
     expect(BUDGET_OF_LARGE_MESH).toBeLessThanOrEqual(20_000);
   });
 
-  it("reckons with payloads that are at least as large as they are", () => {
+  it("does not underestimate the payload size", () => {
     expect(encodeMetrics([packSample(largeSample)]).byteLength).toBeLessThanOrEqual(PAYLOAD_BYTES);
   });
 
-  it("remembers less of each node the more there are, and 12,000 points of all", () => {
+  it("keeps fewer points per node as the mesh grows, and at most 12,000 in total", () => {
     expect([1, 5, 100, 1_000].map((nodes) => pointsPerNode(nodes))).toEqual([720, 720, 120, 12]);
     expect([1, 20, 1_000].map((nodes) => pointsPerNode(nodes, 3_000))).toEqual([720, 150, 6]);
     const history = new MetricsHistory();
@@ -70,7 +70,7 @@ describe("the budget for metrics", () => {
 });
 
 describe("the metrics codec", () => {
-  it("loses nothing that matters on the way", () => {
+  it("round-trips a sample, apart from rounding disk sizes", () => {
     const there = decodeMetrics(encodeMetrics([packSample(largeSample)])).samples.map(unpackSample);
     const roundedDisk = (bytes: number) => Math.round(bytes / 1024) * 1024;
     expect(there).toEqual([
@@ -91,7 +91,7 @@ describe("the metrics codec", () => {
     }
   });
 
-  it("refuses random bytes and random values with an error of its own, never another", () => {
+  it("throws only INVALID_ARGUMENT for random input", () => {
     const refused = (payload: Uint8Array) => {
       try {
         // And what passes is a good sample.

@@ -41,7 +41,7 @@ async function make(memberCount = 3) {
 }
 
 describe("MetricsExchange", () => {
-  it("tells all others what a machine measured, and when they heard it", async () => {
+  it("delivers a sample to all peers, with the time of its arrival", async () => {
     const { clock, one, two, three } = await make();
     const measured = sampleAt(clock.now());
     one.exchange.record(measured);
@@ -56,7 +56,7 @@ describe("MetricsExchange", () => {
     expect(two.exchange.last("peer-bbbb")).toBeUndefined();
   });
 
-  it("has every sample of a small mesh in every peer's history, in order", async () => {
+  it("keeps every sample of a small mesh in each peer's history, in order", async () => {
     const { two, measure } = await make();
     await measure(50, (round) => ({ cpuUsage: round / 100 }));
     const history = two.exchange.history("peer-aaaa", { limit: 1_000 });
@@ -66,7 +66,7 @@ describe("MetricsExchange", () => {
     expect(two.exchange.history("peer-aaaa", { limit: 0 })).toEqual([]);
   });
 
-  it("sends every sample in batches while nobody is looking, and none of them is stale", async () => {
+  it("batches samples while nobody is watching, without letting them go stale", async () => {
     const { clock, one, two, measureAll } = await make();
     await measureAll(10);
     const sent = one.gossip.published.length;
@@ -81,7 +81,7 @@ describe("MetricsExchange", () => {
     expect(heard).toEqual(all.slice(0, heard.length));
   });
 
-  it("sends each sample at once while somebody is looking at another peer, and calms down afterwards", async () => {
+  it("sends each sample immediately only while a user is watching on any peer", async () => {
     const { one, two, measureAll } = await make();
     await measureAll(20);
     await measureAll(4, () => two.exchange.watch());
@@ -96,7 +96,7 @@ describe("MetricsExchange", () => {
     expect(one.gossip.published.length - sent).toBeLessThanOrEqual(6);
   });
 
-  it("sends each sample at once to a mesh with an earlier release, which would take a batch for stale", async () => {
+  it("does not batch samples if the mesh has a peer on an earlier release", async () => {
     const { clock, one, three, measureAll } = await make();
     await measureAll(20);
     const sent = one.gossip.published.length;
@@ -107,7 +107,7 @@ describe("MetricsExchange", () => {
     expect(one.gossip.published.length - sent).toBeGreaterThanOrEqual(9);
   });
 
-  it("counts ages by the own clock, whatever the clock of the other shows", async () => {
+  it("measures ages on the local monotonic clock, not the sender's", async () => {
     const { clock, two, measure } = await make();
     // The measuring machine lives in 1999.
     await measure(10, (round) => ({ time: new Date(Date.UTC(1999, 0, 1) + round * 2_000).toISOString() }));
@@ -122,7 +122,7 @@ describe("MetricsExchange", () => {
     expect(two.exchange.history("peer-aaaa", { sinceMs: clock.now() - 10_000, limit: 100 })).toEqual(recent);
   });
 
-  it("lets a larger mesh have a sample rarely, one with the average CPU usage of all since, and floods nobody", async () => {
+  it("shares fewer samples in a large mesh, with the CPU usage averaged", async () => {
     const { one, two, measure } = await make(100);
     await measure(150, (round) => ({ cpuUsage: round % 2 === 0 ? 0 : 1 }));
     // 300 s at one sample in 10 s, and one more for the random first interval.
@@ -135,7 +135,7 @@ describe("MetricsExchange", () => {
     expect(one.gossip.published).toEqual([]);
   });
 
-  it("goes on when the mesh grows beyond what is told directly, and shrinks again", async () => {
+  it("keeps samples fresh as the mesh grows beyond 32 members and shrinks again", async () => {
     const { clock, one, two, measure, size } = await make(32);
     const ageMs = () => clock.monotonic() - (two.exchange.last("peer-aaaa")?.receivedAtMs ?? 0);
     await measure(3);
@@ -154,7 +154,7 @@ describe("MetricsExchange", () => {
     expect(ageMs()).toBeLessThan(2_500);
   });
 
-  it("keeps what it heard through a partition, and hears again after", async () => {
+  it("keeps the last sample during a partition, and resumes afterwards", async () => {
     const { clock, hub, two, measure, connectAll } = await make();
     await measure(3, () => ({ cpuUsage: 0.1 }));
     hub.partition([["peer-aaaa"], ["peer-bbbb", "peer-cccc"]]);
@@ -167,7 +167,7 @@ describe("MetricsExchange", () => {
     expect(two.exchange.last("peer-aaaa")?.sample.cpuUsage).toBe(0.3);
   });
 
-  it("skips garbage with one message, and takes what comes after", async () => {
+  it("skips malformed messages with one warning, and accepts later ones", async () => {
     const { clock, one, two, measure } = await make();
     const texts = ["", "{}", "null", "[".repeat(5_000), '{"version":1,"samples":[]}', '{"version":2}'];
     const bytes = [
@@ -179,12 +179,12 @@ describe("MetricsExchange", () => {
       await one.gossip.publish("metrics", payload);
       await clock.advance(1_000);
     }
-    expect(two.messages).toEqual(["Skipped metrics of a peer."]);
+    expect(two.messages).toEqual(["Skipped invalid metrics from a peer"]);
     await measure(2);
     expect(two.exchange.last("peer-aaaa")).toBeDefined();
   });
 
-  it("does not let one peer flood the others", async () => {
+  it("rate-limits the messages from each peer", async () => {
     const { clock, one, two } = await make();
     one.exchange.record(sampleAt(clock.now()));
     await clock.advance(1_000);
@@ -192,10 +192,10 @@ describe("MetricsExchange", () => {
     for (let count = 0; count < 500; count++) await one.gossip.publish("metrics", payload);
     await clock.advance(1_000);
     expect(two.exchange.history("peer-aaaa", { limit: 1_000 }).length).toBeLessThan(20);
-    expect(two.messages).toEqual(["A peer sends more metrics than it should; skipped."]);
+    expect(two.messages).toEqual(["Skipped metrics from a peer that exceeded its rate limit"]);
   });
 
-  it("forgets a node, and sends and hears nothing after stop", async () => {
+  it("forgets a node on request, and neither sends nor receives after stop", async () => {
     const { two, one, measure } = await make();
     await measure(3);
     two.exchange.forget("peer-aaaa");
@@ -209,7 +209,7 @@ describe("MetricsExchange", () => {
     expect(one.gossip.published).toHaveLength(sent);
   });
 
-  it("shows nothing older than before when a mesh that had shrunk grows again, also where a peer started meanwhile", async () => {
+  it("does not bring back stale samples when the mesh shrinks and grows again", async () => {
     const { clock, one, two, three, size } = await make(40);
     const run = async (rounds: number) => {
       for (let round = 0; round < rounds; round++) {

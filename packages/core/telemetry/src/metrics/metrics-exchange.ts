@@ -20,14 +20,14 @@ import {
 import { decodeMetrics, encodeMetrics, MAX_SAMPLES, packSample } from "./metrics-codec.ts";
 import { MetricsDemand } from "./metrics-demand.ts";
 import { type HeardSample, MetricsHistory } from "./metrics-history.ts";
-import { SampleSpread, type SampleSpreadComponents, type SampleSpreadOptions } from "./sample-spread.ts";
+import { SampleGossip, type SampleGossipComponents, type SampleGossipOptions } from "./sample-gossip.ts";
 
-export interface MetricsExchangeComponents extends Omit<SampleSpreadComponents, "onTaken"> {
+export interface MetricsExchangeComponents extends Omit<SampleGossipComponents, "onTaken"> {
   /** Broadcasts samples in a mesh of up to 32. */
   readonly gossip: Gossip;
 }
 
-export interface MetricsExchangeOptions extends SampleSpreadOptions {
+export interface MetricsExchangeOptions extends SampleGossipOptions {
   /** How many samples of all nodes to keep in memory, if not the default. */
   readonly historyPoints?: number | undefined;
 }
@@ -55,7 +55,7 @@ export class MetricsExchange implements Service {
   readonly #demand = new MetricsDemand();
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #limitedLogger: Logger;
-  readonly #spread: SampleSpread;
+  readonly #sampleGossip: SampleGossip;
   #unsent: MetricsSample[] = [];
   /**
    * When this node last published, and how many intervals until the next time; undefined before the first.
@@ -68,7 +68,7 @@ export class MetricsExchange implements Service {
     this.#components = components;
     this.#self = components.network.self;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#spread = new SampleSpread(
+    this.#sampleGossip = new SampleGossip(
       {
         ...components,
         onTaken: (node, sample, measuredAtMs) => this.#history.add(node, [sample], measuredAtMs),
@@ -80,7 +80,7 @@ export class MetricsExchange implements Service {
   async start(): Promise<void> {
     if (this.#unsubscribe !== undefined) return;
     this.#unsubscribe = this.#components.gossip.subscribe(METRICS_TOPIC, (message) => this.#receive(message));
-    this.#spread.start();
+    this.#sampleGossip.start();
     // A peer that has just started knows nothing yet.
     this.watch();
   }
@@ -88,7 +88,7 @@ export class MetricsExchange implements Service {
   async stop(): Promise<void> {
     this.#unsubscribe?.();
     this.#unsubscribe = undefined;
-    this.#spread.stop();
+    this.#sampleGossip.stop();
     this.#unsent = [];
     this.#told = undefined;
   }
@@ -101,7 +101,7 @@ export class MetricsExchange implements Service {
     this.#unsent.push(sample);
     this.#unsent.splice(0, this.#unsent.length - MAX_UNSENT);
     if (this.#isDue(nowMs)) this.#publish(nowMs);
-    this.#spread.resume();
+    this.#sampleGossip.resume();
   }
 
   /** Call this whenever somebody reads other nodes' metrics. They then send each sample at once for a few seconds. */
@@ -149,7 +149,7 @@ export class MetricsExchange implements Service {
   /** Drops a node's data, for example after it was removed from the mesh. */
   forget(node: NodeId): void {
     this.#history.forget(node);
-    this.#spread.forget(node);
+    this.#sampleGossip.forget(node);
   }
 
   #isDue(nowMs: number): boolean {
@@ -170,11 +170,11 @@ export class MetricsExchange implements Service {
     if (!spreadsByExchange(memberCount())) {
       // Drop samples from when the mesh was larger. If it grew again, they would be relayed instead of newer
       // ones.
-      this.#spread.clear();
+      this.#sampleGossip.clear();
       return this.#send(samples.slice(-MAX_SAMPLES));
     }
     const sample = digest(samples);
-    if (sample !== undefined) this.#spread.share(sample);
+    if (sample !== undefined) this.#sampleGossip.share(sample);
   }
 
   #send(samples: readonly MetricsSample[]): void {
@@ -183,7 +183,7 @@ export class MetricsExchange implements Service {
     gossip
       .publish(METRICS_TOPIC, encodeMetrics(samples.map(packSample), { live }))
       .catch((error: unknown) => {
-        this.#limitedLogger.warn({ error }, "Metrics were not sent; the next ones will be.");
+        this.#limitedLogger.warn({ error }, "Could not broadcast metrics");
       });
   }
 
@@ -191,7 +191,7 @@ export class MetricsExchange implements Service {
     if (from === this.#self) return;
     const { clock } = this.#components;
     if (this.#senders.take(from, clock.monotonic()) > 0) {
-      this.#limitedLogger.warn({ from }, "A peer sends more metrics than it should; skipped.");
+      this.#limitedLogger.warn({ from }, "Skipped metrics from a peer that exceeded its rate limit");
       return;
     }
     try {
@@ -200,7 +200,7 @@ export class MetricsExchange implements Service {
       if (live) this.#demand.request(clock.monotonic());
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      this.#limitedLogger.warn({ from, reason: error.message }, "Skipped metrics of a peer.");
+      this.#limitedLogger.warn({ from, reason: error.message }, "Skipped invalid metrics from a peer");
     }
   }
 }

@@ -134,7 +134,7 @@ export function encodeAnswer({ wanted, samples }: ComparisonAnswer): Uint8Array 
 
 /** @throws MeshError INVALID_ARGUMENT, naming the problem */
 export function decodeAnswer(payload: Uint8Array): ComparisonAnswer {
-  const reader = readerOf(payload, "answer to a metrics comparison", MAX_ANSWER_BYTES);
+  const reader = readerOf(payload, "response to a metrics comparison", MAX_ANSWER_BYTES);
   const wanted: ShortId[] = [];
   for (let count = reader.number("wanted", MAX_NODES); count > 0; count--) {
     wanted.push(reader.number48("wanted"));
@@ -145,7 +145,7 @@ export function decodeAnswer(payload: Uint8Array): ComparisonAnswer {
 }
 
 /** Omits samples that do not fit. */
-export function encodeGift(samples: readonly CarriedSample[]): Uint8Array {
+export function encodePush(samples: readonly CarriedSample[]): Uint8Array {
   const writer = new ByteWriter();
   writer.number(FORMAT);
   writeSamples(writer, samples);
@@ -153,8 +153,8 @@ export function encodeGift(samples: readonly CarriedSample[]): Uint8Array {
 }
 
 /** @throws MeshError INVALID_ARGUMENT, naming the problem */
-export function decodeGift(payload: Uint8Array): CarriedSample[] {
-  const reader = readerOf(payload, "gift of metrics", MAX_ANSWER_BYTES);
+export function decodePush(payload: Uint8Array): CarriedSample[] {
+  const reader = readerOf(payload, "metrics push", MAX_ANSWER_BYTES);
   const samples = readSamples(reader);
   reader.end();
   return samples;
@@ -186,9 +186,10 @@ function readSamples(reader: ByteReader): CarriedSample[] {
   while (reader.number("more", 1) === 1) {
     const id = reader.bytes("node", reader.number("node", MAX_NODE_ID_BYTES));
     const node = nodeIdSchema.safeParse(Buffer.from(id).toString("latin1"));
-    if (!node.success) throw new MeshError("INVALID_ARGUMENT", "Invalid metrics sample: node: it is no id");
+    if (!node.success)
+      throw new MeshError("INVALID_ARGUMENT", "Invalid metrics sample: node: not a valid node id");
     if (samples.has(node.data)) {
-      throw new MeshError("INVALID_ARGUMENT", "Invalid metrics sample: node: it has one before");
+      throw new MeshError("INVALID_ARGUMENT", "Invalid metrics sample: node: appears more than once");
     }
     samples.set(node.data, {
       node: node.data,
@@ -215,6 +216,7 @@ function readerOf(payload: Uint8Array, what: string, maximumBytes: number): Byte
   }
   const reader = new ByteReader(payload, what);
   const format = reader.number("format", 127);
-  if (format !== FORMAT) throw new MeshError("INVALID_ARGUMENT", `Invalid ${what}: format: it is ${format}`);
+  if (format !== FORMAT)
+    throw new MeshError("INVALID_ARGUMENT", `Invalid ${what}: unsupported format ${format}`);
   return reader;
 }

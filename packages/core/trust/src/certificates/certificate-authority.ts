@@ -97,7 +97,7 @@ export async function certifyWaiting(
       envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, certificate }, [authority]));
     } catch (error) {
       // For example, the names may not fit in a statement. One bad request must not block the others.
-      logger.warn({ node: request.node, error }, "A node's certificate request cannot be answered");
+      logger.warn({ node: request.node, error }, "Failed to issue a certificate for a node");
     }
   }
   if (envelopes.length > 0) await trust.publish(envelopes);
@@ -135,7 +135,7 @@ export async function firstCertificate(
     .map((each) => readEnvelope(each).statement)
     .find((each) => each.kind === "genesis");
   if (request.kind !== "certificate-request" || genesis === undefined) {
-    throw new MeshError("INTERNAL", "A mesh is founded without a genesis");
+    throw new MeshError("INTERNAL", "Cannot create a mesh without a genesis statement");
   }
   const claim = { node, name: nodeName, requested: normalNames(request), certified: NO_NAMES };
   const certifier = { root: rootIssuer(genesis, mesh.authority), policy: ownPolicy(), logger };
@@ -180,7 +180,10 @@ async function certifyRequest(
   if (key === undefined) return undefined;
   const { granted, refused } = reviewRequest(claim, others, policy);
   if (refused.length > 0) {
-    logger.warn({ node: request.node, refused }, "A node asks for names that it may not have");
+    logger.warn(
+      { node: request.node, refused },
+      "A node requested certificate names that it is not allowed to use",
+    );
   }
   if (isEmpty(granted)) return undefined;
   const { buildCertificate } = await import("./x509-builder.ts");
@@ -195,9 +198,9 @@ async function keyOf(
   try {
     const key = await readRequest(request);
     if (key.asymmetricKeyDetails?.namedCurve === "prime256v1") return key;
-    logger.warn({ node }, "A node asks for a certificate for no P-256 key");
+    logger.warn({ node }, "A node requested a certificate for a key that is not P-256");
   } catch (error) {
-    logger.warn({ node, error }, "A node's certificate request is none");
+    logger.warn({ node, error }, "A node sent an invalid certificate request");
   }
   return undefined;
 }

@@ -67,7 +67,7 @@ export async function keepLeaf(files: CertificateFiles, { key, leaf, authority }
 }
 
 function parseKey(stored: string, path: string, keys: KeyCipher): KeyObject {
-  const message = `The file ${path} holds no P-256 key. Restore it from a backup, or remove it and approve this node's certificate anew`;
+  const message = `The file ${path} does not contain a P-256 key. Restore it from a backup, or remove it and approve this node's certificate again`;
   try {
     const key = createPrivateKey(keys.open(stored));
     if (key.asymmetricKeyDetails?.namedCurve === "prime256v1") return key;

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { namesOfNode, normalNames, permittedPart } from "./certificate-names.ts";
 
 describe("namesOfNode", () => {
-  it("takes the name, those of the machine and its addresses, but the loopback", () => {
+  it("includes the node's name, host names and addresses, but not loopback", () => {
     const ipAddresses = [
       "192.168.1.20",
       "127.0.0.1",
@@ -20,7 +20,7 @@ describe("namesOfNode", () => {
 });
 
 describe("normalNames", () => {
-  it("has no more than a statement takes", () => {
+  it("truncates the names to what fits in a statement", () => {
     const many = normalNames({
       dnsNames: Array.from({ length: 50 }, (_, index) => `n${index}`),
       ipAddresses: Array.from({ length: 50 }, (_, index) => `10.0.0.${index}`),
@@ -30,7 +30,7 @@ describe("normalNames", () => {
 });
 
 describe("permittedPart", () => {
-  it("is what both have", () => {
+  it("returns the intersection of two sets of names", () => {
     const one = { dnsNames: ["a", "b"], ipAddresses: ["10.0.0.1"] };
     const other = { dnsNames: ["b", "c"], ipAddresses: ["10.0.0.2"] };
     expect(permittedPart(one, other)).toEqual({ dnsNames: ["b"], ipAddresses: [] });

@@ -37,7 +37,7 @@ async function nodeVerify(
   }
 }
 
-describe("the chain of a node's certificate", () => {
+describe("a node's certificate chain", () => {
   it("is accepted for each of its names and addresses, by OpenSSL and by Node", async () => {
     const mesh = await certificateMesh(NOW_MS);
     const { certificates } = await startCertified(mesh, "door-1", ADDRESSES);
@@ -57,7 +57,7 @@ describe("the chain of a node's certificate", () => {
     }
   });
 
-  it("says what each certificate is for, and no more", async () => {
+  it("restricts each certificate to its intended key usage", async () => {
     const mesh = await certificateMesh(NOW_MS);
     const { certificates } = await startCertified(mesh, "door", ADDRESSES);
     const { leaf, authority } = certificates.served();
@@ -73,10 +73,10 @@ describe("the chain of a node's certificate", () => {
 
   it.each([
     ["a foreign name", { dnsNames: ["bank.example"], ipAddresses: [] }],
-    ["what may be a top-level domain", { dnsNames: ["bank.door"], ipAddresses: [] }],
+    ["a name in a possible top-level domain", { dnsNames: ["bank.door"], ipAddresses: [] }],
     ["another node's name", { dnsNames: ["gate.local"], ipAddresses: [] }],
     ["a foreign address", { dnsNames: ["door.local"], ipAddresses: ["192.168.1.21"] }],
-    ["a foreign address of IPv6", { dnsNames: ["door.local"], ipAddresses: ["fd00::21"] }],
+    ["a foreign IPv6 address", { dnsNames: ["door.local"], ipAddresses: ["fd00::21"] }],
   ])("is refused for %s, by OpenSSL and by Node", async (_, names) => {
     const mesh = await certificateMesh(NOW_MS);
     const certified = await startCertified(mesh, "door", ["192.168.1.20"]);
@@ -85,7 +85,7 @@ describe("the chain of a node's certificate", () => {
     expect(await nodeVerify(forged, mesh.rootPem, "door.local")).toBe("permitted subtree violation");
   });
 
-  it("shuts out every address of both kinds but the loopback where a node has none", async () => {
+  it("permits only loopback addresses for a node without addresses", async () => {
     const mesh = await certificateMesh(NOW_MS);
     const certified = await startCertified(mesh, "door", []);
     for (const address of ["10.0.0.1", "fd00::1"]) {
@@ -96,7 +96,7 @@ describe("the chain of a node's certificate", () => {
     expect(opensslVerify(own.cert, mesh.rootPem, NOW_MS)).toBe("OK");
   });
 
-  it("does not reach below a node's authority", async () => {
+  it("cannot be extended with a sub-authority below the node's", async () => {
     const mesh = await certificateMesh(NOW_MS);
     const { authority, issuer } = issuerOf(await startCertified(mesh, "door", []));
     const below = newKeyPair();

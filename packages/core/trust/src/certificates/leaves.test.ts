@@ -14,7 +14,7 @@ const leaf = {
 const state: LeafState = { nowMs: NOW_MS, names, leaf, authority };
 
 describe("planLeaf", () => {
-  it("leaves a good leaf alone", () => {
+  it("keeps a valid leaf", () => {
     expect(planLeaf(state)).toBeUndefined();
   });
 
@@ -24,7 +24,7 @@ describe("planLeaf", () => {
     expect(planLeaf({ nowMs: NOW_MS, names: offline, leaf: { ...leaf, authority: null } })).toBeUndefined();
   });
 
-  it("renews at two thirds of the life, and long after", () => {
+  it("renews once two thirds of the lifetime have passed", () => {
     const atMs = renewalTimeMs(leaf);
     expect(atMs).toBe(NOW_MS + 10 * DAY_MS);
     expect(planLeaf({ ...state, nowMs: atMs - 1 })).toBeUndefined();
@@ -32,11 +32,11 @@ describe("planLeaf", () => {
     expect(planLeaf({ ...state, nowMs: atMs + 200 * DAY_MS })?.reason).toBe("renewal");
   });
 
-  it("makes one that is valid now when the clock has gone back behind it", () => {
+  it("reissues a leaf that is not yet valid after the clock went back", () => {
     expect(planLeaf({ ...state, nowMs: leaf.notBeforeMs - 1 })?.reason).toBe("clock");
   });
 
-  it("goes from self-signed to the authority's, and back when that has ended", () => {
+  it("switches from self-signed to the authority, and back when the authority expires", () => {
     const selfSigned = { ...leaf, authority: null };
     expect(planLeaf({ nowMs: NOW_MS, names })).toEqual({ kind: "self-signed", names, reason: "first" });
     expect(planLeaf({ nowMs: NOW_MS, names, leaf: selfSigned })).toBeUndefined();
@@ -49,7 +49,7 @@ describe("planLeaf", () => {
     expect(planLeaf({ ...state, authority: { ...authority, fingerprint: "a2" } })?.kind).toBe("leaf");
   });
 
-  it("takes what an older authority covers, former names too, and signs itself when that is nothing", () => {
+  it("uses the names that an outdated authority permits, or self-signs if there are none", () => {
     const more = { dnsNames: ["door", "door.local"], ipAddresses: ["10.0.0.2"] };
     expect(planLeaf({ ...state, names: more })).toEqual({
       kind: "leaf",

@@ -32,7 +32,7 @@ async function pass(
 }
 
 describe("NodeCertificates of a member", () => {
-  it("serves a self-signed certificate until its authority is certified, then a leaf of that", async () => {
+  it("serves a self-signed certificate until its authority is certified", async () => {
     const mesh = await certificateMesh();
     const door = await mesh.admit("door");
     const certificates = mesh.certificatesOf(door, new TestNames("door", ["192.168.1.20"]));
@@ -57,7 +57,7 @@ describe("NodeCertificates of a member", () => {
     expect(changes).toBe(2);
   });
 
-  it("keeps its keys to itself and across a restart", async () => {
+  it("keeps its keys private, and reuses them after a restart", async () => {
     const mesh = await certificateMesh();
     const { certificates, directory, node, names } = await startCertified(mesh, "door", []);
     for (const file of ["node-authority.key", "tls-leaf.pem"]) {
@@ -78,7 +78,7 @@ describe("NodeCertificates of a member", () => {
     ).toBe(false);
   });
 
-  it("makes a new leaf when the file of the old one is damaged, and stops at a damaged key", async () => {
+  it("replaces a damaged leaf, but fails to start with a damaged authority key", async () => {
     const mesh = await certificateMesh();
     const { certificates, directory, node, names } = await startCertified(mesh, "door", []);
     await certificates.stop();
@@ -93,7 +93,7 @@ describe("NodeCertificates of a member", () => {
     });
   });
 
-  it("asks anew once its names have changed for good, and serves what is certified meanwhile", async () => {
+  it("requests a new certificate after a lasting change of its names", async () => {
     const mesh = await certificateMesh();
     const { certificates, names, node } = await startCertified(mesh, "door", ["192.168.1.20", "10.0.0.1"]);
     names.rename("door", ["192.168.1.21", "10.0.0.1"]);
@@ -111,7 +111,7 @@ describe("NodeCertificates of a member", () => {
     expect(certificates.served().leaf.names.ipAddresses).toContain("192.168.1.21");
   });
 
-  it("asks anew for the name of all nodes when an earlier release has certified it without", async () => {
+  it("requests the shared host name if an earlier release certified it without that name", async () => {
     const mesh = await certificateMesh();
     const { certificates, node } = await startCertified(mesh, "door", []);
     const root = rootIssuer(mesh.trust.view, mesh.authorityKey);
@@ -132,7 +132,7 @@ describe("NodeCertificates of a member", () => {
     expect(mesh.trust.view.certificateRequests.get(node.node)?.version).toBe(2);
   });
 
-  it("takes no certificate for another key than its own", async () => {
+  it("ignores a certificate that was issued for another key", async () => {
     const mesh = await certificateMesh();
     const door = await startCertified(mesh, "door", []);
     const gate = await startCertified(mesh, "gate", []);
@@ -148,7 +148,7 @@ describe("NodeCertificates of a member", () => {
     expect(door.certificates.served().authority).toBeUndefined();
   });
 
-  it("renews at once when asked to, and tells of it", async () => {
+  it("renews immediately on request, and reports the renewal", async () => {
     const mesh = await certificateMesh();
     const { certificates } = await startCertified(mesh, "door", []);
     const before = certificates.served().leaf.fingerprint;
@@ -194,7 +194,7 @@ describe("renewal over a year", () => {
     expect(served.size).toBeLessThan(40);
   });
 
-  it("keeps up when the clock is set, forth or back", async () => {
+  it("serves a valid certificate after the clock jumps forward or back", async () => {
     const mesh = await certificateMesh();
     const certified = await startCertified(mesh, "door", []);
     const { certificates } = certified;
@@ -211,8 +211,8 @@ describe("renewal over a year", () => {
   });
 });
 
-describe("the first certificate of a mesh", () => {
-  it("is made while the mesh is, and taken by the node when that is a member", async () => {
+describe("a mesh's first certificate", () => {
+  it("is issued when the mesh is created, and served once the node is a member", async () => {
     const mesh = await certificateMesh();
     const first = testNode("first");
     const directory = temporaryDirectory();
@@ -242,8 +242,8 @@ describe("the first certificate of a mesh", () => {
   });
 });
 
-describe("NodeCertificates of a node that belongs to no mesh", () => {
-  it("serves a self-signed certificate, renews it, and makes the request it joins a mesh with", async () => {
+describe("NodeCertificates of an unclaimed node", () => {
+  it("serves a self-signed certificate, and prepares the request for joining a mesh", async () => {
     const clock = new VirtualClock(START_MS);
     const names = new TestNames("door", []);
     const directory = temporaryDirectory();

@@ -112,7 +112,7 @@ export class NodeCertificates implements Service {
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
     this.#soon = new SingleTimer(components.clock, () => this.#check());
     this.#changes = new Emitter((error) =>
-      components.logger.error({ error }, "A listener for certificates failed"),
+      components.logger.error({ error }, "A certificate listener failed"),
     );
   }
 
@@ -219,9 +219,7 @@ export class NodeCertificates implements Service {
         await this.#updateLeaf();
         await this.#askWhenDue();
       })
-      .catch((error: unknown) =>
-        this.#limitedLogger.error({ error }, "The certificate could not be kept up to date"),
-      );
+      .catch((error: unknown) => this.#limitedLogger.error({ error }, "Failed to update the certificate"));
   }
 
   /**
@@ -233,7 +231,7 @@ export class NodeCertificates implements Service {
     const situation = this.#situation();
     const plan = planLeaf(stateOf(situation, this.#served));
     if (plan === undefined) return;
-    this.#components.logger.info({ ...plan }, "Making a certificate");
+    this.#components.logger.info({ ...plan }, "Issuing a certificate");
     await this.#replaceLeaf(situation, plan);
   }
 
@@ -261,7 +259,7 @@ export class NodeCertificates implements Service {
     const version = trust.nextVersion(`certificate-request/${node}`);
     const statement = await this.#requestStatement(node, version, names);
     await trust.publish([trust.sign(statement, [key])]);
-    this.#components.logger.info({ names, version }, "Asked the mesh to certify this node's names");
+    this.#components.logger.info({ names, version }, "Requested a certificate for this node's names");
   }
 
   /**
@@ -297,7 +295,7 @@ export class NodeCertificates implements Service {
     }
     const { authority } = this.#judged;
     if (typeof authority !== "string") return authority;
-    const message = "The certificate that the mesh has issued to this node is of no use";
+    const message = "The certificate that the mesh issued to this node is unusable";
     this.#limitedLogger.warn({ reason: authority }, message);
     return undefined;
   }
@@ -333,11 +331,11 @@ function ownAuthority(
   const certificate = readCertificate(statement.certificate);
   const root = readCertificate(rootCertificate).parsed;
   const { parsed } = certificate;
-  if (!certificate.isAuthority) return "it is no certificate of an authority";
+  if (!certificate.isAuthority) return "it is not a CA certificate";
   if (!parsed.publicKey.equals(createPublicKey(authorityKey)))
     return "it is for a key that this node does not have";
   if (!parsed.checkIssued(root) || !parsed.verify(root.publicKey))
-    return "the root of the mesh has not signed it";
+    return "it is not signed by the mesh's root certificate";
   return certificate;
 }
 

@@ -27,7 +27,7 @@ function opensslRequest(newKey: readonly string[], options: readonly string[] = 
 }
 
 describe("readRequest", () => {
-  it("takes the keys of OpenSSL's requests and of our own", async () => {
+  it("reads the key from OpenSSL's requests and from our own", async () => {
     const own = newKeyPair();
     expect((await readRequest(buildRequest("door", own))).equals(own.publicKey)).toBe(true);
     const ec = opensslRequest(["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]);
@@ -38,7 +38,11 @@ describe("readRequest", () => {
 
   it.each([
     ["a weak key", ["-newkey", "rsa:1024"], []],
-    ["a curve that browsers do not take", ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:secp384r1"], []],
+    [
+      "a curve that browsers do not support",
+      ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:secp384r1"],
+      [],
+    ],
     ["a signature with SHA-1", ["-newkey", "rsa:2048"], ["-sha1"]],
   ])("refuses %s", async (_, newKey, options) => {
     await expect(readRequest(opensslRequest(newKey, options))).rejects.toMatchObject({
@@ -53,7 +57,7 @@ describe("readRequest", () => {
     await expect(readRequest(forged)).rejects.toThrow(/signed with its own key/);
   });
 
-  it("gives out no other key than the one that signed, whatever comes, and fails with nothing else", async () => {
+  it("returns the signing key or throws a MeshError for any damaged input", async () => {
     const seed = 7;
     const random = seededRandom(seed);
     const keys = newKeyPair();

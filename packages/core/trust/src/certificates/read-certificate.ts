@@ -28,7 +28,7 @@ export function readCertificate(pem: string): CertificateFacts {
   try {
     parsed = new X509Certificate(pem);
   } catch (error) {
-    throw new MeshError("INVALID_ARGUMENT", "This is no certificate in PEM", { cause: error });
+    throw new MeshError("INVALID_ARGUMENT", "Not a valid PEM certificate", { cause: error });
   }
   return {
     pem,

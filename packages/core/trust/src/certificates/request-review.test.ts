@@ -29,7 +29,7 @@ describe("reviewRequest", () => {
   });
 
   it.each(["com", "dev", "kitchen", "xn--p1ai"])(
-    "grants a node that is called %s nothing of what may be a top-level domain",
+    "does not grant a node called %s a possible top-level domain",
     (name) => {
       const dnsNames = [name, `${name}.local`, `bank.${name}`, `x.${name}.local`];
       expect(review(claim(name, { dnsNames }))).toEqual({
@@ -52,13 +52,13 @@ describe("reviewRequest", () => {
     expect(review(claim("door", { dnsNames: [name] }))).toEqual({ granted: [], refused: [name] });
   });
 
-  it("grants all nodes the name that they answer for in turn, even when another has it or is called so", () => {
+  it("grants the shared host name to every node, even if another node has it", () => {
     const dnsNames = ["pi-controller.local"];
     const others = [claim("gate", { dnsNames }, { dnsNames }), claim("pi-controller", {})];
     expect(review(claim("door", { dnsNames }), ...others)).toEqual({ granted: dnsNames, refused: [] });
   });
 
-  it("grants all nodes an address at which they answer in turn, and no other one that somebody has", () => {
+  it("grants the shared virtual address to every node, but not another node's address", () => {
     const ipAddresses = ["192.168.1.20", "203.0.113.50"];
     const claims = [claim("door", { ipAddresses }), claim("gate", { ipAddresses }, { ipAddresses })] as const;
     const shared = { ...policy, shared: ["203.0.113.50"] };
@@ -66,7 +66,7 @@ describe("reviewRequest", () => {
     expect(reviewRequest(claims[0], claims, policy).granted.ipAddresses).toEqual([]);
   });
 
-  it("grants what home networks call the machine, unless another node is called so", () => {
+  it("grants typical home network names, unless they belong to another node", () => {
     const dnsNames = ["raspberrypi-2.local", "raspberrypi.fritz.box", "raspberrypi.lan"];
     expect(review(claim("door", { dnsNames }))).toEqual({ granted: dnsNames, refused: [] });
     expect(review(claim("door", { dnsNames }), claim("raspberrypi", {})).granted).toEqual([
@@ -74,7 +74,7 @@ describe("reviewRequest", () => {
     ]);
   });
 
-  it("drops what is no host name at all", () => {
+  it("drops invalid host names", () => {
     expect(review(claim("door", { dnsNames: ["*.door.local", "door_", "", "."] })).granted).toEqual([]);
   });
 
@@ -95,20 +95,20 @@ describe("reviewRequest", () => {
     expect(review(claim("door", { ipAddresses: [address] })).refused).toEqual([address]);
   });
 
-  it("leaves a name or an address to the member that has it", () => {
+  it("does not grant a name or address that is certified to another member", () => {
     const held = { dnsNames: ["door.local"], ipAddresses: ["10.0.0.1"] };
     const holder = claim("gate", held, held);
     expect(review(claim("door", held), holder).refused).toEqual(["door.local", "10.0.0.1"]);
     expect(review(holder, claim("door", held)).granted).toContain("10.0.0.1");
   });
 
-  it("frees an address that a member had once that asks for another now", () => {
+  it("frees an address once its holder requests a different one", () => {
     const held = { ipAddresses: ["10.0.0.1"] };
     const moved = claim("gate", { ipAddresses: ["10.0.0.2"] }, { ipAddresses: ["10.0.0.1"] });
     expect(review(claim("door", held), moved).granted).toEqual(["10.0.0.1"]);
   });
 
-  it("leaves a node the name that it was certified for, also when somebody has renamed it to take that name", () => {
+  it("lets a renamed node keep its certified name when another node takes that name", () => {
     const renamed = claim("attic", { dnsNames: ["attic.local"] }, { dnsNames: ["door.local"] });
     const thief = {
       ...claim("door", { dnsNames: ["door.local", "www.door.local"] }),
@@ -120,14 +120,14 @@ describe("reviewRequest", () => {
     expect(review(thief, certified).refused).toContain("door.local");
   });
 
-  it("gives to neither of two what both ask for anew, and no name of another node", () => {
+  it("refuses a new name or address that two nodes claim", () => {
     const both = { ipAddresses: ["10.0.0.1"] };
     expect(review(claim("door", both), claim("gate", both)).refused).toEqual(["10.0.0.1"]);
     const namesake = { ...claim("door", {}), node: "node-of-somebody-else" };
     expect(review(claim("door", { dnsNames: ["door.local"] }), namesake).refused).toEqual(["door.local"]);
   });
 
-  it("lets a node keep the name that another one takes later", () => {
+  it("lets a node keep a certified name when a namesake joins later", () => {
     const own = { dnsNames: ["door.local"] };
     const namesake = { ...claim("door", own), node: "node-of-somebody-else" };
     expect(review(claim("door", own, own), namesake).granted).toEqual(["door.local"]);

@@ -68,15 +68,15 @@ export function reviewRequest(claim: Claim, others: readonly Claim[], policy: Re
 }
 
 function reasonAgainstDns(name: string, claim: Claim, policy: ReviewPolicy): string | undefined {
-  if (!isDnsName(name)) return "it is no host name";
+  if (!isDnsName(name)) return "it is not a valid host name";
   if (homeLabelOf(name) !== undefined) return undefined;
   const own = claim.name === undefined ? [] : ownDomains(claim.name);
   if (name === claim.name && !own.includes(name))
-    return "it may be a top-level domain: the one in local is certified";
+    return "it could be a top-level domain, so only the .local name is certified";
   if ([...own, ...policy.domains].some((domain) => name === domain || name.endsWith(`.${domain}`))) {
     return undefined;
   }
-  return "it is neither the node's own name nor in a domain that is allowed";
+  return "it is neither the node's own name nor in an allowed domain";
 }
 
 /**
@@ -92,7 +92,7 @@ function ownDomains(name: string): readonly string[] {
 function reasonAgainstIp(address: string, { allowsAddress, shared }: ReviewPolicy): string | undefined {
   return allowsAddress(address) || shared?.includes(address)
     ? undefined
-    : "it is no private address, nor in a network that is allowed";
+    : "it is neither a private address nor in an allowed network";
 }
 
 function reasonOfOthers(
@@ -106,13 +106,13 @@ function reasonOfOthers(
   if (includes(claim.certified, name)) return undefined;
   const rivals = others.filter(({ node }) => node !== claim.node);
   const keeper = rivals.find(({ certified }) => certified.dnsNames.includes(name));
-  if (keeper !== undefined) return `it is certified to ${keeper.node}`;
+  if (keeper !== undefined) return `it is already in the certificate of ${keeper.node}`;
   const applicants = rivals.filter(({ requested }) => includes(requested, name));
   const holder = applicants.find(({ certified }) => includes(certified, name));
-  if (holder !== undefined) return `it is certified to ${holder.node}`;
+  if (holder !== undefined) return `it is already in the certificate of ${holder.node}`;
   const owner = rivals.find((rival) => isNameOf(rival, name));
   if (owner !== undefined) return `it is the name of ${owner.node}`;
-  return applicants[0] === undefined ? undefined : `${applicants[0].node} asks for it, too`;
+  return applicants[0] === undefined ? undefined : `${applicants[0].node} has also requested it`;
 }
 
 function isNameOf({ name: own }: Claim, name: string): boolean {

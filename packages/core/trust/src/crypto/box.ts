@@ -53,7 +53,7 @@ export async function sealTo(
     const { enc, ct } = await suite.seal(parameters, plaintext, utf8(context.subject));
     return { encapsulated: toBase64Url(new Uint8Array(enc)), sealed: toBase64Url(new Uint8Array(ct)) };
   } catch (error) {
-    throw new MeshError("INVALID_ARGUMENT", "Nothing can be sealed to this key", { cause: error });
+    throw new MeshError("INVALID_ARGUMENT", "Cannot encrypt to this public key", { cause: error });
   }
 }
 
@@ -76,7 +76,7 @@ function infoOf({ purpose }: BoxContext): Uint8Array {
 }
 
 function doesNotOpen(cause?: unknown): MeshError {
-  return new MeshError("DATA_LOSS", "A sealed box cannot be opened with this key", { cause });
+  return new MeshError("DATA_LOSS", "Cannot decrypt the sealed box with this key", { cause });
 }
 
 /** Loaded lazily, because it costs 20 ms and about 9 MB. */

@@ -35,7 +35,7 @@ import {
 const cheap = { memoryKib: 64, passes: 1, parallelism: 1 };
 
 describe("signatures", () => {
-  it("are verified with the public key of the seed, for the domain they were made for", () => {
+  it("verify only with the right key and domain", () => {
     const seed = newSeed();
     const key = signingKey({ kind: "authority" }, seed);
     const signature = key.sign(inDomain("statement", "text"));
@@ -44,20 +44,20 @@ describe("signatures", () => {
     expect(verifySignature(publicKeyOfSeed(newSeed()), inDomain("statement", "text"), signature)).toBe(false);
   });
 
-  it("of a wrong length, or with a key that is none, are wrong and no error", () => {
+  it("fail to verify, without throwing, if the key or signature is malformed", () => {
     expect(verifySignature(new Uint8Array(32), utf8("text"), new Uint8Array(64))).toBe(false);
     expect(verifySignature(new Uint8Array(3), utf8("text"), new Uint8Array(64))).toBe(false);
     expect(verifySignature(publicKeyOfSeed(newSeed()), utf8("text"), new Uint8Array(63))).toBe(false);
   });
 
-  it("of a node are verified with its id alone", () => {
+  it("can be verified with only the node's id", () => {
     const { node, key } = testNode(1);
     const publicKey = publicKeyOfNode(node);
     if (publicKey === undefined) throw new Error("no key in the id");
     expect(verifySignature(publicKey, utf8("text"), key.sign(utf8("text")))).toBe(true);
   });
 
-  it("are not to be had from ids that hold no Ed25519 key", () => {
+  it("have no public key for an id that is not an Ed25519 key", () => {
     for (const id of [
       "manual-0f0f0f0f",
       "node-a-0000",
@@ -69,16 +69,16 @@ describe("signatures", () => {
   });
 });
 
-describe("a box", () => {
+describe("a sealed box", () => {
   const context = { purpose: "mesh-secret", subject: "mesh-secret/a 1" } as const;
 
-  it("opens with the private key, as what it was sealed", async () => {
+  it("opens with the right private key and context", async () => {
     const key = boxKey(newSeed());
     const box = await sealTo(key.publicKey, utf8("secret"), context);
     expect(await key.open(box, context)).toEqual(utf8("secret"));
   });
 
-  it("opens neither with another key, nor as something else, nor changed", async () => {
+  it("does not open with the wrong key or context, or after tampering", async () => {
     const key = boxKey(newSeed());
     const box = await sealTo(key.publicKey, utf8("secret"), context);
     const failures = [
@@ -94,14 +94,14 @@ describe("a box", () => {
     }
   });
 
-  it("is refused for what is no key", async () => {
+  it("cannot be sealed to an invalid key", async () => {
     await expect(sealTo(new Uint8Array(5), utf8("secret"), context)).rejects.toBeInstanceOf(MeshError);
     await expect(sealTo(new Uint8Array(32), utf8("secret"), context)).rejects.toBeInstanceOf(MeshError);
   });
 });
 
 describe("keys", () => {
-  it("of a user follow from their seed, and differ from each other", () => {
+  it("are derived deterministically from a user's seed, one for each purpose", () => {
     const seed = newSeed();
     const [one, again] = [
       userKeysOf("user-0000000000000000", seed),
@@ -112,7 +112,7 @@ describe("keys", () => {
     expect(one.box.publicKey).not.toEqual(one.publicKey);
   });
 
-  it("of a node are not the key that they follow from", () => {
+  it("derived for a node differ from its identity key", () => {
     const { privateKey, node } = testNode(2);
     const key = nodeKeyOf(node, privateKey);
     expect(toBase64Url(key.storageKey)).not.toBe(toBase64Url(privateKey.raw.subarray(0, 32)));
@@ -120,7 +120,7 @@ describe("keys", () => {
 });
 
 describe("seal", () => {
-  it("opens with its key, as its subject, whole", () => {
+  it("opens only with the right key and subject, and only if complete", () => {
     const key = newSeed();
     const sealed = seal(key, utf8("text"), "subject");
     expect(unseal(key, sealed, "subject")).toEqual(utf8("text"));
@@ -130,14 +130,14 @@ describe("seal", () => {
     expect(() => unseal(key, "", "subject")).toThrow(MeshError);
   });
 
-  it("never says the same twice", () => {
+  it("produces a different ciphertext each time", () => {
     const key = newSeed();
     expect(seal(key, utf8("text"), "subject")).not.toBe(seal(key, utf8("text"), "subject"));
   });
 });
 
 describe("PasswordHasher", () => {
-  it("gives the same for the same password, however its letters are composed", async () => {
+  it("normalizes Unicode before hashing", async () => {
     const hasher = new PasswordHasher({ clock: systemClock() });
     const salt = newSalt();
     const composed = await hasher.derive("Caf\u00e9 au lait", salt, cheap);
@@ -146,7 +146,7 @@ describe("PasswordHasher", () => {
     expect(await hasher.derive("Caf\u00e9 au lait", newSalt(), cheap)).not.toEqual(composed);
   });
 
-  it("keeps a bounded number waiting, and says when to come again", async () => {
+  it("rejects with a retry delay when its queue is full", async () => {
     const hasher = new PasswordHasher({ clock: new VirtualClock() }, { maxWaiting: 2 });
     const salt = newSalt();
     const taken = [1, 2, 3].map((n) => hasher.derive(`password ${n}`, salt, cheap));
@@ -159,7 +159,7 @@ describe("PasswordHasher", () => {
     await expect(hasher.derive("password 5", salt, cheap)).resolves.toBeDefined();
   });
 
-  it("goes on after one that could not be worked out", async () => {
+  it("keeps working after a hash fails", async () => {
     const hasher = new PasswordHasher({ clock: systemClock() });
     await expect(hasher.derive("password", newSalt(), { ...cheap, passes: 0 })).rejects.toThrow();
     await expect(hasher.derive("password", newSalt(), cheap)).resolves.toBeDefined();
@@ -167,14 +167,14 @@ describe("PasswordHasher", () => {
 });
 
 describe("tokens", () => {
-  it("are read as they were written", () => {
+  it("round-trip through formatting and parsing", () => {
     const api = { id: newTokenId(), seed: newSeed() };
     const join = { id: newTokenId(), seed: newSeed(), meshId: "0123456789abcdef0123456789abcdef" };
     expect(parseApiToken(formatApiToken(api))).toEqual(api);
     expect(parseJoinToken(`  ${formatJoinToken(join)}\n`)).toEqual(join);
   });
 
-  it("are none when anything is missing, added or changed beyond one spelling", () => {
+  it("are rejected if truncated, extended or not in canonical form", () => {
     const seed = 7;
     const random = seededRandom(seed);
     const text = formatApiToken({ id: newTokenId(), seed: newSeed() });
@@ -190,7 +190,7 @@ describe("tokens", () => {
 });
 
 describe("set-up codes", () => {
-  it("are twenty digits in groups, and understood however they are written", () => {
+  it("are parsed regardless of case, separators and look-alike characters", () => {
     const code = newSetupCode();
     expect(code).toMatch(/^([0-9A-HJKMNP-TV-Z]{5}-){3}[0-9A-HJKMNP-TV-Z]{5}$/);
     const written = [
@@ -206,7 +206,7 @@ describe("set-up codes", () => {
     expect(written.map(parseSetupCode)).toEqual(written.map(() => code));
   });
 
-  it("are none when a digit is missing, too many, or no digit", () => {
+  it("are rejected with the wrong length or an invalid character", () => {
     const code = newSetupCode();
     expect([code.slice(1), `${code}0`, code.replace(/.$/, "U"), "", "setup"].map(parseSetupCode)).toEqual(
       Array.from({ length: 5 }, () => undefined),
@@ -215,7 +215,7 @@ describe("set-up codes", () => {
 });
 
 describe("ids", () => {
-  it("are of their form, and not twice the same", () => {
+  it("have the expected format and are unique", () => {
     expect(newUserId()).toMatch(/^user-[a-z0-9]{16}$/);
     expect(newTokenId()).toMatch(/^[a-z0-9]{16}$/);
     expect(new Set(Array.from({ length: 1_000 }, newTokenId)).size).toBe(1_000);

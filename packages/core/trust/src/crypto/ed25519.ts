@@ -10,7 +10,7 @@ const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
 /** The private key of a seed (RFC 8032: 32 bytes). */
 export function privateKeyOfSeed(seed: Uint8Array): KeyObject {
-  if (seed.byteLength !== SEED_BYTES) throw new RangeError(`A seed has ${SEED_BYTES} bytes`);
+  if (seed.byteLength !== SEED_BYTES) throw new RangeError(`A seed must be ${SEED_BYTES} bytes long`);
   return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: "der", type: "pkcs8" });
 }
 
@@ -26,7 +26,7 @@ export function rawPublicKey(key: KeyObject): Uint8Array {
 
 /** @param raw 32 bytes; whether they are a valid curve point is only checked during verification */
 export function publicKeyFromRaw(raw: Uint8Array): KeyObject {
-  if (raw.byteLength !== SEED_BYTES) throw new RangeError("An Ed25519 public key has 32 bytes");
+  if (raw.byteLength !== SEED_BYTES) throw new RangeError("An Ed25519 public key must be 32 bytes long");
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: "der", type: "spki" });
 }
 

@@ -41,7 +41,7 @@ export class PasswordHasher {
     this.#clock = clock;
     const refusal = () => {
       const retryAfterMs = Math.ceil((maxWaiting + 1) * this.#lastMs);
-      return new MeshError("RESOURCE_EXHAUSTED", "Too many passwords wait to be checked", { retryAfterMs });
+      return new MeshError("RESOURCE_EXHAUSTED", "Too many password checks are queued", { retryAfterMs });
     };
     this.#queue = new SerialQueue({ maxWaiting, refusal });
   }
@@ -77,7 +77,7 @@ function argon2id(password: string, salt: Uint8Array, cost: PasswordCost): Promi
   return new Promise((resolve, reject) => {
     argon2("argon2id", parameters, (error, key) => {
       if (error === null || error === undefined) resolve(key);
-      else reject(new MeshError("UNAVAILABLE", "The password could not be worked out", { cause: error }));
+      else reject(new MeshError("UNAVAILABLE", "Failed to hash the password", { cause: error }));
     });
   });
 }

@@ -15,7 +15,7 @@ describeSelfReportSignerContract("selfReportSigner", async () => [await peer(), 
 describe("selfReportSigner", () => {
   const bytes = new TextEncoder().encode("I am alive");
 
-  it("signs as libp2p does with the same key", async () => {
+  it("produces the same signature as libp2p", async () => {
     const { privateKey, signer } = await peer();
     expect(await privateKey.publicKey.verify(bytes, signer.sign(bytes))).toBe(true);
   });
@@ -27,19 +27,19 @@ describe("selfReportSigner", () => {
     "12D3KooW",
     "QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N",
     "\0",
-  ])("verifies nothing of %j, which is no id of a key", async (node) => {
+  ])("rejects signatures from the invalid node id %j", async (node) => {
     const { signer } = await peer();
     expect(signer.verify(node, bytes, signer.sign(bytes))).toBe(false);
   });
 
-  it("knows a member under one spelling of its id only", async () => {
+  it("accepts only the canonical spelling of a member's id", async () => {
     const { privateKey, node, signer } = await peer();
     const spelledAsCid = peerIdFromPrivateKey(privateKey).toCID().toString();
     expect(signer.verify(spelledAsCid, bytes, signer.sign(bytes))).toBe(false);
     expect(signer.verify(node, bytes, signer.sign(bytes))).toBe(true);
   });
 
-  it("still verifies after more members than it keeps the keys of", async () => {
+  it("still verifies after its key cache overflows", async () => {
     const first = await peer();
     const signature = first.signer.sign(bytes);
     for (let count = 0; count < 2_100; count++) {

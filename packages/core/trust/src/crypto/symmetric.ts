@@ -47,5 +47,5 @@ export function unseal(key: Uint8Array, sealed: string, subject: string): Uint8A
 }
 
 function doesNotOpen(cause?: unknown): MeshError {
-  return new MeshError("DATA_LOSS", "Sealed data cannot be opened with this key", { cause });
+  return new MeshError("DATA_LOSS", "Cannot decrypt the sealed data with this key", { cause });
 }

@@ -98,7 +98,7 @@ async function serveEnrolment({ key }: Machine, trust: Trust, discovery: TestDis
   return enrolment;
 }
 
-it("makes a mesh on one node and takes in a second by its code, and a third by a token, over libp2p", async () => {
+it("creates a mesh and enrols nodes by set-up code and by join token, over libp2p", async () => {
   const first = await unclaimedMachine("pi-one");
   const request = {
     code: first.unclaimed.setupCode,

@@ -18,7 +18,7 @@ afterEach(async () => {
 });
 
 describe("a node whose set-up code is entered on a member", () => {
-  it("becomes a member that holds the whole trust of the mesh", async () => {
+  it("becomes a member and receives all of the mesh's statements", async () => {
     const pending = await fixture.pending("new");
     const member = await fixture.member(mesh);
     fixture.announce(pending);
@@ -35,7 +35,7 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(member.events).toEqual([`security.node.admitted ${pending.node.node}`]);
   });
 
-  it("stays out with a wrong code, and its owner hears which field is wrong", async () => {
+  it("is not admitted with a wrong code, and the error names the field", async () => {
     const pending = await fixture.pending("new");
     const member = await fixture.member(mesh);
     fixture.announce(pending);
@@ -53,7 +53,7 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(member.enrolment.pending()[0]?.problem).toContain("set-up code");
   });
 
-  it("is not spoken to when the approver's password is wrong", async () => {
+  it("is not contacted if the approver's password is wrong", async () => {
     const pending = await fixture.pending("new");
     let contacts = 0;
     const member = await fixture.member(mesh, {
@@ -70,7 +70,7 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(contacts).toBe(0);
   });
 
-  it("is found by its address where multicast does not reach", async () => {
+  it("can be found by its address without multicast", async () => {
     const pending = await fixture.pending("new");
     const member = await fixture.member(mesh);
     const lookUp = (address: string) => member.enrolment.lookUp({ address });
@@ -84,7 +84,7 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(mesh.trust.view.members.has(pending.node.node)).toBe(true);
   });
 
-  it("belongs to the mesh that admitted it, whatever another one wants", async () => {
+  it("cannot be approved by a second mesh", async () => {
     const other = await testMesh("other");
     const pending = await fixture.pending("new");
     const member = await fixture.member(mesh);
@@ -103,7 +103,7 @@ describe("a node whose set-up code is entered on a member", () => {
   });
 });
 
-describe("a node that carries a join token", () => {
+describe("a node with a join token", () => {
   async function tokenOf(member: Awaited<ReturnType<EnrolmentFixture["member"]>>, uses = 1) {
     const request = { label: "rack", expiresInHours: 1, uses, password };
     const made = await fixture.until(member.enrolment.createJoinToken(request, member.acting));
@@ -112,7 +112,7 @@ describe("a node that carries a join token", () => {
     return { made, secret };
   }
 
-  it("is admitted without a click, and counts as a use", async () => {
+  it("is admitted automatically, and counts as one use of the token", async () => {
     const member = await fixture.member(mesh);
     const { made, secret } = await tokenOf(member);
     expect(made).toMatchObject({ label: "rack", uses: 1, used: 0, state: "valid", createdBy: "ada" });
@@ -124,7 +124,7 @@ describe("a node that carries a join token", () => {
     expect(member.events).toEqual([`security.node.admitted ${pending.node.node}`]);
   });
 
-  it("is not admitted with a token that is used up, and the list says so", async () => {
+  it("is not admitted with a used-up token, and the pending list says why", async () => {
     const member = await fixture.member(mesh);
     const { secret } = await tokenOf(member);
     const first = await fixture.pending("first", { joinToken: secret });
@@ -154,7 +154,7 @@ describe("a node that carries a join token", () => {
     }
   });
 
-  it("is admitted as soon as the mesh hears of its token", async () => {
+  it("is admitted as soon as its token reaches the mesh", async () => {
     const member = await fixture.member(mesh);
     const elsewhere = await fixture.member({ ...mesh, trust: mesh.another() });
     const { secret } = await tokenOf(elsewhere);
@@ -168,7 +168,7 @@ describe("a node that carries a join token", () => {
     expect(mesh.trust.view.usesOf(secret.id)).toBe(1);
   });
 
-  it("is admitted by the next member when the first in line does not reach it", async () => {
+  it("is admitted by the next member if the first cannot connect to it", async () => {
     const other = testNode("second-member");
     const admitted = await fixture.pending("second-member");
     const first = await fixture.member(mesh);
@@ -192,7 +192,7 @@ describe("a node that carries a join token", () => {
   });
 });
 
-describe("a member that is revoked", () => {
+describe("a revoked member", () => {
   async function twoMembers() {
     const pending = await fixture.pending("second");
     const member = await fixture.member(mesh);
@@ -202,7 +202,7 @@ describe("a member that is revoked", () => {
     return { member, pending };
   }
 
-  it("is no member any more, and the others have a new mesh secret that it was not given", async () => {
+  it("is removed, and the other members get a new mesh secret", async () => {
     const { member, pending } = await twoMembers();
     const id = pending.node.node;
     await fixture.until(member.enrolment.revoke(id, { password, reason: "stolen" }, member.acting));
@@ -219,7 +219,7 @@ describe("a member that is revoked", () => {
     ).toBe("NOT_FOUND");
   });
 
-  it("is told so before it is cut off, of which it would see nothing but that all others are gone", async () => {
+  it("is notified before it is disconnected", async () => {
     const pending = await fixture.pending("second");
     const told: string[] = [];
     const member = await fixture.member(mesh, {
@@ -238,7 +238,7 @@ describe("a member that is revoked", () => {
     expect(told).toEqual([pending.node.node, "revocation"]);
   });
 
-  it("comes back by being enrolled anew, as the next version of itself", async () => {
+  it("can be enrolled again with a higher member version", async () => {
     const { member, pending } = await twoMembers();
     const id = pending.node.node;
     await fixture.until(member.enrolment.revoke(id, { password }, member.acting));
@@ -251,7 +251,7 @@ describe("a member that is revoked", () => {
     expect(again.trust()?.view.meshSecrets.get(id)?.epoch).toBe(2);
   });
 
-  it("forgets its keys when it hears of it", async () => {
+  it("erases its keys when it learns of the revocation", async () => {
     const { member, pending } = await twoMembers();
     const wiped: string[] = [];
     const trust = mesh.another();
@@ -265,7 +265,7 @@ describe("a member that is revoked", () => {
     expect([wiped, second.gone, member.gone]).toEqual([["all"], ["revoked"], []]);
   });
 
-  it("keeps the nodes that it had sponsored in the mesh", async () => {
+  it("does not take the nodes that it sponsored out of the mesh", async () => {
     const { member, pending } = await twoMembers();
     const sponsor = await fixture.member({ ...mesh, node: pending.node, trust: mesh.another() });
     await member.enrolment.stop();
@@ -282,7 +282,7 @@ describe("a member that is revoked", () => {
     expect(mesh.trust.view.usesOf(secret?.id ?? "")).toBe(1);
   });
 
-  it("is told with it who is a member without its word, first of all the node that revokes it", async () => {
+  it("is sent the re-signed entries of the nodes it sponsored, the revoking node's first", async () => {
     const { member, pending } = await twoMembers();
     const sponsor = await fixture.member({ ...mesh, node: pending.node, trust: mesh.another() });
     await member.enrolment.stop();
@@ -328,7 +328,7 @@ describe("a member that is revoked", () => {
     }
   });
 
-  it("is revoked once, also when two people do so at once", async () => {
+  it("is revoked only once by two concurrent requests", async () => {
     const { member, pending } = await twoMembers();
     const revoke = () =>
       fixture.outcome(member.enrolment.revoke(pending.node.node, { password }, member.acting));
@@ -336,7 +336,7 @@ describe("a member that is revoked", () => {
     expect(mesh.trust.view.meshSecrets.get(mesh.node.node)?.epoch).toBe(2);
   });
 
-  it("admits nobody any more: nobody would hear of it from there", async () => {
+  it("can no longer admit nodes", async () => {
     const { pending } = await twoMembers();
     const trust = mesh.another();
     const self = await fixture.member({ ...mesh, node: pending.node, trust });
@@ -350,7 +350,7 @@ describe("a member that is revoked", () => {
     expect([third.trust(), trust.view.members.has(third.node.node)]).toEqual([undefined, false]);
   });
 
-  it("may be the one through which it was revoked: it answers, and goes", async () => {
+  it("responds before it leaves, if it handled its own revocation", async () => {
     const { pending } = await twoMembers();
     const trust = mesh.another();
     const self = await fixture.member({ ...mesh, node: pending.node, trust });
@@ -360,7 +360,7 @@ describe("a member that is revoked", () => {
     expect(self.gone).toEqual(["revoked"]);
   });
 
-  it("leaves by itself with its user's password, telling the others before it forgets", async () => {
+  it("can leave voluntarily, and notifies the others before erasing its keys", async () => {
     const { member, pending } = await twoMembers();
     const trust = mesh.another();
     const told: string[] = [];

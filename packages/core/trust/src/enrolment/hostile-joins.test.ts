@@ -187,7 +187,7 @@ class Attack {
 }
 
 describe("a pending node among hostile peers", () => {
-  it("admits none of 99,600 attempts, keeps nothing of them, and is approved right after", async () => {
+  it("rejects 99,600 attempts without retaining state, and can still be approved", async () => {
     const random = seededRandom(SEED);
     const clock = new VirtualClock();
     const network = new DirectNetwork(victim.node);
@@ -252,7 +252,7 @@ describe("a pending node among hostile peers", () => {
     // 40 s of signatures and proofs on a quiet machine.
   }, 600_000);
 
-  it("admits none of 400 attempts over libp2p, and is approved when the lock-out is over", async () => {
+  it("rejects 400 attempts over libp2p, and can be approved after the lockout", async () => {
     const random = seededRandom(SEED);
     const clock = new VirtualClock();
     const privateKey = await generateKeyPairFromSeed("Ed25519", testSeed("node victim"));

@@ -28,8 +28,8 @@ function failOnce() {
   };
 }
 
-describe("an enrolment that is cut short", () => {
-  it("goes on when the member was gone between publishing and admitting", async () => {
+describe("an interrupted enrolment", () => {
+  it("resumes if the member failed between publishing and admitting", async () => {
     const pending = await fixture.pending("new");
     const id = pending.node.node;
     const member = await fixture.member(mesh, { enterNode: failOnce() });
@@ -48,7 +48,7 @@ describe("an enrolment that is cut short", () => {
     expect(member.events).toEqual([`security.node.admitted ${id}`]);
   });
 
-  it("goes on when the pending node was gone before it had stored anything", async () => {
+  it("resumes if the pending node failed before storing anything", async () => {
     const pending = await fixture.pending("new", {
       components: { store: () => Promise.reject(new MeshError("RESOURCE_EXHAUSTED", "The disk is full")) },
     });
@@ -68,7 +68,7 @@ describe("an enrolment that is cut short", () => {
     expect(again.trust()?.hash).toBe(mesh.trust.hash);
   });
 
-  it("is over when the pending node was gone between storing and answering, and is heard of again", async () => {
+  it("completes if the pending node failed between storing and responding", async () => {
     let directory = "";
     let id = "";
     const pending = await fixture.pending("new", {
@@ -98,7 +98,7 @@ describe("an enrolment that is cut short", () => {
     expect(member.enrolment.pending()).toEqual([]);
   });
 
-  it("has told another member of the node before the node hears that it is one", async () => {
+  it("informs another member before it tells the node that it is admitted", async () => {
     const order: string[] = [];
     const pending = await fixture.pending("new", {
       components: { store: async () => void order.push("the node") },
@@ -117,7 +117,7 @@ describe("an enrolment that is cut short", () => {
     expect(order).toEqual(["another member", "the node"]);
   });
 
-  it("uses a join token once, whichever member takes it up again", async () => {
+  it("uses its join token only once when it is retried", async () => {
     const member = await fixture.member(mesh, { enterNode: failOnce() });
     const request = { expiresInHours: 1, uses: 1, password };
     const made = await fixture.until(member.enrolment.createJoinToken(request, member.acting));
@@ -133,7 +133,7 @@ describe("an enrolment that is cut short", () => {
     expect(member.events).toEqual([`security.node.admitted ${pending.node.node}`]);
   });
 
-  it("admits once when two approvals meet", async () => {
+  it("admits the node only once for concurrent approvals", async () => {
     const pending = await fixture.pending("new");
     const id = pending.node.node;
     const member = await fixture.member(mesh);

@@ -40,7 +40,7 @@ async function tpm(name: string) {
 }
 
 describe("protectKeys", () => {
-  it("changes nothing where nobody wants it, or there is no TPM that works", async () => {
+  it("changes nothing if it is turned off or there is no working TPM", async () => {
     expect(await protect(false, {})).toBe(plainKeys);
     // As on a machine without the programs.
     expect(await protect(true, { TPM2TOOLS_TCTI: "none", PATH: "/nowhere" })).toBe(plainKeys);
@@ -50,7 +50,7 @@ describe("protectKeys", () => {
 });
 
 describe.skipIf(!hasSoftwareTpm())("protectKeys with a TPM", () => {
-  it("seals the keys that there are, opens them at each start, and puts them back", async () => {
+  it("seals existing keys, unseals them at each start, and can be turned off again", async () => {
     const env = await tpm("one");
     const first = await protect(true, env);
     const sealed = stored();
@@ -66,7 +66,7 @@ describe.skipIf(!hasSoftwareTpm())("protectKeys with a TPM", () => {
     expect([stored(), existsSync(join(directory, TPM_KEY))]).toEqual([SECRET, false]);
   });
 
-  it("goes on after an interruption, with some keys sealed and some not", async () => {
+  it("resumes after an interruption that left some keys unsealed", async () => {
     const env = await tpm("one");
     await protect(true, env);
     writeFileSync(join(directory, "page.pem"), SECRET, { mode: 0o600 });
@@ -78,7 +78,7 @@ describe.skipIf(!hasSoftwareTpm())("protectKeys with a TPM", () => {
     }
   });
 
-  it("opens nothing on another machine, says so, and leaves all as it is", async () => {
+  it("fails on another machine, and leaves the files unchanged", async () => {
     const env = await tpm("one");
     await protect(true, env);
     const sealed = stored();
@@ -86,7 +86,7 @@ describe.skipIf(!hasSoftwareTpm())("protectKeys with a TPM", () => {
     for (const isWanted of [true, false]) {
       await expect(protect(isWanted, other)).rejects.toMatchObject({
         code: "DATA_LOSS",
-        message: expect.stringContaining("Put the card back into its own machine"),
+        message: expect.stringContaining("Put the card back into its original machine"),
       });
     }
     const withoutPrograms = { ...env, PATH: "/nowhere" };

@@ -40,11 +40,11 @@ export async function protectKeys(options: KeyProtectionOptions, logger: Logger)
     await rewrite(options, cipher);
     if (isWanted) return cipher;
     await rm(path);
-    logger.info({}, "The keys of this node are on its disk again, and open on every machine");
+    logger.info({}, "This node's keys are no longer sealed in the TPM, and can be read on any machine");
     return plainKeys;
   } catch (error) {
     // The disk may be unwritable, but the files remain readable in either form.
-    logger.warn({ error }, "Some keys of this node are still stored as they were");
+    logger.warn({ error }, "Failed to convert some of this node's key files");
     return cipher;
   }
 }
@@ -57,26 +57,26 @@ async function newCipher(path: string, env: Environment, logger: Logger): Promis
     const text = JSON.stringify(await sealInTpm(key, env));
     const proven = await openInTpm(tpmSealedSchema.parse(JSON.parse(text)), env);
     if (!key.equals(proven))
-      throw new MeshError("DATA_LOSS", "The TPM gives back something else than it was given");
+      throw new MeshError("DATA_LOSS", "The TPM returned a different key than the one that was sealed");
     await writePrivateFile(path, text);
-    logger.info({}, "The keys of this node are sealed in the TPM of this machine");
+    logger.info({}, "Sealed this node's keys in the TPM");
     return cipherWith(key);
   } catch (error) {
-    logger.warn({ error }, "The keys of this node stay on its disk: they cannot be sealed in a TPM");
+    logger.warn({ error }, "Failed to seal this node's keys in a TPM; they remain unprotected on disk");
     return undefined;
   }
 }
 
 async function cipherOf(stored: string, env: Environment): Promise<KeyCipher> {
   try {
-    if (!hasTpm(env)) throw new MeshError("UNAVAILABLE", "it has none");
+    if (!hasTpm(env)) throw new MeshError("UNAVAILABLE", "it has no TPM");
     return cipherWith(await openInTpm(tpmSealedSchema.parse(JSON.parse(stored)), env));
   } catch (error) {
     if (error instanceof MeshError && error.code === "FAILED_PRECONDITION") throw error;
     const reason = error instanceof MeshError ? error.message : "the file is damaged";
     const message =
-      `The keys of this node are sealed in a TPM, and that of this machine does not open them (${reason}). ` +
-      "Put the card back into its own machine";
+      `This node's keys are sealed in a TPM, and this machine cannot unseal them (${reason}). ` +
+      "Put the card back into its original machine";
     throw new MeshError("DATA_LOSS", message, { cause: error });
   }
 }
@@ -102,7 +102,8 @@ async function rewrite(
     if (stored === undefined || stored.startsWith(SEALED) === isWanted) continue;
     const text = cipher.open(stored);
     const next = isWanted ? cipher.seal(text) : text;
-    if (cipher.open(next) !== text) throw new MeshError("DATA_LOSS", `The sealed ${name} does not open`);
+    if (cipher.open(next) !== text)
+      throw new MeshError("DATA_LOSS", `Could not decrypt ${name} after sealing it`);
     // Overwrite the old file once the new one is in place. This is best effort on flash memory.
     await using before = await open(path, "r+");
     await writePrivateFile(path, next);

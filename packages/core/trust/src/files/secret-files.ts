@@ -16,7 +16,8 @@ export async function readPrivateFile(path: string): Promise<string | undefined>
   try {
     const status = await ifThere(stat(path));
     if (status === undefined) return undefined;
-    if (!status.isFile() || status.size > MAX_BYTES) throw unusable(path, "is not a file of this program");
+    if (!status.isFile() || status.size > MAX_BYTES)
+      throw unusable(path, "is not a regular file, or is too large");
     if ((status.mode & 0o077) !== 0) {
       const mode = (status.mode & 0o777).toString(8);
       throw unusable(path, `can be read by other users (mode ${mode}); run: chmod 600 ${path}`);

@@ -98,7 +98,7 @@ function run(
       // The second-to-last line has the chip's error; the last only says that the program failed.
       const said = String(stderr).trim().split("\n").slice(-2, -1).join("") || error.message;
       const message = isMissing
-        ? "The programs for the TPM are missing: sudo apt install tpm2-tools"
+        ? "The TPM tools are not installed: sudo apt install tpm2-tools"
         : `${program}: ${said.replace(/^ERROR: /, "")}`;
       reject(new MeshError(isMissing ? "FAILED_PRECONDITION" : "UNAVAILABLE", message, { cause: error }));
     });

@@ -15,16 +15,16 @@ describe("addressFilter", () => {
     ["2001:db8::1", false],
     ["", false],
     ["no address", false],
-  ])("of %s: %s", (address, allowed) => {
+  ])("for %s returns %s", (address, allowed) => {
     expect(addressFilter(cidrs)(address)).toBe(allowed);
   });
 
-  it("allows all where no network is named", () => {
+  it("allows every address if no networks are configured", () => {
     expect(addressFilter([])("203.0.113.9")).toBe(true);
   });
 
   it.each(["192.168.0.0/33", "fd00::/129", "192.168.0/16", "10.0.0.0/8/8", "10.0.0.0/", "", "example.com/8"])(
-    "refuses %j as a network, by name",
+    "rejects the invalid network %j, and names it",
     (cidr) => {
       expect(() => addressFilter([cidr])).toThrowError(
         expect.objectContaining<Partial<MeshError>>({

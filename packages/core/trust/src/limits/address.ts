@@ -26,7 +26,10 @@ function add(list: BlockList, cidr: string): void {
   const bits = family === "ipv4" ? 32 : 128;
   const length = prefix === undefined ? bits : /^\d{1,3}$/.test(prefix) ? Number(prefix) : Number.NaN;
   if (family === undefined || rest.length > 0 || !(length <= bits)) {
-    throw new MeshError("INVALID_ARGUMENT", `"${cidr}" is no network such as 192.168.1.0/24 or fd00::/8`);
+    throw new MeshError(
+      "INVALID_ARGUMENT",
+      `"${cidr}" is not a valid network, such as 192.168.1.0/24 or fd00::/8`,
+    );
   }
   list.addSubnet(address, length, family);
 }

@@ -21,7 +21,7 @@ async function make() {
 }
 
 describe("LoginLimit", () => {
-  it("forgives five mistakes, then lets a sender wait twice as long each time", async () => {
+  it("allows five failures, and then doubles the delay each time", async () => {
     const { clock, tryOnce } = await make();
     for (let count = 0; count < 4; count++) expect(tryOnce("10.0.0.1", "ada")).toBe("looked at");
     expect(tryOnce("10.0.0.1", "ada")).toBe("locks");
@@ -31,13 +31,13 @@ describe("LoginLimit", () => {
     expect(tryOnce("10.0.0.1", "ada", "right")).toBe(2_000);
   });
 
-  it("counts attempts that are made at once before any of them has failed", async () => {
+  it("counts concurrent attempts before any of them has failed", async () => {
     const { limit } = await make();
     const attempts = Array.from({ length: 100 }, () => limit.attempt("10.0.0.1", "ada"));
     expect(attempts.filter((attempt) => !("retryAfterMs" in attempt))).toHaveLength(5);
   });
 
-  it("never waits longer than a quarter of an hour, and forgets after an hour of peace", async () => {
+  it("caps the delay at 15 minutes, and resets after an hour without failures", async () => {
     const { clock, limit, tryOnce } = await make();
     let longestMs = 0;
     for (let count = 0; count < 60; count++) {
@@ -52,7 +52,7 @@ describe("LoginLimit", () => {
     expect(attempts.every((attempt) => !("retryAfterMs" in attempt))).toBe(true);
   });
 
-  it("lets the owner in at once from their own address, however many others guess at their name", async () => {
+  it("lets a user log in from their own address while others guess their password", async () => {
     const { tryOnce } = await make();
     for (let host = 1; host < 250; host++) {
       for (let count = 0; count < 10; count++) tryOnce(`10.0.0.${host}`, "ada");
@@ -60,7 +60,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("10.0.1.1", "ada", "right")).toBe("looked at");
   });
 
-  it("lets the owner who mistypes wait for 30 s at most, from their own mistake on", async () => {
+  it("delays a user who mistypes by at most 30 s while others guess their password", async () => {
     const { clock, tryOnce } = await make();
     for (let host = 1; host < 50; host++) tryOnce(`10.0.0.${host}`, "ada");
     expect(tryOnce("10.0.1.1", "ada")).toBe("looked at");
@@ -72,7 +72,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("10.0.1.1", "ada", "right")).toBe("looked at");
   });
 
-  it("slows a guesser who has many addresses down to one try in 30 s at each of them", async () => {
+  it("limits an attacker with many addresses to one try per address every 30 s", async () => {
     const { clock, tryOnce } = await make();
     let looks = 0;
     for (let second = 0; second < 600; second++) {
@@ -82,7 +82,7 @@ describe("LoginLimit", () => {
     expect(looks).toBeLessThan(10 * (600 / 30 + 10));
   });
 
-  it("lets nobody in a home lock out who has logged in there before", async () => {
+  it("does not let others on the same network lock out a user who has logged in there", async () => {
     const { tryOnce } = await make();
     tryOnce("2001:db8::ada", "ada", "right");
     for (let host = 1; host < 100; host++) tryOnce(`2001:db8::${host}`, "ada");
@@ -94,7 +94,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("2001:db8::ada", "ada", "right")).toBeTypeOf("number");
   });
 
-  it("clears the user's name after a right password, and not the sender", async () => {
+  it("resets the user's count after a correct password, but not the address's", async () => {
     const { tryOnce } = await make();
     for (let count = 0; count < 4; count++) tryOnce("10.0.0.1", "ada");
     expect(tryOnce("10.0.0.1", "mallory", "right")).toBe("locks");
@@ -104,14 +104,14 @@ describe("LoginLimit", () => {
     expect(tryOnce("10.0.0.1", "ada")).toBe(1_000);
   });
 
-  it("does not count an attempt that nobody looked at", async () => {
+  it("does not count an attempt whose password was never checked", async () => {
     const { tryOnce } = await make();
     for (let count = 0; count < 50; count++) {
       expect(tryOnce("10.0.0.1", "ada", "abandoned")).toBe("looked at");
     }
   });
 
-  it("takes no more memory for a flood from everywhere at every name", async () => {
+  it("uses bounded memory under a flood of addresses and user names", async () => {
     const { limit, tryOnce } = await make();
     for (let count = 0; count < 20_000; count++)
       tryOnce(`2001:db8:${count.toString(16)}::1`, `user-${count}`);
@@ -120,7 +120,7 @@ describe("LoginLimit", () => {
 });
 
 describe("AddressLimit", () => {
-  it("refuses a sender after twenty failures, for at most a minute, and no other", async () => {
+  it("blocks only the failing sender after twenty failures, for at most a minute", async () => {
     const clock = new VirtualClock();
     const limit = new AddressLimit({ clock });
     for (let count = 0; count < 19; count++) limit.failed("2001:db8::1");
@@ -132,7 +132,7 @@ describe("AddressLimit", () => {
     expect(limit.retryAfterMs("2001:db8::1")).toBe(0);
   });
 
-  it("remembers a bounded number of senders", () => {
+  it("tracks a bounded number of senders", () => {
     const limit = new AddressLimit({ clock: new VirtualClock() }, { maxSenders: 10 });
     for (let host = 0; host < 100; host++) limit.failed(`10.0.0.${host}`);
     expect(limit.size).toBe(10);
@@ -168,7 +168,7 @@ function makeKeyring(code: "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" = "UNAUTHENT
 }
 
 describe("limitedKeyring", () => {
-  it("asks for a user's password five times, then makes them wait, for the authority as well", async () => {
+  it("delays unlocking a user or the authority after five wrong passwords", async () => {
     const { clock, limited, tryOnce, asked } = makeKeyring();
     for (let count = 0; count < 5; count++) expect(await tryOnce("wrong")).toBe("UNAUTHENTICATED");
     expect(await tryOnce("right")).toBe("RESOURCE_EXHAUSTED");
@@ -181,13 +181,13 @@ describe("limitedKeyring", () => {
     expect(await tryOnce("wrong")).toBe("UNAUTHENTICATED");
   });
 
-  it("counts what is tried at once", async () => {
+  it("counts concurrent attempts", async () => {
     const { tryOnce, asked } = makeKeyring();
     await Promise.all(Array.from({ length: 50 }, () => tryOnce("wrong")));
     expect(asked()).toBe(5);
   });
 
-  it("does not count what was not looked at, nor logins by name, which are limited elsewhere", async () => {
+  it("does not count unchecked attempts or logins by name", async () => {
     const busy = makeKeyring("RESOURCE_EXHAUSTED");
     for (let count = 0; count < 20; count++) await busy.tryOnce("wrong");
     expect(busy.asked()).toBe(20);

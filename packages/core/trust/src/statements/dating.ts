@@ -14,9 +14,9 @@ export function whyDatesNothing(dating: StatementOf<"dating">, find: Lookup): st
   const token = ["join-token", "api-token"]
     .map((kind) => find(`${kind}/${dating.token}`)?.statement)
     .find((statement) => statement !== undefined);
-  if (token === undefined || !isToken(token)) return "the token that it dates is not known";
-  if (token.datedBy?.node !== dating.node) return "another node dated the token";
-  return lifeOf(dating) === lifeOf(token) ? undefined : "it changes how long the token lasts";
+  if (token === undefined || !isToken(token)) return "it refers to an unknown token";
+  if (token.datedBy?.node !== dating.node) return "the token was dated by another node";
+  return lifeOf(dating) === lifeOf(token) ? undefined : "it changes the token's lifetime";
 }
 
 /** Applies the date correction that a token's node issued after finding that its clock was wrong, if there is one. */

@@ -39,15 +39,15 @@ const roundTrip = (statement: Statement) => readEnvelope(signStatement(statement
 describe("a statement that names a resource unknown to released peers", () => {
   const releasedRules = z.array(releasedRuleSchema);
 
-  it("is a valid role to them, with the rules that they know", () => {
+  it("parses as a role on those peers, with only the rules that they know", () => {
     expect(z.object({ rules: releasedRules }).parse(signedJson(role))).toEqual({ rules: [onNodes] });
   });
 
-  it("is a token without rights to them, not one without limits", () => {
+  it("parses as a token without rights on those peers, not as an unrestricted one", () => {
     expect(z.object({ scope: releasedRules.nullable() }).parse(signedJson(token))).toEqual({ scope: [] });
   });
 
-  it("has all of its rules here, also after it is signed again", () => {
+  it("keeps all of its rules on this version, even after it is signed again", () => {
     expect(roundTrip(roundTrip(role))).toEqual({ ...role, rules: [onNodes, onFans] });
     expect(roundTrip(roundTrip(token))).toEqual(token);
   });

@@ -35,22 +35,22 @@ async function admit({ trust, authority }: TestMesh, count: number, to: Trust = 
 
 /** Has `one` ask `other`; counts the requests. */
 async function introduce(one: Trust, other: Trust, peer = FOUNDER): Promise<number> {
-  const answerer = trustIntroduction({ trust: other });
+  const responder = trustIntroduction({ trust: other });
   let requests = 0;
   await trustIntroduction({ trust: one }).introduce(peer, (payload) => {
     requests++;
-    return answerer.answer("one", payload);
+    return responder.answer("one", payload);
   });
   return requests;
 }
 
 describe("trustIntroduction", () => {
-  it("ends with one question when both hold the same", async () => {
+  it("needs only one request if both sides have the same statements", async () => {
     const mesh = await newMesh();
     expect(await introduce(mesh.trust, mesh.another())).toBe(1);
   });
 
-  it("brings each side what it lacks", async () => {
+  it("sends each side the statements that it lacks", async () => {
     const mesh = await newMesh();
     const other = mesh.another();
     await admit(mesh, 2);
@@ -61,7 +61,7 @@ describe("trustIntroduction", () => {
     expect(mesh.trust.view.members.size).toBe(4);
   });
 
-  it("takes as many requests as there are pages", async () => {
+  it("fetches a large set page by page", async () => {
     const mesh = await newMesh();
     const other = mesh.another();
     await admit(mesh, 2_100);
@@ -69,12 +69,12 @@ describe("trustIntroduction", () => {
     expect(other.hash).toBe(mesh.trust.hash);
   });
 
-  it("refuses who belongs to another mesh", async () => {
+  it("rejects a peer from another mesh", async () => {
     const [one, other] = [await newMesh(), await newMesh()];
     await expect(introduce(one.trust, other.trust)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
-  it("answers nonsense with an error, and takes none", async () => {
+  it("rejects malformed messages without changing any statement", async () => {
     const { trust } = await newMesh();
     const introduction = trustIntroduction({ trust });
     const hash = trust.hash;
@@ -119,7 +119,7 @@ describe("trustIntroduction", () => {
     }
   });
 
-  it("leaves the machine its turns while it verifies what somebody has made up by the thousand", async () => {
+  it("does not block the event loop while verifying a thousand forged statements", async () => {
     const { trust, authority } = await newMesh();
     const forger = signingKey({ kind: "authority" }, testSeed("forger"));
     const user = authority.user.user.id;
@@ -194,7 +194,7 @@ describe("the introduction of an unknown peer", () => {
     expect(away.hash).toBe(mesh.trust.hash);
   });
 
-  it("follows sponsors that are unknown too, long after their tokens have expired", async () => {
+  it("follows a chain of unknown sponsors, long after their tokens have expired", async () => {
     const mesh = await newMesh();
     const away = mesh.another();
     await sponsor(mesh, first, mesh.node);
@@ -204,7 +204,7 @@ describe("the introduction of an unknown peer", () => {
     expect(away.view.members.size).toBe(3);
   });
 
-  it("takes no statement from a peer that is no member", async () => {
+  it("accepts no statements from a peer that is not a member", async () => {
     const mesh = await newMesh();
     const away = mesh.another();
     const { hash } = away;

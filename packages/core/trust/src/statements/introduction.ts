@@ -148,7 +148,7 @@ async function exchange(ask: Ask, request: Request): Promise<Answer> {
 
 function readJson(payload: Uint8Array, code: "INVALID_ARGUMENT" | "DATA_LOSS"): unknown {
   const json = decodeJson(payload);
-  if (json === undefined) throw new MeshError(code, "The introduction is no JSON");
+  if (json === undefined) throw new MeshError(code, "The introduction is not valid JSON");
   return json;
 }
 
@@ -161,5 +161,5 @@ function noMember(): MeshError {
 }
 
 function nonsense(cause?: unknown): MeshError {
-  return new MeshError("DATA_LOSS", "The introduction was answered with something else", { cause });
+  return new MeshError("DATA_LOSS", "The peer sent an invalid response to the introduction", { cause });
 }

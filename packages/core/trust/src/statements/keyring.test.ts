@@ -29,7 +29,7 @@ async function share(changed: readonly StatementOf<"user">[] = []): Promise<void
 }
 
 describe("passwordKeyring", () => {
-  it("says nothing of why a login is refused, and takes the same work for all of them", async () => {
+  it("gives the same error and does the same work for every kind of failed login", async () => {
     mesh = await testMesh();
     const { trust, hasher, authority } = mesh;
     const { key } = await addUser("bob", []);
@@ -60,7 +60,7 @@ describe("passwordKeyring", () => {
     expect(costs).toEqual(attempts.map(() => testCost));
   });
 
-  it("checks unknown names at what is usual, not at the high cost that one user has chosen", async () => {
+  it("hashes for an unknown name at the most common cost, not the highest", async () => {
     mesh = await testMesh();
     const dear = { memoryKib: 131_072, passes: 8, parallelism: 1 };
     const [ada] = mesh.trust.view.credentials.values();
@@ -85,7 +85,7 @@ describe("passwordKeyring", () => {
     expect(costs).toEqual([testCost, testCost, testCost]);
   });
 
-  it("unseals after a password was changed, with the new one alone, and what was signed stays good", async () => {
+  it("unseals the same keys after a password change, with the new password only", async () => {
     mesh = await testMesh();
     const { trust, hasher, keyring } = mesh;
     const before = await keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD);
@@ -100,7 +100,7 @@ describe("passwordKeyring", () => {
     await expect(keyring.unlockAuthority(after.user.id, "another horse")).resolves.toBeDefined();
   });
 
-  it("unseals the authority for its keepers alone", async () => {
+  it("unseals the authority only for admins that it is sealed to", async () => {
     mesh = await testMesh();
     const { keyring } = mesh;
     const bob = await addUser("bob", ["operator"]);
@@ -119,7 +119,7 @@ describe("passwordKeyring", () => {
     });
   });
 
-  it("unseals for a user who was reset with their new password, once the authority was sealed to them anew", async () => {
+  it("unseals the authority after a password reset only once it is sealed to the new key", async () => {
     mesh = await testMesh();
     const { trust, hasher, authority, keyring } = mesh;
     const grace = await addUser("grace", ["admin"]);
@@ -137,7 +137,7 @@ describe("passwordKeyring", () => {
     });
   });
 
-  it("takes the older of two users that both sides of a partition gave one name", async () => {
+  it("picks the older of two users who got the same name during a partition", async () => {
     mesh = await testMesh();
     const younger = await addUser("bob", [], TEST_START_MS + 1_000);
     const older = await addUser("bob", [], TEST_START_MS);
@@ -148,7 +148,7 @@ describe("passwordKeyring", () => {
 });
 
 describe("authorityStatement", () => {
-  it("leaves nobody out who is an admin, and is never sealed to nobody", async () => {
+  it("is sealed only to enabled admins, and requires at least one", async () => {
     mesh = await testMesh();
     const { trust, authority } = mesh;
     const ada = authority.user.user;
@@ -161,7 +161,7 @@ describe("authorityStatement", () => {
 });
 
 describe("overdueStatements", () => {
-  it("are none, until an admin lacks the authority or a member the newest secret", async () => {
+  it("are empty until an admin lacks the authority or a member lacks the newest secret", async () => {
     mesh = await testMesh();
     const { trust, authority, founded } = mesh;
     expect(await overdueStatements(trust, trust.view, authority, founded.meshSecret)).toEqual([]);
@@ -175,7 +175,7 @@ describe("overdueStatements", () => {
 });
 
 describe("secrets", () => {
-  it("are in no statement, and in no error", async () => {
+  it("never appear in a statement or an error", async () => {
     mesh = await testMesh();
     const { trust, authority, founded, keyring } = mesh;
     const grace = await addUser("grace", ["admin"]);

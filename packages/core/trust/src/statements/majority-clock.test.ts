@@ -25,8 +25,8 @@ beforeEach(() => {
   others = {};
 });
 
-describe("the time of a node", () => {
-  it("is that of most members, whatever its own clock shows", async () => {
+describe("a node's time", () => {
+  it("follows the majority of members, regardless of its own clock", async () => {
     others = { b: 0, c: 0 };
     start(NOW_MS - 7 * MINUTE_MS);
     expect(judged.now()).toBe(NOW_MS);
@@ -38,7 +38,7 @@ describe("the time of a node", () => {
     expect(judged.status().behindByMs).toBe(-3 * YEAR_MS);
   });
 
-  it("is its own clock's when that is right, or nobody can say better", () => {
+  it("follows its own clock if that is right or there is no majority", () => {
     others = { b: 3 * YEAR_MS, c: 2_000 };
     start(NOW_MS);
     expect(judged.now()).toBe(NOW_MS);
@@ -49,14 +49,14 @@ describe("the time of a node", () => {
     expect(judged.status()).toEqual({ basis: "machine", behindByMs: 0 });
   });
 
-  it("is another one's when its own clock cannot be right, however many others cannot be, either", () => {
+  it("follows another node if its own clock is implausible, ignoring other implausible ones", () => {
     others = { b: 0, c: -30 * YEAR_MS, d: -30 * YEAR_MS };
     start(0);
     expect(judged.now()).toBe(NOW_MS);
     expect(judged.status()).toEqual({ basis: "mesh", behindByMs: NOW_MS });
   });
 
-  it("is known as soon as somebody sets the clock, whatever was seen before", () => {
+  it("is known as soon as the clock is set, regardless of the last time seen", () => {
     start(NOW_MS, NOW_MS + 3 * YEAR_MS);
     expect(judged.status()).toEqual({ basis: "unknown", behindByMs: 3 * YEAR_MS });
     clock.jumpTo(NOW_MS + 10 * MINUTE_MS);
@@ -65,7 +65,7 @@ describe("the time of a node", () => {
     expect(judged.remember()).toBe(NOW_MS + 10 * MINUTE_MS);
   });
 
-  it("is known when a time server has set the clock before the start", () => {
+  it("is known if the clock was synchronized before the start", () => {
     clock = new VirtualClock(NOW_MS);
     const lastSeenMs = NOW_MS + 3 * YEAR_MS;
     judged = new MajorityClock({ clock, lastSeenMs }, { buildDateMs: BUILD_MS, isSynchronised: () => true });
@@ -73,7 +73,7 @@ describe("the time of a node", () => {
     expect(judged.status()).toEqual({ basis: "machine", behindByMs: 0 });
   });
 
-  it("comes back by itself when the clock was years ahead for a while", () => {
+  it("recovers after the clock was temporarily years ahead", () => {
     start(NOW_MS);
     expect(judged.now()).toBe(NOW_MS);
     clock.jumpTo(NOW_MS + 3 * YEAR_MS);
@@ -83,7 +83,7 @@ describe("the time of a node", () => {
     expect(judged.status()).toEqual({ basis: "machine", behindByMs: 0 });
   });
 
-  it("is told as another node has it, which matters where two disagree", () => {
+  it("can be given as another node's time when the two disagree", () => {
     others = { b: 7 * MINUTE_MS };
     start(NOW_MS);
     expect(judged.nowAt("b")).toBe(NOW_MS + 7 * MINUTE_MS);
@@ -94,21 +94,21 @@ describe("the time of a node", () => {
   });
 });
 
-describe("what clocks agree on", () => {
-  it("is what most of them show", () => {
+describe("agreedTime", () => {
+  it("returns the time of the majority", () => {
     expect(agreedTime([1_000, 1_200, YEAR_MS])).toBe(1_200);
     expect(agreedTime([0, 1_000, 1_200, 1_100, -YEAR_MS])).toBe(1_100);
     expect(agreedTime([7])).toBe(7);
   });
 
-  it("is nothing when half of them say otherwise", () => {
+  it("returns undefined without a majority", () => {
     expect(agreedTime([])).toBeUndefined();
     expect(agreedTime([0, YEAR_MS])).toBeUndefined();
     expect(agreedTime([0, 1, YEAR_MS, YEAR_MS + 1])).toBeUndefined();
     expect(agreedTime([0, AGREEMENT_MS + 1, 2 * AGREEMENT_MS + 2])).toBeUndefined();
   });
 
-  it("is moved by no minority, whatever that shows", () => {
+  it("cannot be moved by a minority", () => {
     const right = fc.integer({ min: -AGREEMENT_MS / 2, max: AGREEMENT_MS / 2 });
     const anything = fc.integer({ min: -YEAR_MS, max: YEAR_MS });
     fc.assert(

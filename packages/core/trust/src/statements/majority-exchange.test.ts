@@ -11,7 +11,7 @@ async function start(size: number): Promise<void> {
   fixture = await TrustFixture.create(size);
   await fixture.connectAll();
   for (const peer of fixture.peers) {
-    await peer.carrier.stop();
+    await peer.replicator.stop();
     await createTrustNews(peer).start(new AbortController().signal);
   }
 }
@@ -38,7 +38,7 @@ it.each([
   for (const { node } of fixture.peers) fixture.network.resume(node.node);
 });
 
-it("shows a later exchange what an earlier one stored, through the member that both reach", async () => {
+it("passes a statement to a later exchange through a member that both majorities share", async () => {
   await start(3);
   const [first, last] = [fixture.peer(0), fixture.peer(2)];
   await fixture.finish(first.network.disconnect(last.node.node));

@@ -65,7 +65,7 @@ const ring = ({ secrets }: SecretPeer) => secrets.accepted().length;
 const newest = ({ secrets }: SecretPeer) => secrets.newest?.epoch;
 
 describe("MeshSecrets", () => {
-  it("open what is sealed to the node; all members come to have the same", async () => {
+  it("give all members the same secret", async () => {
     fixture = await TrustFixture.create(2);
     const [one, other] = [await withSecrets(fixture.peer(0)), await withSecrets(fixture.peer(1))];
     expect(one.secrets.newest).toMatchObject(fixture.mesh.founded.meshSecret);
@@ -73,7 +73,7 @@ describe("MeshSecrets", () => {
     expect(one.secrets.tags()).toEqual(other.secrets.tags());
   });
 
-  it("keep the old one until all members have the new one, then drop it", async () => {
+  it("keep the old secret until all members have the new one", async () => {
     fixture = await TrustFixture.create(2);
     const [one, other] = [await withSecrets(fixture.peer(0)), await withSecrets(fixture.peer(1))];
     await changeSecret([testNode(0), testNode(1)]);
@@ -93,7 +93,7 @@ describe("MeshSecrets", () => {
     expect(one.kept.stored).toHaveLength(1);
   });
 
-  it("count on a full disk, too, and are written when there is room", async () => {
+  it("take effect while the disk is full, and are saved once there is space", async () => {
     fixture = await TrustFixture.create(1);
     const one = await withSecrets(fixture.peer(0));
     one.kept.isFull = true;
@@ -106,7 +106,7 @@ describe("MeshSecrets", () => {
     expect(epochs()).toContain(2);
   });
 
-  it("are kept over a restart, sealed", async () => {
+  it("are stored encrypted and survive a restart", async () => {
     fixture = await TrustFixture.create(2);
     const one = await withSecrets(fixture.peer(0));
     await changeSecret([testNode(0), testNode(1)]);
@@ -136,7 +136,7 @@ describe("MeshSecrets", () => {
     await stranger.stop();
   });
 
-  it("believe no acknowledgement that the node has not signed, and none that is set back", async () => {
+  it("ignore forged and rolled-back acknowledgements", async () => {
     fixture = await TrustFixture.create(2);
     const one = await withSecrets(fixture.peer(0));
     await changeSecret([testNode(0), testNode(1)]);
@@ -156,7 +156,7 @@ describe("MeshSecrets", () => {
     expect(ring(one)).toBe(1);
   });
 
-  it("look at one member's acknowledgement when it changes, and not at those of all", async () => {
+  it("recheck only the acknowledgement that changed", async () => {
     const members = 12;
     fixture = await TrustFixture.create(members);
     const { mesh } = fixture.peer(0).documents;
@@ -183,8 +183,8 @@ describe("MeshSecrets", () => {
   });
 });
 
-describe("two sides of a partition that both change the secret", () => {
-  it("stay within reach of each other, and come to one secret when the authority is next unsealed", async () => {
+describe("two sides of a partition that both rotate the secret", () => {
+  it("can still connect, and converge on one secret when the authority is next unsealed", async () => {
     fixture = await TrustFixture.create(2);
     const [one, other] = [await withSecrets(fixture.peer(0)), await withSecrets(fixture.peer(1))];
     const { authority } = fixture.mesh;
@@ -215,7 +215,7 @@ describe("two sides of a partition that both change the secret", () => {
 const equal = (one: Uint8Array, other: Uint8Array) => Buffer.compare(one, other) === 0;
 
 describe("a sponsor", () => {
-  it("hands the newest secret on to a node that it sponsored, when the authority did not know of that", async () => {
+  it("forwards the newest secret to a sponsored node that the authority did not know about", async () => {
     fixture = await TrustFixture.create(1);
     const { trust, authority } = fixture.mesh;
     const one = await withSecrets(fixture.peer(0));
@@ -281,7 +281,7 @@ describe("OlderSecrets", () => {
     return { founder, behind, newcomer };
   }
 
-  it("fetches and stores the secret of a member that is behind, skipping a peer of an earlier release", async () => {
+  it("fetches a lagging member's secret, skipping a peer that runs an earlier release", async () => {
     const { behind, newcomer } = await meshWithTwoEpochs();
     await shareOlderSecrets(behind);
     await shareOlderSecrets(newcomer);
@@ -291,7 +291,7 @@ describe("OlderSecrets", () => {
     expect(newcomer.secrets.missing).toEqual([]);
   });
 
-  it("asks again with a backoff while no peer provides the secret", async () => {
+  it("retries with backoff while no peer provides the secret", async () => {
     const { founder, newcomer } = await meshWithTwoEpochs();
     const request = vi.spyOn(newcomer.peer.network, "request");
     await shareOlderSecrets(newcomer);

@@ -62,8 +62,7 @@ export class MeshSecrets implements Service, NetworkKeys {
   constructor(components: MeshSecretsComponents, options: MeshSecretsOptions) {
     this.#components = components;
     this.#options = options;
-    const onError = (error: unknown) =>
-      components.logger.error({ error }, "A listener of the mesh secrets failed");
+    const onError = (error: unknown) => components.logger.error({ error }, "A mesh secret listener failed");
     this.#changed = new Emitter(onError);
     this.#missingChanged = new Emitter(onError);
   }
@@ -80,7 +79,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     });
     await this.#open();
     if (this.newest === undefined) {
-      throw new MeshError("DATA_LOSS", "This node has no mesh secret that it can open. Enrol it anew");
+      throw new MeshError("DATA_LOSS", "This node cannot decrypt any mesh secret. Enrol it again");
     }
   }
 
@@ -168,7 +167,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     try {
       this.#keep([...(await this.#openNew(statement)), ...this.#secrets]);
     } catch (error) {
-      logger.error({ error, epoch: statement?.epoch }, "The mesh secret cannot be opened or kept");
+      logger.error({ error, epoch: statement?.epoch }, "Failed to decrypt or store the mesh secret");
     }
   }
 
@@ -179,7 +178,8 @@ export class MeshSecrets implements Service, NetworkKeys {
     const { epoch, box } = statement;
     if (this.#secrets.some(({ tag }) => this.#boxes.get(tag) === box.encapsulated)) return [];
     const secret = await node.box.open(box, meshSecretContext(node.node, epoch));
-    if (secret.byteLength !== MESH_SECRET_BYTES) throw new MeshError("DATA_LOSS", "It has the wrong length");
+    if (secret.byteLength !== MESH_SECRET_BYTES)
+      throw new MeshError("DATA_LOSS", "The mesh secret has the wrong length");
     const found = named({ epoch, secret });
     this.#boxes.set(found.tag, box.encapsulated);
     return this.#secrets.some(({ tag }) => tag === found.tag) ? [] : [found];
@@ -219,7 +219,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
       if (!this.#isUnsaved) {
-        logger.warn({ error }, "The mesh secrets are in memory alone: the disk refuses them");
+        logger.warn({ error }, "Failed to save the mesh secrets to disk; keeping them in memory");
       }
       this.#isUnsaved = true;
     }
@@ -236,7 +236,7 @@ export class MeshSecrets implements Service, NetworkKeys {
       return [secret];
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      logger.warn({ error, epoch }, "A stored mesh secret cannot be opened");
+      logger.warn({ error, epoch }, "Failed to decrypt a stored mesh secret");
       return [];
     }
   }

@@ -47,7 +47,10 @@ export function redater({ clock, logger, nodeKey, trust }: RedatingComponents): 
       }
     }
     if (drafts.length === 0) return;
-    logger.info({ count: drafts.length }, "Tokens that were made while the clock was wrong are dated anew");
+    logger.info(
+      { count: drafts.length },
+      "Correcting the dates of tokens that were created while the clock was wrong",
+    );
     await trust.publish(drafts.map((draft) => trust.sign(draft, [nodeKey])));
   };
 

@@ -134,8 +134,8 @@ const refusal = (...more: Envelope[]) => {
   return resolve(signed, mesh.founded.meshId).rejected.find((r) => r.signed === signed.at(-1))?.reason;
 };
 
-describe("who may state what", () => {
-  it("takes nobody's word but the authority's for what is the authority's to say", () => {
+describe("statement signers", () => {
+  it("must be the authority for authority statements", () => {
     const statements: Fields<Statement>[] = [
       { kind: "authority", version: 2, boxes: {} },
       member(second),
@@ -159,11 +159,13 @@ describe("who may state what", () => {
     for (const statement of statements) {
       expect(refusal(sign(statement, [authority])), statement.kind).toBeUndefined();
       for (const key of others) expect(refusal(sign(statement, [key])), statement.kind).toMatch(/signed/);
-      expect(refusal(sign(statement, [authority, first.key])), statement.kind).toMatch(/as many/);
+      expect(refusal(sign(statement, [authority, first.key])), statement.kind).toMatch(
+        /wrong number of signatures/,
+      );
     }
   });
 
-  it("takes a user's word for their own credential and tokens alone", () => {
+  it("must be the user for their own credential and tokens", () => {
     const [, credential] = bobEnvelopes;
     if (credential === undefined) throw new Error("no credential");
     const fields = JSON.parse(credential.statement) as StatementOf<"credential">;
@@ -171,23 +173,23 @@ describe("who may state what", () => {
     for (const statement of statements) {
       expect(refusal(sign(statement, [bob]))).toBeUndefined();
       for (const key of [authority, ada, first.key, stranger]) {
-        expect(refusal(sign(statement, [key]))).toBe("the user has not signed it");
+        expect(refusal(sign(statement, [key]))).toBe("it is not signed by the user");
       }
     }
     const nobody = "user-0000000000000000";
     const ghost = { ...bob, signer: { kind: "user", user: nobody } } as const;
-    expect(refusal(sign(apiToken(bob, { user: nobody }), [ghost]))).toBe("there is no such user");
+    expect(refusal(sign(apiToken(bob, { user: nobody }), [ghost]))).toBe("the user does not exist");
   });
 
-  it("lets the authority end an api token, and not make one", () => {
+  it("may be the authority for revoking an API token, but not for creating one", () => {
     const made = sign(apiToken(bob), [bob]);
     const ended = sign(apiToken(bob, { version: 2, revoked: true }), [authority]);
     expect(refusal(made, ended)).toBeUndefined();
     expect(view(made, ended).apiTokens.get("ap1t0ken00000001")?.revoked).toBe(true);
-    expect(refusal(sign(apiToken(bob), [authority]))).toBe("the user has not signed it");
+    expect(refusal(sign(apiToken(bob), [authority]))).toBe("it is not signed by the user");
   });
 
-  it("takes a node's word for its own certificate request and its own departure alone", () => {
+  it("must be the node for its own certificate request and departure", () => {
     const request: Fields<StatementOf<"certificate-request">> = {
       kind: "certificate-request",
       node: first.node,
@@ -196,16 +198,18 @@ describe("who may state what", () => {
       ipAddresses: [],
     };
     expect(refusal(sign(request, [first.key]))).toBeUndefined();
-    expect(refusal(sign(request, [authority]))).toBe("the node has not signed it");
-    expect(refusal(sign({ ...request, node: third.node }, [third.key]))).toBe("the node is no member");
+    expect(refusal(sign(request, [authority]))).toBe("it is not signed by the node");
+    expect(refusal(sign({ ...request, node: third.node }, [third.key]))).toBe("the node is not a member");
     expect(refusal(sign(revocation(first, 1, first.node), [first.key]))).toBeUndefined();
-    expect(refusal(sign(revocation(first, 1, first.node), [authority]))).toBe("the node has not signed it");
+    expect(refusal(sign(revocation(first, 1, first.node), [authority]))).toBe("it is not signed by the node");
     const joined = sign(member(second), [authority]);
-    expect(refusal(joined, sign(revocation(first, 1, second.node), [second.key]))).toMatch(/itself alone/);
-    expect(refusal(sign(revocation(third, 1, third.node), [third.key]))).toBe("the node is no member");
+    expect(refusal(joined, sign(revocation(first, 1, second.node), [second.key]))).toMatch(
+      /only revoke itself/,
+    );
+    expect(refusal(sign(revocation(third, 1, third.node), [third.key]))).toBe("the node is not a member");
   });
 
-  it("takes no version from others that would leave the authority none to follow with", () => {
+  it("other than the authority cannot use very high versions", () => {
     const made = sign({ ...apiToken(bob), version: 2 ** 32 }, [bob]);
     expect(refusal(made)).toBeUndefined();
     const last = sign({ ...apiToken(bob), version: 2 ** 48 }, [bob]);
@@ -215,7 +219,7 @@ describe("who may state what", () => {
     expect(refusal(sign(member(third, undefined, { version: 2 ** 48 }), [authority]))).toBeUndefined();
   });
 
-  it("is founded by the genesis that the mesh id names, and by no other", () => {
+  it("are rooted only in the genesis that matches the mesh id", () => {
     const other = sign(
       {
         kind: "genesis",
@@ -226,38 +230,38 @@ describe("who may state what", () => {
       },
       [stranger],
     );
-    expect(refusal(other)).toBe("it founds another mesh");
-    expect(() => resolve(read([other]), mesh.founded.meshId)).toThrow("founded");
+    expect(refusal(other)).toBe("it is the genesis of another mesh");
+    expect(() => resolve(read([other]), mesh.founded.meshId)).toThrow("genesis statement");
     const [genesis] = mesh.founded.envelopes;
     if (genesis === undefined) throw new Error("no genesis");
     const forged = { ...genesis, signatures: [{ ...genesis.signatures[0], value: "A".repeat(86) }] };
-    expect(() => resolve(read([forged as Envelope]), mesh.founded.meshId)).toThrow("founded");
+    expect(() => resolve(read([forged as Envelope]), mesh.founded.meshId)).toThrow("genesis statement");
   });
 });
 
 describe("an entry made with a join token", () => {
-  it("needs the token, the node and a sponsor that is a member", () => {
+  it("needs signatures from the token, the node and a sponsor that is a member", () => {
     const keys = [joinTokenSigningKey(joinToken), second.key, first.key];
     const statement = member(second, byToken(first));
     expect(refusal(sign(statement, keys))).toBeUndefined();
-    expect(refusal(sign(statement, keys.slice(0, 2)))).toMatch(/as many/);
+    expect(refusal(sign(statement, keys.slice(0, 2)))).toMatch(/wrong number of signatures/);
     const otherToken = joinTokenSigningKey({ ...joinToken, seed: testSeed("another token") });
     expect(refusal(sign(statement, [otherToken, second.key, first.key]))).toBe(
-      "its join token has not signed it",
+      "it is not signed by its join token",
     );
     expect(refusal(sign(statement, [joinTokenSigningKey(joinToken), third.key, first.key]))).toBe(
-      "the node itself has not signed it",
+      "it is not signed by the node itself",
     );
     expect(refusal(sign(statement, [joinTokenSigningKey(joinToken), second.key, third.key]))).toBe(
-      "its sponsor has not signed it",
+      "it is not signed by its sponsor",
     );
-    expect(refusal(sponsored(second, third))).toBe("its sponsor is no member");
-    expect(refusal(sponsored(second, second))).toBe("no node sponsors itself");
+    expect(refusal(sponsored(second, third))).toBe("its sponsor is not a member");
+    expect(refusal(sponsored(second, second))).toBe("a node cannot sponsor itself");
     const unknown = { kind: "join-token", token: "0000000000000000", sponsor: first.node } as const;
-    expect(refusal(sign(member(second, unknown), keys))).toBe("its join token is not known");
+    expect(refusal(sign(member(second, unknown), keys))).toBe("its join token is unknown");
   });
 
-  it("counts as a use of the token, also when the authority has signed it anew", () => {
+  it("counts as a use of the token, even after the authority has re-signed it", () => {
     expect(view(sponsored(second, first)).usesOf(joinToken.id)).toBe(1);
     const anew = sign(
       member(second, { kind: "authority", user: ada.user.id, token: joinToken.id }, { version: 2 }),
@@ -266,7 +270,7 @@ describe("an entry made with a join token", () => {
     expect(view(sponsored(second, first), anew).usesOf(joinToken.id)).toBe(1);
   });
 
-  it("is refused when it was made after the token expired or was revoked, give or take ten minutes", () => {
+  it("is rejected if made over ten minutes after the token expired or was revoked", () => {
     expect(refusal(sponsored(second, first, { issuedAt: at(DAY_MS + 9 * 60_000) }))).toBeUndefined();
     expect(refusal(sponsored(second, first, { issuedAt: at(DAY_MS + 11 * 60_000) }))).toBe(
       "its join token had expired",
@@ -278,14 +282,14 @@ describe("an entry made with a join token", () => {
     );
   });
 
-  it("may be sponsored by who was sponsored; two that sponsor each other are nobody", () => {
+  it("may have a chain of sponsors, but not a cycle", () => {
     const chain = view(sponsored(third, second), sponsored(second, first));
     expect([...chain.members.keys()].sort()).toEqual([first.node, second.node, third.node].sort());
     const circle = view(sponsored(third, second), sponsored(second, third));
     expect([...circle.members.keys()]).toEqual([first.node]);
   });
 
-  it("falls with a sponsor that the authority revokes, unless the authority has signed it anew", () => {
+  it("becomes invalid when its sponsor is revoked, unless the authority re-signed it", () => {
     const revoked = sign(revocation(second, 1, ada.user.id), [authority]);
     const chain = [sign(member(second), [authority]), sponsored(third, second)];
     expect(view(...chain).members.has(third.node)).toBe(true);
@@ -297,7 +301,7 @@ describe("an entry made with a join token", () => {
     expect(view(...chain, revoked, anew).members.has(third.node)).toBe(true);
   });
 
-  it("stands when its sponsor leaves by itself", () => {
+  it("stays valid when its sponsor leaves voluntarily", () => {
     const chain = [sign(member(second), [authority]), sponsored(third, second)];
     const left = view(...chain, sign(revocation(second, 1, second.node), [second.key]));
     expect(left.members.has(second.node)).toBe(false);
@@ -309,21 +313,21 @@ describe("a mesh secret", () => {
   const secret = (node: TestNode, epoch: number) =>
     ({ kind: "mesh-secret", node: node.node, epoch, box: BOX }) as const;
 
-  it("may come from the sponsor of the node, of an epoch that the authority has begun", () => {
+  it("may come from the node's sponsor, for an epoch that the authority has started", () => {
     const joined = sponsored(second, first);
     expect(refusal(joined, sign(secret(second, 1), [first.key]))).toBeUndefined();
     expect(refusal(joined, sign(secret(second, 2), [first.key]))).toBe(
-      "the authority has begun no such epoch",
+      "the authority has not started that epoch",
     );
     const begun = sign(secret(first, 2), [authority]);
     expect(refusal(joined, begun, sign(secret(second, 2), [first.key]))).toBeUndefined();
-    expect(refusal(joined, sign(secret(first, 1), [second.key]))).toBe("the authority has not signed it");
+    expect(refusal(joined, sign(secret(first, 1), [second.key]))).toBe("it is not signed by the authority");
     const other = sign(member(third), [authority]);
-    expect(refusal(joined, other, sign(secret(second, 1), [third.key]))).toMatch(/sponsor of the node/);
-    expect(refusal(other, sign(secret(third, 1), [first.key]))).toBe("the authority has not signed it");
+    expect(refusal(joined, other, sign(secret(second, 1), [third.key]))).toMatch(/the node's sponsor/);
+    expect(refusal(other, sign(secret(third, 1), [first.key]))).toBe("it is not signed by the authority");
   });
 
-  it("of the authority stands before one of the sponsor, and a later epoch before an earlier one", () => {
+  it("from the authority wins over the sponsor's, and a later epoch over an earlier one", () => {
     const joined = sponsored(second, first);
     const ofSponsor = sign({ ...secret(second, 1), version: 9 }, [first.key]);
     const ofAuthority = sign({ ...secret(second, 1), version: 1, box: { ...BOX, sealed: "BBBB" } }, [
@@ -335,8 +339,8 @@ describe("a mesh secret", () => {
   });
 });
 
-describe("what ends", () => {
-  it("a member by revocation, until it is enrolled anew; its tokens made before stay void", () => {
+describe("revocation and removal", () => {
+  it("removes a member until it is enrolled again, and voids its old tokens permanently", () => {
     const joined = sign(member(second), [authority]);
     const made = sign(apiToken(bob, { node: second.node }), [bob]);
     const revoked = sign(revocation(second, 1, ada.user.id), [authority]);
@@ -356,7 +360,7 @@ describe("what ends", () => {
     ]);
   });
 
-  it("a member by its own word, which cannot hide that the authority revoked it", () => {
+  it("by the authority cannot be hidden by the node's own departure", () => {
     const joined = sign(member(second), [authority]);
     const revoked = sign(revocation(second, 1, ada.user.id), [authority]);
     const left = sign({ ...revocation(second, 2 ** 48, second.node), version: 2 ** 48 }, [second.key]);
@@ -366,17 +370,17 @@ describe("what ends", () => {
     expect(view(joined, revoked, left, anew).members.has(second.node)).toBe(true);
   });
 
-  it("a member by its own word, which it cannot take back with another one", () => {
+  it("by a node's own departure cannot be undone by another departure", () => {
     const joined = sign(member(second), [authority]);
     const left = sign(revocation(second, 1, second.node), [second.key]);
     const takenBack = sign({ ...revocation(second, 2, second.node), version: 2 }, [second.key]);
     expect(view(joined, left, takenBack).members.has(second.node)).toBe(false);
-    expect(refusal(joined, left, takenBack)).toBe("the node was never that member");
+    expect(refusal(joined, left, takenBack)).toBe("the node never had that member version");
     const anew = sign(member(second, undefined, { version: 2 }), [authority]);
     expect(view(joined, left, anew).members.has(second.node)).toBe(true);
   });
 
-  it("a revoked token and a deleted user for good, however often the other side of a partition changed them", () => {
+  it("of a token or user wins over any later version", () => {
     const ended = sign(apiToken(bob, { version: 2, revoked: true }), [bob]);
     const changed = sign(apiToken(bob, { version: 9 }), [bob]);
     expect(view(ended, changed).apiTokens.get("ap1t0ken00000001")?.revoked).toBe(true);
@@ -386,7 +390,7 @@ describe("what ends", () => {
     expect([users.has(bob.user.id), credentials.has(bob.user.id)]).toEqual([false, false]);
   });
 
-  it("what a user's old key signed, when they are reset", () => {
+  it("of a user's old key by a reset voids what that key signed", () => {
     const made = sign(apiToken(bob), [bob]);
     const reset = sign(
       { ...bob.user, version: 2, signingKey: toBase64Url(publicKeyOfSeed(testSeed("new bob"))) },
@@ -398,7 +402,7 @@ describe("what ends", () => {
   });
 });
 
-describe("the order in which statements come", () => {
+describe("merging statements", () => {
   /** A history with everything that competes in it. */
   const history = (): Envelope[] => [
     ...base,
@@ -428,7 +432,7 @@ describe("the order in which statements come", () => {
   const digests = (statements: readonly SignedStatement[]) =>
     statements.map(({ key, digest }) => `${key} ${digest}`).sort();
 
-  it("does not matter: whatever is learned in whatever parts ends as the same", () => {
+  it("gives the same result in any order and grouping", () => {
     const all = read(history());
     const expected = digests(standing(all));
     for (let seed = 1; seed <= 150; seed++) {
@@ -450,7 +454,7 @@ describe("the order in which statements come", () => {
     }
   });
 
-  it("nor does telling the same again", () => {
+  it("is idempotent", () => {
     const once = standing(read(history()));
     expect(digests(standing([...once, ...once, ...read(history())]))).toEqual(digests(once));
   });

@@ -38,7 +38,7 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
     (signed): signed is Signed<"genesis"> => isKind(signed, "genesis") && isGenesis(signed, meshId),
   );
   if (genesis === undefined) {
-    throw new MeshError("FAILED_PRECONDITION", "What this mesh was founded with is missing, or not genuine");
+    throw new MeshError("FAILED_PRECONDITION", "The mesh's genesis statement is missing or invalid");
   }
   const standing = new Map<string, SignedStatement>([[genesis.key, genesis]]);
   const rejected: Rejection[] = [];
@@ -60,7 +60,7 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
   const rest: SignedStatement[] = [];
   for (const signed of all) {
     if (signed === genesis) continue;
-    if (isKind(signed, "genesis")) rejected.push({ signed, reason: "it founds another mesh" });
+    if (isKind(signed, "genesis")) rejected.push({ signed, reason: "it is the genesis of another mesh" });
     else if (FIRST.includes(signed.statement.kind) || isAuthorityRevocation(signed)) settle(signed);
     else if (isKind(signed, "member")) members.push(signed);
     else rest.push(signed);

@@ -16,7 +16,7 @@ const [first, second, third] = [secretOf(1), secretOf(2), secretOf(3)];
 const all = [first, third, second];
 
 describe("ringOf", () => {
-  it("keeps what the member needs who is furthest behind", () => {
+  it("keeps the secrets that the member furthest behind needs", () => {
     const acknowledged = (a: NamedSecret, b?: NamedSecret) =>
       new Map(
         b === undefined
@@ -34,7 +34,7 @@ describe("ringOf", () => {
     expect(ringOf([], ["a"], new Map())).toEqual([]);
   });
 
-  it("keeps what both sides of a partition share, when each has begun an epoch of its own", () => {
+  it("keeps the secret that both sides share when each has started its own epoch", () => {
     const [one, other] = inOrder([secretOf(2, "x"), secretOf(2, "y")]) as [NamedSecret, NamedSecret];
     expect(ringOf([first, one], ["a"], new Map([["a", other]]))).toEqual([one, first]);
     expect(ringOf([first, other], ["a"], new Map([["a", one]]))).toEqual([other, first]);
@@ -51,7 +51,7 @@ describe("ringOf", () => {
 });
 
 describe("diallingOrder", () => {
-  it("begins with the secret that the peer surely has, and tries the newer ones after it", () => {
+  it("tries the secret that the peer is known to have first, and then newer ones", () => {
     const ring = inOrder(all);
     expect(epochs(diallingOrder(ring, third))).toEqual([3]);
     expect(epochs(diallingOrder(ring, second))).toEqual([2, 3]);
@@ -63,7 +63,7 @@ describe("diallingOrder", () => {
 });
 
 describe("isContested", () => {
-  it("tells that members have different secrets of the newest epoch", () => {
+  it("detects members with different secrets for the newest epoch", () => {
     expect(
       isContested(
         [second, first],

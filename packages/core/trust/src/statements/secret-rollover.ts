@@ -100,7 +100,7 @@ class SecretRollover implements Service {
       .then(() => this.#acknowledge())
       .then(() => this.#forwardSecret())
       .catch((error: unknown) => {
-        const message = "The mesh secret could not be acknowledged or handed on";
+        const message = "Failed to acknowledge or forward the mesh secret";
         this.#limitedLogger.warn({ error }, message);
       });
   }
@@ -165,7 +165,7 @@ class SecretRollover implements Service {
     } catch (error) {
       // The authority was faster.
       if (!(error instanceof MeshError) || error.code !== "FAILED_PRECONDITION") throw error;
-      logger.debug({ error }, "A mesh secret was not handed on");
+      logger.debug({ error }, "Did not forward a mesh secret");
     }
   }
 

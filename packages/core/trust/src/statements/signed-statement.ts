@@ -86,13 +86,13 @@ export function readEnvelope(input: unknown): SignedStatement {
   const envelope = parseInput(envelopeSchema, input, "envelope");
   // A lone surrogate has no UTF-8 encoding, so two different texts could share a signature.
   if (!envelope.statement.isWellFormed()) {
-    throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is no well-formed text");
+    throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is not well-formed Unicode");
   }
   let json: unknown;
   try {
     json = JSON.parse(envelope.statement);
   } catch (error) {
-    throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is no JSON", { cause: error });
+    throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is not valid JSON", { cause: error });
   }
   return new SignedStatement(envelope, mergeExtraRules(parseInput(statementSchema, json, "statement")));
 }

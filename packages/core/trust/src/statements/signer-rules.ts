@@ -36,7 +36,7 @@ export interface Foundation {
 export function whyNotSigned(signed: SignedStatement, foundation: Foundation): string | undefined {
   // Reject extra signatures, so that every signature present has been verified.
   if (signed.envelope.signatures.length !== signaturesNeeded(signed.statement)) {
-    return "it has not as many signatures as it needs";
+    return "it has the wrong number of signatures";
   }
   const byAuthority = signed.isSignedByKey({ kind: "authority" }, foundation.authority);
   const { statement } = signed;
@@ -50,7 +50,7 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
     case "certificate":
     case "client-certificate":
     case "oidc-provider":
-      return byAuthority ? undefined : "the authority has not signed it";
+      return byAuthority ? undefined : "it is not signed by the authority";
     case "member":
       return whyNoMember(signed as Signed<"member">, byAuthority, foundation);
     case "revocation":
@@ -98,21 +98,21 @@ function whyNoMember(
   foundation: Foundation,
 ): string | undefined {
   const { node, admittedBy } = signed.statement;
-  if (admittedBy.kind === "authority") return byAuthority ? undefined : "the authority has not signed it";
+  if (admittedBy.kind === "authority") return byAuthority ? undefined : "it is not signed by the authority";
   const token = foundation.joinTokens.get(admittedBy.token);
-  if (token === undefined) return "its join token is not known";
+  if (token === undefined) return "its join token is unknown";
   const { publicKey, expiresAt, revoked } = token.statement;
-  if (admittedBy.sponsor === node) return "no node sponsors itself";
+  if (admittedBy.sponsor === node) return "a node cannot sponsor itself";
   if (!signed.isSignedByKey({ kind: "join-token", token: admittedBy.token }, publicKey)) {
-    return "its join token has not signed it";
+    return "it is not signed by its join token";
   }
-  if (!signed.isSignedByNode(node)) return "the node itself has not signed it";
-  if (!signed.isSignedByNode(admittedBy.sponsor)) return "its sponsor has not signed it";
+  if (!signed.isSignedByNode(node)) return "it is not signed by the node itself";
+  if (!signed.isSignedByNode(admittedBy.sponsor)) return "it is not signed by its sponsor";
   const { issuedAtMs } = signed;
   if (issuedAtMs > Date.parse(expiresAt) + TOKEN_TOLERANCE_MS) return "its join token had expired";
   if (revoked && issuedAtMs > token.issuedAtMs + TOKEN_TOLERANCE_MS) return "its join token had been revoked";
   const sponsor = foundation.members.get(admittedBy.sponsor);
-  if (sponsor === undefined) return "its sponsor is no member";
+  if (sponsor === undefined) return "its sponsor is not a member";
   if (isRevoked(sponsor.statement, foundation)) return "its sponsor was revoked";
   return undefined;
 }
@@ -128,21 +128,20 @@ function whyNoRevocation(
     if (reason !== undefined) return reason;
     // The departure with the highest member version wins, so one for a future version would undo the current one.
     const known = foundation.members.get(node)?.statement.version ?? 0;
-    return memberVersion <= known ? undefined : "the node was never that member";
+    return memberVersion <= known ? undefined : "the node never had that member version";
   }
-  if (!by.startsWith("user-")) return "a node can revoke itself alone";
-  return byAuthority ? undefined : "the authority has not signed it";
+  if (!by.startsWith("user-")) return "a node can only revoke itself";
+  return byAuthority ? undefined : "it is not signed by the authority";
 }
 
 function whyNoSponsoredSecret(signed: Signed<"mesh-secret">, foundation: Foundation): string | undefined {
   const { node, epoch } = signed.statement;
   const member = foundation.members.get(node)?.statement;
-  if (member?.admittedBy.kind !== "join-token") return "the authority has not signed it";
+  if (member?.admittedBy.kind !== "join-token") return "it is not signed by the authority";
   const { sponsor } = member.admittedBy;
-  if (!signed.isSignedByNode(sponsor))
-    return "neither the authority nor the sponsor of the node has signed it";
+  if (!signed.isSignedByNode(sponsor)) return "it is not signed by the authority or the node's sponsor";
   // A sponsor can forward a secret but cannot start an epoch.
-  return epoch <= foundation.epoch ? undefined : "the authority has begun no such epoch";
+  return epoch <= foundation.epoch ? undefined : "the authority has not started that epoch";
 }
 
 /** A thief with a node's card must not be able to extend the tokens created on it indefinitely. */
@@ -154,17 +153,17 @@ function whyNoDating(signed: Signed<"dating">, foundation: Foundation): string |
 }
 
 function whyNotOfNode(signed: SignedStatement, node: string, foundation: Foundation): string | undefined {
-  if (!foundation.members.has(node)) return "the node is no member";
-  return signed.isSignedByNode(node) ? undefined : "the node has not signed it";
+  if (!foundation.members.has(node)) return "the node is not a member";
+  return signed.isSignedByNode(node) ? undefined : "it is not signed by the node";
 }
 
 function whyNotOfUser(signed: SignedStatement, user: string, foundation: Foundation): string | undefined {
   const statement = foundation.users.get(user)?.statement;
-  if (statement === undefined || statement.deleted) return "there is no such user";
+  if (statement === undefined || statement.deleted) return "the user does not exist";
   // A reset gives the user a new key, which voids the old key's signatures.
   return signed.isSignedByKey({ kind: "user", user }, statement.signingKey)
     ? undefined
-    : "the user has not signed it";
+    : "it is not signed by the user";
 }
 
 /** Whether the authority has revoked an entry. A voluntary departure does not void the node's earlier signatures. */

@@ -41,7 +41,8 @@ export function addTo(
   const resolved = full.size === 0 ? verified : resolveWith(taken);
   for (const { signed, reason } of [...verified.rejected, ...resolved.rejected]) refused.set(signed, reason);
   for (const signed of incoming) {
-    if (full.has(signed.key) && !refused.has(signed)) refused.set(signed, "there is no room for its key");
+    if (full.has(signed.key) && !refused.has(signed))
+      refused.set(signed, "there is no space left for its key");
   }
   const over = forgettable(resolved.standing, nowMs);
   const resolution =
@@ -50,7 +51,10 @@ export function addTo(
       : { ...resolved, standing: new Map([...resolved.standing].filter(([key]) => !over.has(key))) };
   for (const signed of taken) {
     if (refused.has(signed) || resolution.standing.get(signed.key)?.digest === signed.digest) continue;
-    refused.set(signed, over.has(signed.key) ? "it expired long ago" : "another one stands in its place");
+    refused.set(
+      signed,
+      over.has(signed.key) ? "it expired long ago" : "it is superseded by another statement",
+    );
   }
   const changed = [...resolution.standing.values()].filter((signed) => standing.get(signed.key) !== signed);
   const dropped = [...standing.keys()].filter((key) => !resolution.standing.has(key));
@@ -119,17 +123,17 @@ function beyondLimits(
   const beyond = new Map<SignedStatement, string>();
   const changed = [...after.values()].filter((signed) => before.get(signed.key) !== signed);
   if (changed.length === 0) return beyond;
-  const room = new Room(before.values(), limits);
+  const capacity = new StatementCapacity(before.values(), limits);
   const isOfOthers = ({ envelope }: SignedStatement) => Number(!isByAuthority(envelope));
   for (const signed of changed.sort((one, other) => isOfOthers(one) - isOfOthers(other))) {
-    const reason = room.whyFull(signed, before.get(signed.key));
+    const reason = capacity.whyFull(signed, before.get(signed.key));
     if (reason !== undefined) beyond.set(signed, reason);
   }
   return beyond;
 }
 
-/** Tracks the remaining capacity. */
-class Room {
+/** Tracks how many more statements and bytes fit within the limits. */
+class StatementCapacity {
   readonly #limits: SetLimits;
   readonly #all: Account;
   readonly #others: Account;
@@ -142,7 +146,7 @@ class Room {
     this.#others = account(
       maxStatements * SHARE_OF_OTHERS,
       maxBytes * SHARE_OF_OTHERS,
-      "there are too many statements that are not of the authority",
+      "there are too many statements that are not signed by the authority",
     );
     for (const signed of statements) this.#count(signed, 1);
   }
@@ -154,7 +158,7 @@ class Room {
       const replaced = accountsBefore.includes(taken) ? before : undefined;
       if (replaced === undefined && taken.count >= taken.maxCount) return taken.tooMany;
       const growth = signed.bytes - (replaced?.bytes ?? 0);
-      if (growth > 0 && taken.bytes + growth > taken.maxBytes) return "the statements are too long";
+      if (growth > 0 && taken.bytes + growth > taken.maxBytes) return "the statements exceed the size limit";
     }
     if (before !== undefined) this.#count(before, -1);
     this.#count(signed, 1);

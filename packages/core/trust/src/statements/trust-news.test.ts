@@ -9,7 +9,7 @@ afterEach(async () => {
 });
 
 /** Connected members whose documents carry no statements any more. */
-async function withoutCarriers(
+async function withoutReplicators(
   size: number,
   links?: readonly (readonly [number, number])[],
 ): Promise<TrustFixture> {
@@ -19,13 +19,13 @@ async function withoutCarriers(
     await createTrustNews({ network, trust }).start(new AbortController().signal);
   if (links === undefined) await fixture.connectAll();
   else for (const [one, other] of links) await fixture.connect(fixture.peer(one), fixture.peer(other));
-  for (const { carrier } of fixture.peers) await carrier.stop();
+  for (const { replicator } of fixture.peers) await replicator.stop();
   return fixture;
 }
 
 describe("TrustNews", () => {
-  it("tells connected members of a revocation at once, without the document", async () => {
-    const fixture = await withoutCarriers(3);
+  it("sends a revocation to connected members immediately, without the document", async () => {
+    const fixture = await withoutReplicators(3);
     const { trust, authority } = fixture.mesh;
     const [witness, revoked] = [fixture.peer(1), fixture.peer(2)];
     const { node } = revoked.node;
@@ -35,13 +35,13 @@ describe("TrustNews", () => {
     await fixture.until(() => !witness.trust.view.members.has(node), 1_000);
   });
 
-  it("has members pass a revocation on to those that its author is not connected to", async () => {
+  it("relays a revocation to members that its author is not connected to", async () => {
     const line = [
       [0, 1],
       [1, 2],
       [2, 3],
     ] as const;
-    const fixture = await withoutCarriers(5, line);
+    const fixture = await withoutReplicators(5, line);
     const { trust, authority } = fixture.mesh;
     const { node } = fixture.peer(4).node;
     await fixture.finish(
@@ -50,8 +50,8 @@ describe("TrustNews", () => {
     await fixture.until(() => !fixture.peer(3).trust.view.members.has(node), 3_000);
   });
 
-  it("has members pass on what came with a revocation, also what is not new to them", async () => {
-    const fixture = await withoutCarriers(4, [
+  it("relays the statements that came with a revocation, even known ones", async () => {
+    const fixture = await withoutReplicators(4, [
       [0, 1],
       [1, 2],
     ]);
@@ -67,8 +67,8 @@ describe("TrustNews", () => {
     expect(last.view.roles.has("gardener")).toBe(true);
   });
 
-  it("tells on request of what others have published something after", async () => {
-    const fixture = await withoutCarriers(2);
+  it("spreads an earlier statement on request", async () => {
+    const fixture = await withoutReplicators(2);
     const { trust, authority } = fixture.mesh;
     const roles = ["gardener", "cook"].map((name) =>
       trust.sign({ kind: "role", name, description: "", rules: [], deleted: false }, [authority]),
@@ -80,7 +80,7 @@ describe("TrustNews", () => {
   });
 
   it("merges a repeated message only once, unless some of it was rejected", async () => {
-    const fixture = await withoutCarriers(2);
+    const fixture = await withoutReplicators(2);
     const { trust, authority } = fixture.mesh;
     const role = trust.sign({ kind: "role", name: "cook", description: "", rules: [], deleted: false }, [
       authority,
@@ -92,8 +92,8 @@ describe("TrustNews", () => {
     expect(merge.mock.calls).toEqual([[[role]], [[forged]], [[forged]]]);
   });
 
-  it("lets what can wait go with the document", async () => {
-    const fixture = await withoutCarriers(2);
+  it("leaves non-urgent statements to the document", async () => {
+    const fixture = await withoutReplicators(2);
     const { trust, authority } = fixture.mesh;
     const role = { kind: "role" as const, name: "gardener", description: "", rules: [], deleted: false };
     await fixture.finish(trust.publish([trust.sign(role, [authority])]));

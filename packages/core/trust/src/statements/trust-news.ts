@@ -68,7 +68,7 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
   async function receive(payload: Uint8Array, from: NodeId): Promise<void> {
     const digest = hash("sha256", payload);
     if (merged.has(digest)) return;
-    const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
+    const { envelopes } = parseInput(newsSchema, decodeJson(payload), "trust update");
     const { accepted, rejected } = await trust.merge(envelopes);
     // A rejected statement may become valid once another one has arrived.
     if (rejected.length === 0) merged.set(digest, true);

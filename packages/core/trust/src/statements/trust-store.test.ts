@@ -52,7 +52,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       return { machine, store: machine.create(meshId, envelopes), meshId, envelopes };
     };
 
-    it("is not there before it is made, and cannot be made twice", () => {
+    it("does not exist before it is created, and cannot be created twice", () => {
       const machine = make();
       expect(machine.open()).toBeUndefined();
       const store = machine.create(mesh.founded.meshId, mesh.founded.envelopes);
@@ -61,14 +61,14 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       expect(() => machine.create(mesh.founded.meshId, [])).toThrow(code("ALREADY_EXISTS"));
     });
 
-    it("is not made when something of it cannot be read", () => {
+    it("is not created if an envelope is malformed", () => {
       const machine = make();
       const broken = { statement: "{", signatures: [] };
       expect(() => machine.create(mesh.founded.meshId, [...mesh.founded.envelopes, broken])).toThrow();
       expect(machine.open()).toBeUndefined();
     });
 
-    it("holds what it was made with, for the next process", () => {
+    it("persists its initial statements", () => {
       const { machine, store, meshId, envelopes } = created();
       const keys = envelopes.map((envelope) => readEnvelope(envelope).key).sort();
       expect([store.meshId, keysOf(store), store.lastSeenMs(), store.secrets()]).toEqual([
@@ -86,7 +86,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       next.close();
     });
 
-    it("refuses a second process, and takes it when the first has closed", () => {
+    it("refuses a second process until the first has closed it", () => {
       const { machine, store } = created();
       expect(() => machine.open()).toThrow(code("FAILED_PRECONDITION"));
       store.close();
@@ -94,7 +94,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       opened(machine).close();
     });
 
-    it("writes and forgets statements in one step; what is written and forgotten at once stands", () => {
+    it("writes and deletes in one step, and keeps a statement that is in both lists", () => {
       const { machine, store, envelopes } = created();
       const [one, other] = envelopes.map(readEnvelope).slice(-2) as [
         ReturnType<typeof readEnvelope>,
@@ -112,7 +112,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       next.close();
     });
 
-    it("tells which statements cannot be read any more, until they are written anew or forgotten", () => {
+    it("reports damaged statements until they are rewritten or deleted", () => {
       const { machine, store, envelopes } = created();
       const [one, other] = envelopes.map(readEnvelope).slice(-2);
       if (one === undefined || other === undefined) throw new Error("A mesh is founded with more");
@@ -129,7 +129,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       next.close();
     });
 
-    it("remembers the last time in whole milliseconds, and the last secrets, newest first", () => {
+    it("persists the last time in whole milliseconds, and the secrets newest first", () => {
       const { machine, store } = created();
       store.rememberTime(1_234.9);
       store.rememberTime(1_000.5);
@@ -148,7 +148,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       next.close();
     });
 
-    it("says that it cannot be used once it is closed", () => {
+    it("throws when it is used after closing", () => {
       const { store } = created();
       store.close();
       const calls = [
@@ -181,7 +181,7 @@ describeTrustStoreContract("SQLite", () => {
 describeTrustStoreContract("A simulated disk", () => new SimulatedTrustDisk());
 
 describe("a simulated trust disk", () => {
-  it("takes nothing of a process that was killed, and shows it what was", () => {
+  it("isolates a killed process from the current content", () => {
     const disk = new SimulatedTrustDisk();
     const dead = disk.create(mesh.founded.meshId, mesh.founded.envelopes);
     const all = keysOf(dead);
@@ -196,7 +196,7 @@ describe("a simulated trust disk", () => {
     expect(keysOf(dead)).toEqual(all);
   });
 
-  it("reads each envelope once for all machines", () => {
+  it("parses each envelope only once for all machines", () => {
     const { meshId, envelopes } = mesh.founded;
     const [one, other] = [new SimulatedTrustDisk(), new SimulatedTrustDisk()].map((disk) =>
       disk.create(meshId, envelopes).statements(),
@@ -205,7 +205,7 @@ describe("a simulated trust disk", () => {
     expect(distinct.size).toBe(envelopes.length);
   });
 
-  it("can be set back and lost while nobody has it open", () => {
+  it("can be rolled back or erased only while it is closed", () => {
     const disk = new SimulatedTrustDisk();
     const store = disk.create(mesh.founded.meshId, mesh.founded.envelopes);
     const { content } = disk;
@@ -221,7 +221,7 @@ describe("a simulated trust disk", () => {
     expect(disk.open()).toBeUndefined();
   });
 
-  it("refuses all changes while it is full, and tells of those alone that it took", () => {
+  it("rejects changes while it is full, and reports only accepted ones", () => {
     const told: string[] = [];
     const disk = new SimulatedTrustDisk({ onChange: (_changed, dropped) => told.push(...dropped) });
     const store = disk.create(mesh.founded.meshId, mesh.founded.envelopes);

@@ -62,7 +62,7 @@ export class TrustStore {
   private constructor(database: DatabaseSync, file: DatabaseFile, refusal: MeshError | undefined) {
     const row = meshRowSchema.safeParse(database.prepare("SELECT id FROM mesh").get());
     if (!row.success) {
-      throw new MeshError("DATA_LOSS", `The trust database ${file.path} does not say which mesh it is of`);
+      throw new MeshError("DATA_LOSS", `The trust database ${file.path} has no mesh id`);
     }
     this.meshId = row.data.id;
     this.#database = database;
@@ -89,7 +89,7 @@ export class TrustStore {
    */
   static create(dataDirectory: string, meshId: string, envelopes: readonly Envelope[]): TrustStore {
     const file = join(dataDirectory, FILE_NAME);
-    if (existsSync(file)) throw new MeshError("ALREADY_EXISTS", "This node belongs to a mesh already");
+    if (existsSync(file)) throw new MeshError("ALREADY_EXISTS", "This node already belongs to a mesh");
     const temporary = `${file}.new`;
     describingFailures(trustFile(file), () => {
       // Left over from an interrupted attempt.
@@ -185,6 +185,6 @@ function trustFile(path: string): DatabaseFile {
   return {
     path,
     name: "trust database",
-    remedy: "Restore it from a backup, or move it away and enrol this node anew",
+    remedy: "Restore it from a backup, or move it aside and enrol this node again",
   };
 }

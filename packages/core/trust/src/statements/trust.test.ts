@@ -83,7 +83,7 @@ function apiToken(index: number, padding: string): StatementOf<"api-token"> {
 }
 
 describe("Trust", () => {
-  it("tells of what is new, and is quiet about what it knows", async () => {
+  it("notifies observers only of new statements", async () => {
     mesh = await testMesh();
     const { trust, authority } = mesh;
     const views: number[] = [];
@@ -103,13 +103,13 @@ describe("Trust", () => {
     await trust.merge([newer]);
     expect(await trust.merge([older])).toMatchObject({
       accepted: [],
-      rejected: [{ reason: "another one stands in its place" }],
+      rejected: [{ reason: "it is superseded by another statement" }],
     });
     expect(trust.view.members.get(testNode(1).node)?.version).toBe(2);
     expect(trust.nextVersion(`member/${testNode(1).node}`)).toBe(3);
   });
 
-  it("publishes all or nothing, and says what is wrong", async () => {
+  it("publishes all statements or none, and names the invalid one", async () => {
     mesh = await testMesh();
     const { trust, authority } = mesh;
     const good = trust.sign(memberOf(1), [authority]);
@@ -117,7 +117,7 @@ describe("Trust", () => {
     const key = `member/${testNode(2).node}`;
     await expect(trust.publish([good, bad])).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
-      message: `${key} cannot be stated: the authority has not signed it`,
+      message: `${key} cannot be published: it is not signed by the authority`,
     });
     expect(trust.view.members.size).toBe(1);
     await trust.publish([good]);
@@ -126,7 +126,7 @@ describe("Trust", () => {
     await expect(trust.publish([older])).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("holds a bounded number of statements, and takes new versions of what it holds all the same", async () => {
+  it("limits the number of statements, but still accepts new versions of existing ones", async () => {
     mesh = await testMesh();
     const { authority } = mesh;
     const store = TrustStore.create(directory(), mesh.founded.meshId, mesh.founded.envelopes);
@@ -152,7 +152,7 @@ describe("Trust", () => {
     );
   }
 
-  it("gives what nobody entitled has signed no room", async () => {
+  it("does not count forged statements toward its limit", async () => {
     mesh = await testMesh();
     const trust = limited({ maxStatements: mesh.founded.envelopes.length + 1 });
     const forger = signingKey({ kind: "authority" }, testSeed("forger"));
@@ -162,14 +162,16 @@ describe("Trust", () => {
     trust.close();
   });
 
-  it("has room for what the authority says, however much users sign", async () => {
+  it("reserves space for the authority's statements", async () => {
     mesh = await testMesh();
     const { authority } = mesh;
     const trust = limited({ maxBytes: 100_000 });
     const tokens = Array.from({ length: 40 }, (_, index) => apiToken(index, "x".repeat(2_000)));
     const taken = await trust.merge(tokens.map((token) => signStatement(token, [authority.user])));
     expect(taken.accepted.length).toBeGreaterThan(10);
-    expect(taken.rejected).toContainEqual(expect.objectContaining({ reason: "the statements are too long" }));
+    expect(taken.rejected).toContainEqual(
+      expect.objectContaining({ reason: "the statements exceed the size limit" }),
+    );
     // Nor as versions of what is held already.
     const padded = apiToken(0, "x".repeat(50_000));
     const longer = { ...padded, version: 2 };
@@ -179,7 +181,7 @@ describe("Trust", () => {
     trust.close();
   });
 
-  it("takes no more tokens of one user than so many bytes", async () => {
+  it("limits the total size of one user's tokens", async () => {
     mesh = await testMesh();
     const { authority } = mesh;
     const trust = limited({ maxTokenBytesOfUser: 10_000 });
@@ -189,7 +191,7 @@ describe("Trust", () => {
     trust.close();
   });
 
-  it("takes no changed envelope for what was signed", async () => {
+  it("never accepts a tampered envelope", async () => {
     mesh = await testMesh();
     const { trust } = mesh;
     const other = mesh.another();
@@ -224,7 +226,7 @@ describe("Trust", () => {
     expect(other.hash, `seed ${seed}`).toBe(trust.hash);
   });
 
-  it("takes one statement among a thousand members within 5 ms", async () => {
+  it("merges one statement among a thousand members within 5 ms", async () => {
     mesh = await testMesh();
     const { trust, authority } = mesh;
     const drafts = Array.from({ length: 1_000 }, (_, index) => memberOf(`many ${index}`));
@@ -274,13 +276,13 @@ function mutate(text: string, next: () => number): string {
   return bytes.toString("utf8");
 }
 
-describe("the time that trust goes by", () => {
+describe("the trusted time", () => {
   const load = (clock: VirtualClock, envelopes = mesh.trust.envelopes(), path = directory()) => {
     const store = TrustStore.open(path) ?? TrustStore.create(path, mesh.founded.meshId, envelopes);
     return Trust.load({ store, clock, logger: silentLogger }, { buildDateMs: TEST_BUILD_MS });
   };
 
-  it("is never before what the authority has signed, and says so when the clock is", async () => {
+  it("is never earlier than the authority's statements, and reports a clock that is", async () => {
     mesh = await testMesh();
     const trust = load(new VirtualClock(0));
     expect(trust.now()).toBe(TEST_START_MS);
@@ -288,7 +290,7 @@ describe("the time that trust goes by", () => {
     trust.close();
   });
 
-  it("is never before the time that was last seen", async () => {
+  it("is never earlier than the last time seen", async () => {
     mesh = await testMesh();
     const path = directory();
     const before = load(new VirtualClock(TEST_START_MS + DAY_MS), undefined, path);
@@ -299,7 +301,7 @@ describe("the time that trust goes by", () => {
     after.close();
   });
 
-  it("goes on at half its speed while the clock is behind, and never back", async () => {
+  it("advances at half speed while the clock is behind, and never goes back", async () => {
     mesh = await testMesh();
     const clock = new VirtualClock(0);
     const trust = load(clock);
@@ -312,7 +314,7 @@ describe("the time that trust goes by", () => {
     trust.close();
   });
 
-  it("is the clock's when that is right", async () => {
+  it("equals the clock when the clock is right", async () => {
     mesh = await testMesh();
     const trust = load(new VirtualClock(TEST_START_MS + DAY_MS));
     expect(trust.now()).toBe(TEST_START_MS + DAY_MS);
@@ -320,7 +322,7 @@ describe("the time that trust goes by", () => {
     trust.close();
   });
 
-  it("is not moved by what others date ahead, the authority included", async () => {
+  it("is not moved by future-dated statements, even from the authority", async () => {
     mesh = await testMesh();
     const { trust, authority, node } = mesh;
     const ahead = new Date(TEST_START_MS + 300 * DAY_MS).toISOString();
@@ -341,8 +343,8 @@ describe("the time that trust goes by", () => {
   });
 });
 
-describe("what expired", () => {
-  it("is kept for thirty days, then forgotten and not taken again", async () => {
+describe("an expired statement", () => {
+  it("is kept for thirty days, and then removed and not accepted again", async () => {
     mesh = await testMesh();
     const { trust, authority, clock } = mesh;
     const token = trust.sign(joinToken(TEST_START_MS + DAY_MS), [authority]);
@@ -356,7 +358,7 @@ describe("what expired", () => {
     expect((await trust.merge([token])).rejected).toMatchObject([{ reason: "it expired long ago" }]);
   });
 
-  it("is kept when it is a join token by which somebody is a member", async () => {
+  it("is kept if it is a join token that admitted a member", async () => {
     mesh = await testMesh();
     const { trust, authority, clock } = mesh;
     const by = { kind: "authority", user: authority.user.user.id, token: "t0ken00000000001" } as const;
@@ -372,8 +374,8 @@ describe("what expired", () => {
   });
 });
 
-describe("the store", () => {
-  it("holds what was taken in, for the next start, and can be read by its owner alone", async () => {
+describe("the trust store", () => {
+  it("persists merged statements in a file that only its owner can read", async () => {
     mesh = await testMesh();
     const path = directory();
     expect(TrustStore.open(path)).toBeUndefined();
@@ -391,7 +393,7 @@ describe("the store", () => {
     after.close();
   });
 
-  it("refuses what is stated here while the disk is full, and takes what others say all the same", async () => {
+  it("rejects local statements while the disk is full, but still accepts those of others", async () => {
     mesh = await testMesh();
     const { authority, clock, founded } = mesh;
     const disk = new SimulatedTrustDisk();
@@ -417,7 +419,7 @@ describe("the store", () => {
     expect(load(again).hash).toBe(trust.hash);
   });
 
-  it("is no unclaimed node's when it is damaged, open elsewhere, or lacks what the mesh was founded with", async () => {
+  it("fails instead of appearing unclaimed if it is damaged, locked or lacks its genesis", async () => {
     mesh = await testMesh();
     const path = directory();
     const store = TrustStore.create(path, mesh.founded.meshId, mesh.founded.envelopes);
@@ -442,7 +444,7 @@ describe("the store", () => {
     expect(TrustStore.open(path)).toBeUndefined();
   });
 
-  it("leaves no half-made mesh behind when it cannot be written", async () => {
+  it("leaves no partial database behind if its creation fails", async () => {
     mesh = await testMesh();
     const path = directory();
     expect(() =>
@@ -452,7 +454,7 @@ describe("the store", () => {
     TrustStore.create(path, mesh.founded.meshId, mesh.founded.envelopes).close();
   });
 
-  it("leaves out what is damaged in itself", async () => {
+  it("skips a stored statement that was tampered with", async () => {
     mesh = await testMesh();
     const path = directory();
     const entry = mesh.trust.sign(memberOf(1), [mesh.authority]);
@@ -467,8 +469,8 @@ describe("the store", () => {
   });
 });
 
-describe("a user who is deleted", () => {
-  it("has no credential any more", async () => {
+describe("a deleted user", () => {
+  it("no longer has a credential", async () => {
     mesh = await testMesh();
     const { trust, authority } = mesh;
     const { user } = authority.user;

@@ -54,7 +54,7 @@ export interface TrustOptions extends MajorityClockOptions {
 
 /**
  * The statements that this peer has verified about its mesh. It works without the network or documents, which only
- * transport statements (see `TrustCarrier` and `trustIntroduction`).
+ * transport statements (see `TrustReplicator` and `trustIntroduction`).
  */
 export class Trust {
   readonly #components: TrustComponents;
@@ -76,7 +76,7 @@ export class Trust {
     this.#components = components;
     this.#limits = options.limits ?? defaultSetLimits;
     this.#limitedLogger = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
-    this.#changed = new Emitter((error) => logger.error({ error }, "A listener of the trust failed"));
+    this.#changed = new Emitter((error) => logger.error({ error }, "A trust listener failed"));
     this.#set = set;
     this.#view = viewOf(set.resolution, store.meshId, options.accessModel);
     this.clock = new MajorityClock({ clock, lastSeenMs: store.lastSeenMs() }, options);
@@ -91,11 +91,11 @@ export class Trust {
   static load(components: TrustComponents, options: TrustOptions): Trust {
     const { store, logger } = components;
     const { statements, damaged } = store.statements();
-    if (damaged.length > 0) logger.error({ keys: damaged }, "Damaged statements were left out");
+    if (damaged.length > 0) logger.error({ keys: damaged }, "Skipped damaged statements");
     try {
       const set = statementSet(statements, store.meshId);
       for (const { signed, reason } of set.resolution.rejected) {
-        logger.warn({ key: signed.key, reason }, "A stored statement was left out");
+        logger.warn({ key: signed.key, reason }, "Skipped an invalid stored statement");
       }
       return new Trust(components, options, set);
     } catch (error) {
@@ -174,7 +174,7 @@ export class Trust {
       rejected.push({ key: signed.key, reason });
     }
     for (const { key, reason } of rejected) {
-      this.#limitedLogger.debug({ key, reason }, "A statement was not taken");
+      this.#limitedLogger.debug({ key, reason }, "Rejected a statement");
     }
     return { accepted: addition.changed.map(({ key }) => key), rejected };
   }
@@ -195,7 +195,7 @@ export class Trust {
     if (problem !== undefined) {
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `${problem.key ?? "A statement"} cannot be stated: ${problem.reason}`,
+        `${problem.key ?? "A statement"} cannot be published: ${problem.reason}`,
       );
     }
     this.#commit(addition, { mustLast: true });
@@ -287,7 +287,7 @@ export class Trust {
       if (mustLast || !(error instanceof MeshError)) throw error;
       this.#limitedLogger.warn(
         { error },
-        "What other members have stated is in memory alone: the disk refuses it",
+        "Failed to save other members' statements to disk; keeping them in memory",
       );
       return false;
     }

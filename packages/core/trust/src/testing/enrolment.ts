@@ -121,7 +121,7 @@ export class EnrolmentFixture {
       readonly joinToken?: JoinTokenSecret | undefined;
       readonly directory?: string;
       readonly setupCode?: string;
-      readonly knockAt?: readonly string[];
+      readonly joinOrigins?: readonly string[];
       readonly components?: Partial<UnclaimedNodeComponents>;
     } = {},
   ): Promise<TestPending> {
@@ -148,7 +148,7 @@ export class EnrolmentFixture {
         name: index,
         board: "Pi",
         buildDateMs: TEST_BUILD_MS,
-        ...(options.knockAt === undefined ? {} : { knockAt: options.knockAt }),
+        ...(options.joinOrigins === undefined ? {} : { joinOrigins: options.joinOrigins }),
       },
     );
     await network.start(new AbortController().signal);

@@ -9,7 +9,7 @@ import { trustIntroduction } from "../statements/introduction.ts";
 import { memberGater } from "../statements/member-gater.ts";
 import type { StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
-import { TrustCarrier } from "../statements/trust-carrier.ts";
+import { TrustReplicator } from "../statements/trust-replicator.ts";
 import { type TestMesh, testMesh } from "./mesh.ts";
 import { type TestNode, testNode } from "./nodes.ts";
 
@@ -22,10 +22,10 @@ export interface FixturePeer {
   readonly trust: Trust;
   readonly network: Network;
   readonly documents: Documents;
-  readonly carrier: TrustCarrier;
+  readonly replicator: TrustReplicator;
 }
 
-/** Members of one mesh on a simulated network, each with its `Trust`, documents and `TrustCarrier`. */
+/** Members of one mesh on a simulated network, each with its `Trust`, documents and `TrustReplicator`. */
 export class TrustFixture {
   readonly mesh: TestMesh;
   readonly network: SimulatedNetwork;
@@ -84,9 +84,9 @@ export class TrustFixture {
     });
     await documents.start(new AbortController().signal);
     const components = { trust, document: documents.mesh, clock: mesh.clock, random: this.#random };
-    const carrier = new TrustCarrier({ ...components, logger: silentLogger });
-    await carrier.start();
-    const peer = { node, trust, network: process.network, documents, carrier };
+    const replicator = new TrustReplicator({ ...components, logger: silentLogger });
+    await replicator.start();
+    const peer = { node, trust, network: process.network, documents, replicator };
     this.peers.push(peer);
     return peer;
   }
@@ -139,8 +139,8 @@ export class TrustFixture {
   }
 
   async dispose(): Promise<void> {
-    for (const { carrier, documents, network } of this.peers) {
-      await carrier.stop();
+    for (const { replicator, documents, network } of this.peers) {
+      await replicator.stop();
       await documents.stop();
       await network.stop();
     }

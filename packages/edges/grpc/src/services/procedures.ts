@@ -25,7 +25,7 @@ export function procedureService(definitions: readonly ProcedureDefinition[]): S
   function find(name: string): ProcedureDefinition {
     const definition = byName.get(name);
     if (definition !== undefined) return definition;
-    throw new MeshError("NOT_FOUND", "There is no such procedure: ListProcedures has their names");
+    throw new MeshError("NOT_FOUND", "Unknown procedure: use ListProcedures to list the names");
   }
 
   return service(ProcedureService, {

@@ -47,7 +47,7 @@ describe("ExecuteCommand", () => {
     cancel: stub(cancelJob, () => ({})),
   });
 
-  it("keeps the beginning of a long output, and says so", async () => {
+  it("truncates long output, and reports the truncation", async () => {
     const chunks = [{ stream: "stdout", base64: Buffer.alloc(MAX_OUTPUT_BYTES * 0.75).toString("base64") }];
     const job = { state: "succeeded", latestRuns: [{ exitCode: 0 }] };
     const pages = [false, true].map((isDone) => ({ chunks, cursor: "1", isDone, job, unreachable: [] }));
@@ -71,7 +71,7 @@ describe("ExecuteCommand", () => {
     expect(inputsOf(cancel)).toEqual([{ id: "job-1" }]);
   });
 
-  it("names the job that goes on when the peer stops", async () => {
+  it("names the job that keeps running when the peer stops", async () => {
     const { cancel, follow, submit } = jobs();
     const edge = await startEdge([cancel, follow, submit]);
     const answer = edge.connect("ada").call(agent.executeCommand, request);
@@ -124,7 +124,7 @@ describe("StreamLogs", () => {
 });
 
 describe("ControlGPIO", () => {
-  it("names invalid fields as the request does", async () => {
+  it("reports invalid fields by their names in the request", async () => {
     const client = await connect(stub(reservePin, () => ({})));
     const value = { mode: { case: "pwm", value: { frequencyHz: 50, dutyCycle: 2 } }, ttlMs: 1 } as const;
     const answer = client.call(agent.controlGPIO, { action: { case: "reserve", value } });
@@ -135,7 +135,7 @@ describe("ControlGPIO", () => {
 });
 
 describe("a node that is down", () => {
-  it("is unhealthy, also before its failure is detected", async () => {
+  it("is unhealthy, even before its failure is detected", async () => {
     const node = { id: nodeId(0), name: "pi", lastSeen: null, membership: { state: "alive" } };
     const silent = stub(diagnoseNode, () => Promise.reject(new MeshError("UNAVAILABLE", "No answer")));
     const client = await connect(
@@ -148,7 +148,7 @@ describe("a node that is down", () => {
     });
   });
 
-  it("has neither metrics nor pin levels, instead of old ones", async () => {
+  it("returns no stale metrics or pin levels", async () => {
     const old = { value: null, lastValue: { level: "high" }, membership: "dead" };
     const client = await connect(
       stub(getNodeMetrics, () => ({ last: old })),
@@ -168,7 +168,7 @@ describe("ControlPlane", () => {
     await expect(client.call(plane.removeNode, {})).rejects.toThrow(/INVALID_ARGUMENT.*node:/);
   });
 
-  it("writes a reported health only when it changes, and keeps other labels as they were typed", async () => {
+  it("writes the reported health only when it changes, and preserves other labels", async () => {
     const get = stub(getNode, (_input, { tell }) => {
       tell?.({ revision: "r1" });
       return { labels: { room: "kuche", health: "healthy" }, labelTexts: { room: "Küche" } };
@@ -217,7 +217,7 @@ describe("ControlPlane", () => {
     await vi.waitFor(() => expect(inputsOf(release)).toEqual([{ name: "pump", lease }]), PATIENT);
   });
 
-  it("tells an unavailable section of the topology from an unchanged one", async () => {
+  it("distinguishes an unavailable section of the topology from an unchanged one", async () => {
     const changes = [
       { version: "1", nodes: [], locks: null },
       { version: "2", flags: [] },

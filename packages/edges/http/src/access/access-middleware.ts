@@ -73,7 +73,7 @@ export function auditRequests(gateway: Gateway): Middleware {
       await next();
       record(ctx, gateway, ctx.status, stateOf(ctx).answer?.failure);
     } catch (error) {
-      const known = error instanceof MeshError ? error : new MeshError("INTERNAL", "The peer failed");
+      const known = error instanceof MeshError ? error : new MeshError("INTERNAL", "Internal error");
       record(ctx, gateway, statusOf(known), known);
       throw error;
     }

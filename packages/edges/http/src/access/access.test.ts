@@ -9,20 +9,20 @@ const routes = memberRoutes();
 const guarded = routes.filter((route) => !publicRoutes.includes(nameOf(route)));
 const restricted = guarded.filter(({ access }) => access !== "authenticated");
 
-describe("the table of routes", () => {
-  it("has on it what is on the list of public routes, and nothing else that is public", () => {
+describe("the route table", () => {
+  it("has exactly the listed public routes", () => {
     expect(routes.filter(({ access }) => access === "public").map(nameOf)).toEqual(
       expect.arrayContaining([...publicRoutes]),
     );
     expect(routes.filter(({ access }) => access === "public")).toHaveLength(publicRoutes.length);
   });
 
-  it("has a sample request of each route, so that the tests below leave none out", () => {
+  it("has a sample request for every route", () => {
     expect(Object.keys(routeRequests).sort()).toEqual(routes.map(nameOf).sort());
   });
 
   it.each(guarded.map((route) => [nameOf(route)]))(
-    "refuses strangers at %s, without a look at the body",
+    "returns 401 for %s without credentials, before reading the body",
     async (name) => {
       const { url } = await startApi();
       const refused = await ask(url, name);
@@ -39,7 +39,7 @@ describe("the table of routes", () => {
   );
 
   it.each(restricted.map((route) => [nameOf(route)]))(
-    "refuses who has no right at %s, and says which",
+    "returns 403 for %s without the right, and names the right",
     async (name) => {
       const { url } = await startApi();
       const refused = await ask(url, name, asUser("nemo"));
@@ -51,7 +51,7 @@ describe("the table of routes", () => {
     },
   );
 
-  it("lets nobody but who has the right see what is everybody's", async () => {
+  it("requires a right to list the items of all users", async () => {
     const { url } = await startApi();
     for (const route of routes.filter(
       ({ policy, method }) => policy?.allUsersRight !== undefined && method === "GET",
@@ -63,7 +63,7 @@ describe("the table of routes", () => {
     }
   });
 
-  it("has a monitor change nothing but what is their own", async () => {
+  it("lets a monitor change only their own sessions, tokens and password", async () => {
     const { url } = await startApi();
     const allowed: string[] = [];
     for (const route of routes.filter(({ method }) => method !== "GET")) {
@@ -99,7 +99,7 @@ describe("a tenant", () => {
     ({ access }) => typeof access === "object" && typeof access.namespace === "object",
   );
 
-  it("gets to every route of what may be in their namespace, and to no other", async () => {
+  it("can use namespaced routes, and no others", async () => {
     const { url } = await startApi();
     const refused: string[] = [];
     for (const route of restricted) {
@@ -122,7 +122,7 @@ describe("a tenant", () => {
     expect(refused.filter((name) => !byOwner.includes(name)).sort()).toEqual(others.sort());
   });
 
-  it("reserves in their namespace alone, and does not lift their own limit", async () => {
+  it("can reserve only in their namespace, and cannot raise their quota", async () => {
     const { url } = await startApi();
     const reserve = (namespace: string) =>
       fetch(`${url}/api/v1/gpio`, {
@@ -141,7 +141,7 @@ describe("a tenant", () => {
 const sockets = ["/api/v1/events", "/api/v1/gpio/changes"];
 
 describe("WebSockets", () => {
-  it.each(sockets)("refuse strangers and who has no right at %s", async (path) => {
+  it.each(sockets)("require credentials and the right at %s", async (path) => {
     const { url } = await startApi();
     expect(await handshake(url, path, {})).toBe(401);
     expect(await handshake(url, path, { authorization: "Bearer nobody" })).toBe(401);
@@ -151,7 +151,7 @@ describe("WebSockets", () => {
 });
 
 describe("the inventory", () => {
-  it("lists routes, streams and what peers ask each other, each with who may", async () => {
+  it("lists routes, streams and peer requests with their required rights", async () => {
     const { url } = await startApi();
     const { items } = (await (await ask(url, "GET /api/v1/inventory", asUser("ada"))).json()) as {
       items: { protocol: string; name: string; access: string }[];
@@ -172,8 +172,8 @@ describe("the inventory", () => {
   });
 });
 
-describe("health", () => {
-  it("tells strangers yes or no, and why to those who may know", async () => {
+describe("the health endpoint", () => {
+  it("shows the checks only to users with the right", async () => {
     const checks = [{ name: "database", ok: false, detail: "the disk is full" }];
     const { url } = await startApi({ health: () => ({ live: true, ready: false, checks }) });
     for (const headers of [{}, asUser("nemo"), { authorization: "Bearer nobody" }]) {
@@ -188,8 +188,8 @@ describe("health", () => {
   });
 });
 
-describe("rates", () => {
-  it("are those of a user, from whatever address and with whatever credential", async () => {
+describe("the rate limit", () => {
+  it("is shared by all credentials of a user", async () => {
     const { url, security } = await startApi({
       limits: { requestBurstOfUser: 3, requestsPerSecondOfUser: 0.1 },
     });

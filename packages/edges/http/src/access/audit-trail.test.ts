@@ -7,7 +7,7 @@ import { asUser, startApi } from "../testing/start-api.ts";
 const routes = memberRoutes();
 
 describe("the audit log", () => {
-  it("has every refused and every mutating request, and no secret", async () => {
+  it("records every denied or mutating request, without secrets", async () => {
     const { url, security } = await startApi();
     const asked = [];
     for (const route of routes) {
@@ -39,7 +39,7 @@ describe("the audit log", () => {
       expect(text).not.toContain(secret);
   });
 
-  it("says who did what to what", async () => {
+  it("records the actor, action and target", async () => {
     const { url, security } = await startApi();
     await ask(url, "POST /api/v1/nodes/{id}/revoke", { ...asUser("ada"), "x-correlation-id": "id-1" });
     await ask(url, "PUT /api/v1/roles/{name}", asUser("mona"));
@@ -65,7 +65,7 @@ describe("the audit log", () => {
     ]);
   });
 
-  it("has each login, good or not, with the name only of somebody who exists", async () => {
+  it("records every login attempt, but names only existing users", async () => {
     const { url, security } = await startApi();
     const login = (userName: string, password: string) =>
       fetch(`${url}/api/v1/session`, {
@@ -89,7 +89,7 @@ describe("the audit log", () => {
     ]);
   });
 
-  it("keeps no token that was put into a path by mistake, and nor does the log", async () => {
+  it("omits a token that was put in a path by mistake, as does the log", async () => {
     const logged: object[] = [];
     const note = (fields: object) => void logged.push(fields);
     const logger = { debug: note, info: note, warn: note, error: note };
@@ -102,7 +102,7 @@ describe("the audit log", () => {
     expect(JSON.stringify(logged)).not.toContain(SECRET);
   });
 
-  it("has what was refused before a route was looked for, and refused handshakes", async () => {
+  it("records requests denied before routing, and denied WebSocket handshakes", async () => {
     const { url, security } = await startApi();
     await fetch(`${url}/api/v1/nodes/${nodeId(4)}`, {
       method: "DELETE",

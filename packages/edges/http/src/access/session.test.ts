@@ -31,31 +31,28 @@ async function status(url: string, headers: Record<string, string> = {}): Promis
   return sessionStatusSchema.parse(await (await fetch(`${url}/api/v1/session`, { headers })).json());
 }
 
-describe("a browser's session", () => {
+describe("a browser session", () => {
   it.each([
     ["POST /api/v1/nodes", { address: "10.0.0.7" }],
     ["POST /api/v1/nodes/{id}/revoke", { password: PASSWORD }],
-  ])(
-    "does nothing more at %s for a user who was shut out while sending the request",
-    async (name, content) => {
-      const { url, security, nodes } = await startApi();
-      const [method = "", path = ""] = name.replace("{id}", nodeId(4)).split(" ");
-      const body = JSON.stringify(content);
-      const socket = rawSocket(url);
-      socket.write(
-        `${method} ${path} HTTP/1.1\r\nhost: ${new URL(url).host}\r\nauthorization: Bearer ${bearerOf("ada")}\r\n` +
-          `content-type: application/json\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n`,
-      );
-      await vi.waitUntil(() => security.presented.length > 0);
-      security.shutOut.add("ada");
-      socket.write(body);
-      const answer = await untilClosed(socket);
-      expect(answer).toContain("HTTP/1.1 401");
-      // Not the password is wrong.
-      expect(answer).not.toContain('"fields"');
-      expect(nodes.contexts).toEqual([]);
-    },
-  );
+  ])("is rejected at %s if the user was locked out while sending the request", async (name, content) => {
+    const { url, security, nodes } = await startApi();
+    const [method = "", path = ""] = name.replace("{id}", nodeId(4)).split(" ");
+    const body = JSON.stringify(content);
+    const socket = rawSocket(url);
+    socket.write(
+      `${method} ${path} HTTP/1.1\r\nhost: ${new URL(url).host}\r\nauthorization: Bearer ${bearerOf("ada")}\r\n` +
+        `content-type: application/json\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n`,
+    );
+    await vi.waitUntil(() => security.presented.length > 0);
+    security.shutOut.add("ada");
+    socket.write(body);
+    const answer = await untilClosed(socket);
+    expect(answer).toContain("HTTP/1.1 401");
+    // Not the password is wrong.
+    expect(answer).not.toContain('"fields"');
+    expect(nodes.contexts).toEqual([]);
+  });
 
   it("begins with a login and ends with a logout", async () => {
     const { url } = await startApi();
@@ -70,7 +67,7 @@ describe("a browser's session", () => {
     expect((await fetch(`${url}/api/v1/nodes`, { headers: { cookie } })).status).toBe(401);
   });
 
-  it("is in a cookie that no script, other site or other port's node gets hold of", async () => {
+  it("uses an HttpOnly, SameSite cookie whose name is specific to the node", async () => {
     const { url } = await startApi();
     const [header = ""] = (await logIn(url)).headers.getSetCookie();
     const [pair, ...attributes] = header.split("; ");
@@ -84,7 +81,7 @@ describe("a browser's session", () => {
     ]);
   });
 
-  it("is over for the browser as soon as the node says so, and may begin anew", async () => {
+  it("has its cookie cleared once it is no longer valid", async () => {
     const { url } = await startApi();
     const cookie = `${NAME}=long-gone`;
     const asked = await fetch(`${url}/api/v1/session`, { headers: { cookie } });
@@ -96,7 +93,7 @@ describe("a browser's session", () => {
     expect((await logIn(url, { cookie })).status).toBe(200);
   });
 
-  it("ends when somebody logs in anew with it", async () => {
+  it("is replaced when the browser logs in again", async () => {
     const { url, security } = await startApi();
     const cookie = `${NAME}=${security.openSession("mona").secret}`;
     const again = cookieOf(await logIn(url, { cookie }));
@@ -105,7 +102,7 @@ describe("a browser's session", () => {
     expect((await status(url, { cookie: again })).principal?.userName).toBe("ada");
   });
 
-  it("is refused when there are two of its cookies, or it is none of ours", async () => {
+  it("is rejected if its cookie is duplicated or malformed", async () => {
     const { url, security } = await startApi();
     const { secret } = security.openSession("ada");
     for (const cookie of [
@@ -123,7 +120,7 @@ describe("a browser's session", () => {
     ).toBe(401);
   });
 
-  it("stays when a password that should confirm an act is wrong, which names the field", async () => {
+  it("survives a wrong confirmation password", async () => {
     const { url, security } = await startApi();
     const cookie = `${NAME}=${security.openSession("ada").secret}`;
     const refused = await fetch(`${url}/api/v1/mesh/leave`, {
@@ -143,10 +140,10 @@ describe("a browser's session", () => {
   });
 });
 
-describe("a page of another site", () => {
+describe("a cross-site page", () => {
   const sites = ["cross-site", "same-site"];
 
-  it.each(sites)("cannot write with the cookie of a browser (%s)", async (site) => {
+  it.each(sites)("cannot write with the browser's cookie (%s)", async (site) => {
     const { url, security, nodes } = await startApi();
     const cookie = `${NAME}=${security.openSession("ada").secret}`;
     const remove = (headers: Record<string, string>) =>
@@ -158,7 +155,7 @@ describe("a page of another site", () => {
     expect((await remove({ origin: url, "sec-fetch-site": "same-origin" })).status).toBe(204);
   });
 
-  it("cannot log a browser in as somebody else, nor follow events with its cookie", async () => {
+  it("cannot log in, or follow events with the browser's cookie", async () => {
     const { url, security } = await startApi();
     expect((await logIn(url, { "sec-fetch-site": "cross-site" })).status).toBe(403);
     expect((await logIn(url, { origin: "http://evil.example" })).status).toBe(403);
@@ -169,9 +166,9 @@ describe("a page of another site", () => {
   });
 });
 
-describe("programs", () => {
+describe("API clients", () => {
   it.each(["Basic YWRhOng=", "Bearer", "Bearer a b", "Bearer \u00e9", "token-ada"])(
-    "are told of a bearer token when they send %j",
+    "get a Bearer challenge when they send %j",
     async (authorization) => {
       const { url } = await startApi();
       const refused = await fetch(`${url}/api/v1/nodes`, { headers: { authorization } });
@@ -186,10 +183,10 @@ describe("programs", () => {
   });
 });
 
-describe("a login through a provider", () => {
+describe("an OIDC login", () => {
   const callback = "/api/v1/oidc/callback";
 
-  it("leads there and back, with a session", async () => {
+  it("redirects to the provider and back, and creates a session", async () => {
     const { url } = await startApi();
     const begun = await fetch(`${url}/api/v1/oidc/login`, { redirect: "manual" });
     expect(begun.status).toBe(302);
@@ -205,7 +202,7 @@ describe("a login through a provider", () => {
     expect((await status(url, { cookie: cookieOf(back) })).principal?.userName).toBe("mona");
   });
 
-  it("leads back to the page with the code of what went wrong, and is recorded", async () => {
+  it("redirects to the UI with an error code on failure, and is audited", async () => {
     const { url, security } = await startApi();
     const begun = await fetch(`${url}/api/v1/oidc/login`, { redirect: "manual" });
     const follow = async (query: string, cookie: string) =>

@@ -65,7 +65,7 @@ function send(
 }
 
 describe("over TLS", () => {
-  it("a session's cookie goes to this very host alone, over TLS alone", async () => {
+  it("the session cookie is Secure and has the __Host- prefix", async () => {
     const { url } = await startTls();
     expect(url).toMatch(/^https:/);
     const login = await send(`${url}/api/v1/session`, {
@@ -84,7 +84,7 @@ describe("over TLS", () => {
     expect((await send(`${url}/api/v1/nodes`, { headers: { cookie: unprefixed } })).status).toBe(401);
   });
 
-  it("a client certificate says who asks, by its fingerprint", async () => {
+  it("a client certificate identifies the caller by its fingerprint", async () => {
     const { url, security } = await startTls();
     const client = await newCertificate();
     const asked = await send(`${url}/api/v1/session`, { client });
@@ -97,7 +97,7 @@ describe("over TLS", () => {
     expect((await send(`${url}/api/v1/nodes`)).status).toBe(401);
   });
 
-  it("a session or a token counts for more than the certificate that a browser shows by itself", async () => {
+  it("a session or token takes precedence over a client certificate", async () => {
     const { url, security } = await startTls();
     const client = await newCertificate();
     const cookie = `${cookieNames(nodeId(0), true).session}=${security.openSession("mona").secret}`;
@@ -108,7 +108,7 @@ describe("over TLS", () => {
     }
   });
 
-  it("a login at a provider comes back by https", async () => {
+  it("an OIDC login uses an https redirect URI", async () => {
     const { url } = await startTls();
     const { headers } = await send(`${url}/api/v1/oidc/login`);
     expect(new URL(headers.location ?? "").searchParams.get("redirect_uri")).toBe(

@@ -13,7 +13,7 @@ describe("normalAddress", () => {
     ["FE80:0:0::1%eth0", "fe80::1"],
     ["2001:0db8:0:0:0:0:0:1", "2001:db8::1"],
     ["", ""],
-  ])("writes %j as %j", (address, normal) => {
+  ])("normalizes %j to %j", (address, normal) => {
     expect(normalAddress(address)).toBe(normal);
   });
 });
@@ -28,10 +28,10 @@ describe("isLoopback", () => {
 });
 
 describe("clientFilter", () => {
-  it("lets everybody in unless it is told otherwise", () => {
+  it("allows all addresses by default", () => {
     expect(clientFilter([])("203.0.113.9")).toBe(true);
   });
-  it("lets in the networks that it is told, and the loopback", () => {
+  it("allows only the configured networks and loopback", () => {
     const isAllowed = clientFilter(["192.168.1.0/24", "fd00::/8", "203.0.113.9"]);
     for (const address of ["192.168.1.77", "fd12::1", "203.0.113.9", "127.0.0.1", "::1"]) {
       expect(isAllowed(address), address).toBe(true);
@@ -41,9 +41,9 @@ describe("clientFilter", () => {
     }
   });
   it.each(["192.168.1.0/33", "nonsense", "fd00::/129", "", "1.2.3.4/", "10.0.0.0/8/8"])(
-    "refuses %j as a network",
+    "rejects %j as a network",
     (network) => {
-      expect(() => clientFilter([network])).toThrow(/is no network such as/);
+      expect(() => clientFilter([network])).toThrow(/is not a valid network/);
     },
   );
 });
@@ -66,8 +66,8 @@ async function logIn(url: string, headers: Readonly<Record<string, string>>): Pr
   return (await socket.toArray()).join("");
 }
 
-describe("behind a proxy that ends TLS", () => {
-  it("a page is of the same origin when the proxy on this machine says https, or the browser does", async () => {
+describe("behind a TLS-terminating proxy", () => {
+  it("an https origin is accepted with X-Forwarded-Proto or Sec-Fetch-Site", async () => {
     const { url } = await startApi();
     const origin = { origin: "https://127.0.0.1" };
     expect(await logIn(url, origin)).toContain("other origins");
@@ -80,7 +80,7 @@ describe("behind a proxy that ends TLS", () => {
     expect(await logIn(url, forged)).toContain("other origins");
   });
 
-  it("streams open, too", async () => {
+  it("a WebSocket stream can be opened", async () => {
     const { url } = await startApi();
     const { host } = new URL(url);
     const socket = new WebSocket(`ws://${host}/api/v1/events`, {
@@ -90,7 +90,7 @@ describe("behind a proxy that ends TLS", () => {
     socket.terminate();
   });
 
-  it("limits and the audit log go by the client's own address, as trusted proxies alone tell it", async () => {
+  it("the client address comes from X-Forwarded-For only for trusted proxies", async () => {
     const addressOf = async (trustedProxies: readonly string[], forwardedFor: string) => {
       const { url, security } = await startApi({ trustedProxies });
       const path = `${url}/api/v1/nodes/${nodeId(4)}`;
@@ -105,7 +105,7 @@ describe("behind a proxy that ends TLS", () => {
     expect(await addressOf([], "192.168.1.7")).toBe("127.0.0.1");
   });
 
-  it("lets in only those whose own address may", async () => {
+  it("the allowed networks apply to the forwarded client address", async () => {
     const { url } = await startApi({ trustedProxies: ["127.0.0.1"], allowedNetworks: ["192.168.1.0/24"] });
     const statusFor = async (address: string) =>
       (await fetch(`${url}/healthz`, { headers: { "x-forwarded-for": address } })).status;

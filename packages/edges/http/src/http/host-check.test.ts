@@ -15,7 +15,7 @@ describe("createHostCheck", () => {
     "[fd00::7]",
     "pi-door.local:8080",
     "localhost.:80",
-  ])("takes %s for this peer", (host) => {
+  ])("accepts the host %s", (host) => {
     expect(isOurs(host, "10.1.2.3")).toBe(true);
   });
 
@@ -29,11 +29,11 @@ describe("createHostCheck", () => {
     "[::2]",
     "[::1",
     "[]",
-  ])("does not take %s for this peer", (host) => {
+  ])("rejects the host %s", (host) => {
     expect(isOurs(host, "10.1.2.3")).toBe(false);
   });
 
-  it("takes the number that a network gives a namesake, or takes away again, for no other name", () => {
+  it("accepts a local name with a conflict number added or removed", () => {
     const isNumbered = createHostCheck([], () => ["pi-door.local", "pi-shed-2.fritz.box", "pi.example"]);
     for (const name of ["pi-door-2.local", "pi-door-13.local:8080", "pi-shed.fritz.box"]) {
       expect(isNumbered(name, "10.1.2.3"), name).toBe(true);
@@ -43,7 +43,7 @@ describe("createHostCheck", () => {
     }
   });
 
-  it("takes the very address that was connected to for this peer", () => {
+  it("accepts the address that the client connected to", () => {
     expect(isOurs("192.168.1.20:8080", "192.168.1.20")).toBe(true);
     expect(isOurs("192.168.1.20:8080", "192.168.1.21")).toBe(false);
     expect(isOurs("[fd00:0::1]", "fd00::1")).toBe(true);
@@ -52,7 +52,7 @@ describe("createHostCheck", () => {
     }
   });
 
-  it("follows the names of the peer as they change", () => {
+  it("follows changes to the peer's names", () => {
     expect(isOurs("pi-gate.local", "10.1.2.3")).toBe(false);
     names = ["pi-gate.local"];
     expect(isOurs("pi-gate.local", "10.1.2.3")).toBe(true);
@@ -62,7 +62,7 @@ describe("createHostCheck", () => {
 });
 
 describe("isSameOrigin", () => {
-  it("lets programs through, and pages that this peer served", () => {
+  it("accepts requests without an origin or from the same origin", () => {
     expect(isSameOrigin(undefined, "127.0.0.1:80", { secure: false })).toBe(true);
     expect(isSameOrigin("http://localhost:8080", "localhost:8080", { secure: false })).toBe(true);
     expect(isSameOrigin("http://localhost", "localhost:80", { secure: false })).toBe(true);
@@ -76,15 +76,15 @@ describe("isSameOrigin", () => {
     "",
     "localhost:8080",
     "https://localhost:8080",
-  ])("refuses %j", (origin) => {
+  ])("rejects %j", (origin) => {
     expect(isSameOrigin(origin, "localhost:8080", { secure: false })).toBe(false);
   });
 
-  it("takes a page that came in the clear for another one than this peer's over TLS", () => {
+  it("rejects an http origin on a TLS connection", () => {
     expect(isSameOrigin("http://pi.local:8080", "pi.local:8080", { secure: true })).toBe(false);
   });
 
-  it("takes the browser's word where a proxy has lost scheme or port, and never for another host", () => {
+  it("trusts Sec-Fetch-Site if a proxy dropped the scheme or port, but not for another host", () => {
     const sent = { secure: false, site: "same-origin" };
     expect(isSameOrigin("https://pi.example.org:8443", "pi.example.org", sent)).toBe(true);
     expect(isSameOrigin("https://evil.example.org", "pi.example.org", sent)).toBe(false);

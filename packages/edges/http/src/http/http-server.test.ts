@@ -121,7 +121,7 @@ async function handshake(port: number, options: ConnectionOptions = {}): Promise
 }
 
 describe("one port for TLS and HTTP", () => {
-  it("serves both to this machine, and says over which a request came", async () => {
+  it("serves both to loopback, and reports which one a request used", async () => {
     const { port, server } = await start({ tls: await newCertificates() });
     const plain = await ask(`http://127.0.0.1:${port}/`);
     expect(JSON.parse(plain.text)).toEqual({
@@ -134,7 +134,7 @@ describe("one port for TLS and HTTP", () => {
     expect(server.url()).toBe(`http://127.0.0.1:${port}`);
   });
 
-  it("speaks TLS 1.3 with HTTP/1.1, and nothing older or else", async () => {
+  it("accepts only TLS 1.3 with HTTP/1.1", async () => {
     const { port } = await start({ tls: await newCertificates() });
     const socket = await handshake(port, { ALPNProtocols: ["h2", "http/1.1"] });
     expect([socket.getProtocol(), socket.alpnProtocol]).toEqual(["TLSv1.3", "http/1.1"]);
@@ -143,7 +143,7 @@ describe("one port for TLS and HTTP", () => {
     expect((await ask(`https://127.0.0.1:${port}/`)).status).toBe(200);
   });
 
-  it("gets every byte, however they come", async () => {
+  it("receives the whole body, however it is fragmented", async () => {
     const bodies: string[] = [];
     const onRequest: RequestListener = (request, response) => {
       let body = "";
@@ -167,7 +167,7 @@ describe("one port for TLS and HTTP", () => {
     expect(bodies).toEqual([body, large, body, large]);
   });
 
-  it("serves on after garbage of every first byte", async () => {
+  it("keeps serving after garbage with any first byte", async () => {
     const { port } = await start({ tls: await newCertificates() });
     const url = `http://127.0.0.1:${port}`;
     const random = seededRandom(11);
@@ -184,7 +184,7 @@ describe("one port for TLS and HTTP", () => {
     expect((await ask(`https://127.0.0.1:${port}/`)).status).toBe(200);
   });
 
-  it("watches over slow requests inside TLS, too", async () => {
+  it("times out slow requests over TLS", async () => {
     const limits = { ...defaultLimits, headersTimeoutMs: 100, requestTimeoutMs: 200 };
     const { port } = await start({ tls: await newCertificates(), limits });
     const socket = await handshake(port);
@@ -192,7 +192,7 @@ describe("one port for TLS and HTTP", () => {
     expect(await untilClosed(socket)).toMatch(/^HTTP\/1\.1 408 /);
   });
 
-  it("sends no strict transport security unless told to, and over TLS alone", async () => {
+  it("sends HSTS only if enabled, and only over TLS", async () => {
     const tls = await newCertificates();
     const header = async (url: string) => (await ask(url)).headers["strict-transport-security"];
     const { port: without } = await start({ tls });
@@ -203,8 +203,8 @@ describe("one port for TLS and HTTP", () => {
   });
 });
 
-describe("HTTP without TLS where it is not served", () => {
-  it("is sent to the same over TLS, as it was", async () => {
+describe("plain HTTP where it is not allowed", () => {
+  it("is redirected to the same URL over TLS", async () => {
     const onRequest = vi.fn<RequestListener>();
     const { port, server } = await start({ tls: await newCertificates(), plainHttp: "never", onRequest });
     const answer = await ask(`http://127.0.0.1:${port}/nodes?a=%20b`, {
@@ -224,14 +224,14 @@ describe("HTTP without TLS where it is not served", () => {
     "GET / HTTP/1.1\r\nHost: evil.example\r\n\r\n",
     "GET http://evil.example/ HTTP/1.1\r\nHost: door.local\r\n\r\n",
     "GET / HTTP/1.1\r\nHost: door.local\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n",
-  ])("redirects nobody elsewhere, and upgrades nothing: %j", async (bytes) => {
+  ])("is rejected for a foreign host or an upgrade: %j", async (bytes) => {
     const { port } = await start({ tls: await newCertificates(), plainHttp: "never" });
     const answer = await sendRaw(`http://127.0.0.1:${port}`, bytes);
     expect(answer).toMatch(/^HTTP\/1\.1 403 /);
     expect(answer.toLowerCase()).not.toContain("location:");
   });
 
-  it.skipIf(ownAddress === undefined)("is what comes from beyond the loopback", async () => {
+  it.skipIf(ownAddress === undefined)("includes all requests that are not from loopback", async () => {
     const hosts = [ownAddress ?? "", "127.0.0.1"];
     const { port, server } = await start({ tls: await newCertificates(), hosts });
     const url = `http://${ownAddress}:${port}/`;
@@ -244,22 +244,19 @@ describe("HTTP without TLS where it is not served", () => {
   });
 });
 
-describe("who may connect, and how many", () => {
-  it.skipIf(ownAddress === undefined)(
-    "cuts networks that are not allowed before it reads a byte",
-    async () => {
-      const hosts = [ownAddress ?? "", "127.0.0.1"];
-      const { port } = await start({
-        tls: await newCertificates(),
-        hosts,
-        allowedNetworks: ["203.0.113.0/24"],
-      });
-      await expect(ask(`https://${ownAddress}:${port}/`)).rejects.toThrow();
-      expect((await ask(`http://127.0.0.1:${port}/`)).status).toBe(200);
-    },
-  );
+describe("connection limits", () => {
+  it.skipIf(ownAddress === undefined)("drop connections from networks that are not allowed", async () => {
+    const hosts = [ownAddress ?? "", "127.0.0.1"];
+    const { port } = await start({
+      tls: await newCertificates(),
+      hosts,
+      allowedNetworks: ["203.0.113.0/24"],
+    });
+    await expect(ask(`https://${ownAddress}:${port}/`)).rejects.toThrow();
+    expect((await ask(`http://127.0.0.1:${port}/`)).status).toBe(200);
+  });
 
-  it("keeps half handshakes few: the oldest goes, and honest clients are served meanwhile", async () => {
+  it("evict the oldest incomplete handshake, and keep serving other clients", async () => {
     const limits = { ...defaultLimits, maxHandshakes: 4 };
     const { port } = await start({ tls: await newCertificates(), limits });
     const held: Socket[] = [];
@@ -276,7 +273,7 @@ describe("who may connect, and how many", () => {
     expect(held.slice(-2).every(({ closed }) => !closed)).toBe(true);
   });
 
-  it("closes what does not show in time what it is", async () => {
+  it("close a connection whose handshake times out", async () => {
     const limits = { ...defaultLimits, handshakeTimeoutMs: 100 };
     const { port } = await start({ tls: await newCertificates(), limits });
     const silent = rawSocket(`http://127.0.0.1:${port}`);
@@ -285,7 +282,7 @@ describe("who may connect, and how many", () => {
     expect(await Promise.all([untilClosed(silent), untilClosed(half)])).toEqual(["", ""]);
   });
 
-  it("closes a connection whose client reads nothing of its answer", async () => {
+  it("close a connection whose client does not read the response", async () => {
     const finished: Promise<boolean>[] = [];
     const onRequest: RequestListener = (_, response) => {
       finished.push(once(response, "close").then(() => response.writableFinished));
@@ -302,7 +299,7 @@ describe("who may connect, and how many", () => {
     expect(await Promise.all(finished)).toEqual([false, false]);
   });
 
-  it("stops without waiting for half handshakes and idle connections", async () => {
+  it("do not delay a stop for incomplete handshakes and idle connections", async () => {
     const hourMs = 3_600_000;
     const limits = {
       ...defaultLimits,
@@ -324,7 +321,7 @@ describe("who may connect, and how many", () => {
 });
 
 describe("certificates", () => {
-  it("are swapped for new connections when renewed, while old ones live", async () => {
+  it("are replaced for new connections on renewal, while old connections stay open", async () => {
     const certificates = await newCertificates();
     const { port } = await start({ tls: certificates });
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -346,7 +343,7 @@ describe("certificates", () => {
     expect(sockets[1]?.getPeerCertificate().fingerprint256).toBe(before);
   });
 
-  it("that cannot be served leave the old one in place", async () => {
+  it("are not replaced by an invalid one", async () => {
     const { key, cert } = (await newCertificates()).secureContext();
     const changes = new Emitter<void>(() => undefined);
     let current = { key, cert };
@@ -358,7 +355,7 @@ describe("certificates", () => {
     expect((await ask(`https://127.0.0.1:${port}/`)).status).toBe(200);
   });
 
-  it("of clients are asked for under the mesh's root alone, and told by their fingerprint", async () => {
+  it("are requested from clients only if there is a root, and identified by fingerprint", async () => {
     const own = await newCertificates();
     const client = await newCertificates();
     const { key, cert } = client.secureContext();
@@ -375,8 +372,8 @@ describe("certificates", () => {
   });
 });
 
-describe("a TLS session that is taken up again", () => {
-  it("still tells the certificate of the client", async () => {
+describe("a resumed TLS session", () => {
+  it("still reports the client certificate", async () => {
     const own = (await newCertificates()).secureContext();
     const client = await newCertificates();
     const { key, cert } = client.secureContext();

@@ -2,8 +2,8 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import { isLoopback, senderOf, urlHost } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ApiSettings } from "../options.ts";
-import { Arrivals } from "./arrivals.ts";
 import { endsOf, normalAddress, noteOpened, setUnixUser } from "./connection-info.ts";
+import { ConnectionLimiter } from "./connection-limiter.ts";
 import { decidePlain } from "./http-redirect.ts";
 import { addressOf, listenForUsers, listenOnAll, type UserSocket } from "./listen.ts";
 import { logErrors, RequestParser, type ServerComponents } from "./request-parser.ts";
@@ -18,7 +18,7 @@ export type HttpServerOptions = Pick<
 export class HttpServer {
   readonly #components: ServerComponents;
   readonly #options: HttpServerOptions;
-  readonly #arrivals: Arrivals;
+  readonly #limiter: ConnectionLimiter;
   readonly #tls: TlsTerminator | undefined;
   readonly #parser: RequestParser;
   #listeners: readonly Server[] = [];
@@ -28,7 +28,7 @@ export class HttpServer {
     const { clock, logger, tls } = components;
     this.#components = components;
     this.#options = options;
-    this.#arrivals = new Arrivals({ clock }, options.limits);
+    this.#limiter = new ConnectionLimiter({ clock }, options.limits);
     const { handshakeTimeoutMs } = options.limits;
     const offersHttp2 = components.onHttp2 !== undefined;
     this.#tls = tls && new TlsTerminator({ source: tls, logger }, { handshakeTimeoutMs, offersHttp2 });
@@ -56,9 +56,9 @@ export class HttpServer {
     this.#isStopping = true;
     const closed = this.#listeners.map((listener) => new Promise((resolve) => listener.close(resolve)));
     this.#listeners = [];
-    this.#arrivals.closePending();
+    this.#limiter.closePending();
     this.#parser.stop();
-    const timer = clock.setTimer(() => this.#arrivals.closeAll(), this.#options.limits.stopTimeoutMs);
+    const timer = clock.setTimer(() => this.#limiter.closeAll(), this.#options.limits.stopTimeoutMs);
     await Promise.all(closed);
     timer.cancel();
     this.#tls?.stop();
@@ -101,9 +101,9 @@ export class HttpServer {
     }
     // Many users share a proxy's address, so the limits per address do not apply to it.
     const isShared = loopback || requestFilter.isProxy(remoteAddress);
-    if (!this.#arrivals.add(socket, isShared ? undefined : senderOf(remoteAddress))) return;
+    if (!this.#limiter.add(socket, isShared ? undefined : senderOf(remoteAddress))) return;
     const serve = (topLayer: Socket) => {
-      this.#arrivals.settle(socket);
+      this.#limiter.settle(socket);
       noteOpened(topLayer, openedMs);
       if ("alpnProtocol" in topLayer && topLayer.alpnProtocol === "h2") onHttp2?.(topLayer);
       else this.#parser.accept(topLayer);
@@ -122,7 +122,7 @@ export class HttpServer {
     try {
       return [await listenForUsers(userSocket, (socket) => this.#acceptLocalUser(userSocket, socket))];
     } catch (error) {
-      logger.warn({ error }, "Users of this machine have to log in: cannot open their socket");
+      logger.warn({ error }, "Could not open the socket for local users, so they have to log in");
       return [];
     }
   }
@@ -130,13 +130,13 @@ export class HttpServer {
   #acceptLocalUser({ userOf }: UserSocket, socket: Socket): void {
     const { logger } = this.#components;
     logErrors(logger, socket, "A connection failed");
-    if (!this.#arrivals.add(socket, undefined)) return;
-    this.#arrivals.settle(socket);
+    if (!this.#limiter.add(socket, undefined)) return;
+    this.#limiter.settle(socket);
     try {
       setUnixUser(socket, userOf(socket));
       this.#parser.accept(socket);
     } catch (error) {
-      logger.warn({ error }, "Refused a user of this machine");
+      logger.warn({ error }, "Rejected a connection from a local user");
       socket.destroy();
     }
   }

@@ -111,7 +111,10 @@ export class Http2Handover {
           admit() {
             requestFilter.admitTarget(request);
             if (isUnnamed)
-              throw new MeshError("PERMISSION_DENIED", "The proxy sent no valid X-Forwarded-For");
+              throw new MeshError(
+                "PERMISSION_DENIED",
+                "The proxy did not send a valid X-Forwarded-For header",
+              );
             // No cookies: browsers never get HTTP/2.
             return presentedCredentials({ authorization }, "", connectionInfo(request));
           },

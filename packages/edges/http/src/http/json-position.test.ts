@@ -17,16 +17,16 @@ describe("jsonErrorOffset", () => {
     ["]", 0],
     ["[}", 1],
     ['{"a":[{"b":tru}]}', 11],
-  ])("finds where %j goes wrong", (text, offset) => {
+  ])("finds the error offset in %j", (text, offset) => {
     expect(() => JSON.parse(text)).toThrow(SyntaxError);
     expect(jsonErrorOffset(text)).toBe(offset);
   });
 
-  it("takes deep nesting without a deep stack", () => {
+  it("handles deep nesting without a stack overflow", () => {
     expect(jsonErrorOffset("[".repeat(60_000))).toBe(60_000);
   });
 
-  it("reaches the end of what is JSON", () => {
+  it("returns the length of valid JSON", () => {
     const text = JSON.stringify(
       { a: [1, -2.5e3, 'x\\"\u00e9', null, true, {}, []], b: { c: false } },
       null,

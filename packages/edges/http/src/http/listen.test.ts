@@ -21,8 +21,8 @@ async function ask(socketPath: string, headers: Readonly<Record<string, string>>
   });
 }
 
-describe("the socket for users of this machine", () => {
-  it("tells who asks as the kernel has it, and not the client of a proxy", async () => {
+describe("the socket for local users", () => {
+  it("identifies the Unix user, except for proxied requests and those with a token", async () => {
     const userSocket = socketFor(() => "mona");
     // A stale socket file left by a killed peer.
     writeFileSync(userSocket.path, "");
@@ -38,7 +38,7 @@ describe("the socket for users of this machine", () => {
     expect(security.presented.at(-1)).not.toHaveProperty("unixUser");
   });
 
-  it("refuses who cannot be told, and keeps nobody from the API when it cannot be opened", async () => {
+  it("rejects an unidentified user, and does not block the API if it cannot be opened", async () => {
     const unknown = socketFor(() => {
       throw new Error("gone");
     });
@@ -49,7 +49,7 @@ describe("the socket for users of this machine", () => {
     expect((await fetch(`${url}/api/v1/nodes`)).status).toBe(200);
   });
 
-  it("goes with the API", async () => {
+  it("is removed when the API stops", async () => {
     const userSocket = socketFor(() => "mona");
     const { api } = await startApi({ userSocket });
     expect(existsSync(userSocket.path)).toBe(true);

@@ -57,7 +57,7 @@ export function measureRequests(
     // Not the path, where people paste tokens by mistake. The audit log has the valid ids.
     components.logger.debug(
       { method, route, status: ctx.status, durationMs, correlationId },
-      "Answered a request",
+      "Handled a request",
     );
   };
 }

@@ -47,8 +47,9 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
     requireNoWait(waitMs, "Too many requests from this address");
     const { host } = request.headers;
     if (!isOurHost(host, localAddress)) {
-      const name = host === undefined ? "no name" : `the host name ${JSON.stringify(host.slice(0, 100))}`;
-      throw new MeshError("PERMISSION_DENIED", `This node does not answer to ${name}`);
+      const name =
+        host === undefined ? "a missing host name" : `the host name ${JSON.stringify(host.slice(0, 100))}`;
+      throw new MeshError("PERMISSION_DENIED", `This node does not accept requests with ${name}`);
     }
   }
 

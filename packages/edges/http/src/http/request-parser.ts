@@ -141,7 +141,7 @@ export class RequestParser {
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { logger, onUpgrade } = this.#components;
-    logErrors(logger, socket, "A WebSocket's connection failed");
+    logErrors(logger, socket, "A WebSocket connection failed");
     try {
       // Browsers do not follow a handshake's redirect, and a page served over TLS would not have sent this one.
       if (this.#decide(request) !== "serve") throw plainRefused();
@@ -162,7 +162,7 @@ export class RequestParser {
   /** Answers a request that is malformed or too slow. */
   #refuse(error: Pick<NodeJS.ErrnoException, "code" | "message">, socket: Duplex): void {
     const { logger, random } = this.#components;
-    logger.debug({ error: error.message, code: error.code }, "Refused an invalid HTTP request");
+    logger.debug({ error: error.message, code: error.code }, "Rejected an invalid HTTP request");
     answerOnSocket(socket, problemOf(rejectionOf(error.code), correlationIdOf(undefined, random)));
   }
 
@@ -183,5 +183,5 @@ function rejectionOf(code: string | undefined): MeshError {
   if (code === "HPE_HEADER_OVERFLOW")
     return new HttpRejection(431, "INVALID_ARGUMENT", "The headers are too large");
   if (code === REQUEST_TIMEOUT) return new HttpRejection(408, "DEADLINE_EXCEEDED", "The request timed out");
-  return new MeshError("INVALID_ARGUMENT", "This is not an HTTP request");
+  return new MeshError("INVALID_ARGUMENT", "Malformed HTTP request");
 }

@@ -47,13 +47,13 @@ export class RequestMetrics {
     return [
       {
         name: "picontroller_http_requests_total",
-        help: "HTTP requests answered",
+        help: "HTTP requests handled",
         type: "counter",
         samples: [...this.#statuses.values()],
       },
       {
         name: "picontroller_http_request_duration_seconds",
-        help: "Time from a request's headers to its answer",
+        help: "Time from receiving a request's headers to sending the response",
         type: "histogram",
         samples: [...this.#durations.values()].flatMap(histogramSamples),
       },
@@ -88,7 +88,7 @@ export class EventCounter {
   collect(): MetricFamily {
     return {
       name: "picontroller_events_total",
-      help: "Events that came into this peer's log since it started",
+      help: "Events added to this peer's log since it started",
       type: "counter",
       samples: [...this.#counts].map(([type, value]) => ({ labels: { type }, value })),
     };
@@ -108,7 +108,7 @@ export function processMetrics(): readonly MetricFamily[] {
     family("process_cpu_seconds_total", "counter", "Processor time used", (user + system) / 1e6),
     family("process_resident_memory_bytes", "gauge", "Resident memory", memory.rss),
     family("nodejs_heap_used_bytes", "gauge", "JavaScript heap in use", memory.heapUsed),
-    family("process_uptime_seconds", "gauge", "How long the process runs", process.uptime()),
+    family("process_uptime_seconds", "gauge", "Process uptime", process.uptime()),
   ];
 }
 

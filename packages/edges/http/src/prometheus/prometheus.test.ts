@@ -40,7 +40,7 @@ function parse(text: string): Map<string, number> {
 }
 
 describe("/metrics", () => {
-  it("shows every known node, and leaves out what is not current", async () => {
+  it("shows every known node, and omits stale readings", async () => {
     const { url, fetch } = await startApi({ nodeCount: 1_200 });
     const response = await fetch(`${url}/metrics`);
     expect(response.headers.get("content-type")).toBe("text/plain; version=0.0.4; charset=utf-8");

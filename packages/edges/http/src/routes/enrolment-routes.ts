@@ -21,13 +21,13 @@ export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocation
       path: "/api/v1/enrolment/knock",
       operationId: "knock",
       tag: "enrolment",
-      summary: "Report the address of a node that waits to join with a join token",
+      summary: "Report the address of a node that is waiting to join with a join token",
       access: "public",
       action: "knock",
       body: enrolmentKnockSchema,
       answers: {
         202: {
-          description: "The report is accepted; this node connects to the address in a moment",
+          description: "The report was accepted; this node will connect to the address shortly",
           body: null,
         },
       },

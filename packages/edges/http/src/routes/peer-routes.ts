@@ -71,9 +71,9 @@ export function healthRoutes(
       ...shared,
       path: "/healthz",
       operationId: "getLiveness",
-      summary: "Check whether the peer works or needs a restart",
+      summary: "Check whether the peer is working or needs a restart",
       answers: {
-        200: { description: "The peer works", body: healthSchema },
+        200: { description: "The peer is working", body: healthSchema },
         503: { description: "The peer needs a restart", body: healthSchema },
       },
       handle: ({ caller }) => answer(caller, "live"),

@@ -2,7 +2,7 @@ import { MAX_RELAYED_BYTES } from "@pi-controller/procedures/relay";
 import { expect, it } from "vitest";
 import { RelayMemory } from "./relay-memory.ts";
 
-it("bounds the responses that wait for slow clients, until those have gone", () => {
+it("limits the memory of responses for slow clients, and frees it when they disconnect", () => {
   const memory = new RelayMemory();
   const clients = new AbortController();
   const { signal } = new AbortController();

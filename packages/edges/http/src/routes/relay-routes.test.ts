@@ -74,7 +74,7 @@ describe("a relay", () => {
     expect((await send(PATH, {}, "HEAD")).headers["content-length"]).toBeUndefined();
   });
 
-  it("refuses strangers and users without the right, whatever the method", async () => {
+  it("rejects callers without credentials or the right, for every method", async () => {
     const { received, send, url } = await startRelay();
     for (const method of ["GET", "POST", "PATCH", "OPTIONS"]) {
       expect((await fetch(`${url}${PATH}/x`, { method })).status).toBe(401);
@@ -138,7 +138,7 @@ describe("a relay", () => {
     ["//127.0.0.1/api/v1/users", undefined],
     ["https://127.0.0.1/api/v1/users", undefined],
     ["blob:http://program.invalid/../../../../v1/users", undefined],
-  ])("keeps a redirect to %s below the program's own path", async (location, expected) => {
+  ])("keeps a redirect to %s under the program's own path", async (location, expected) => {
     const { send } = await startRelay(() => ({ status: 307, headers: { location } }));
     expect((await send(`${PATH}/items/7`)).headers.location).toBe(expected);
   });
@@ -159,7 +159,7 @@ describe("a relay", () => {
     expect((await send(PATH)).headers["content-type"]).toBe("application/octet-stream");
   });
 
-  it("refuses dot segments in any spelling, but not other dots", async () => {
+  it("rejects dot segments in any encoding, but allows other dots", async () => {
     const { received, send } = await startRelay();
     for (const path of ["/..", "/./a", "/a/%2E%2e/b", "/a%2f..%2fb", "/..\\a", "/..;/a"])
       expect((await send(`${PATH}${path}`)).status, path).toBe(400);
@@ -203,7 +203,7 @@ describe("a relay", () => {
     expect((await send(PATH, { "transfer-encoding": "chunked" }, "POST", tooLarge)).status).toBe(413);
   });
 
-  it("has rate limits of its own, and audits repeated calls as a count", async () => {
+  it("has its own rate limits, and aggregates repeated calls in the audit log", async () => {
     const limits = { requestBurst: 2, requestBurstOfUser: 2, highRatePerSecondOfUser: 10 };
     const { fetch, gateway, security, send, url } = await startRelay(undefined, {
       limits,
@@ -213,7 +213,7 @@ describe("a relay", () => {
     for (let count = 0; count < 20; count++) expect((await send(`${PATH}/${count}`)).status).toBe(200);
     await gateway.stop();
     expect(record.mock.calls.map(([{ action, detail, target }]) => `${action} ${target}: ${detail}`)).toEqual(
-      ["programs.call shop: 200", "programs.call shop: 200, 19 times more since the last record of it"],
+      ["programs.call shop: 200", "programs.call shop: 200, 19 more times since the last record"],
     );
     expect((await send(PATH)).status).toBe(429);
     expect((await fetch(`${url}/api/v1/nodes`)).status).toBe(200);

@@ -94,6 +94,6 @@ function contextOf(gateway: Gateway, caller: Caller): Omit<RelayContext, "signal
     requester: caller.service,
     correlationId: caller.origin.correlationId,
     evidence: () =>
-      Promise.reject(new MeshError("PERMISSION_DENIED", "Only users have evidence for other nodes")),
+      Promise.reject(new MeshError("PERMISSION_DENIED", "Only users can make requests to other nodes")),
   };
 }

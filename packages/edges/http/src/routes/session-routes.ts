@@ -58,7 +58,7 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
       path: SESSION_PATH,
       operationId: "logOut",
       tag: "session",
-      summary: "End the session that this request came with",
+      summary: "End the current session",
       access: "authenticated",
       action: "logout",
       answers: { 204: { description: "The session has ended", body: null, headers: ["Set-Cookie"] } },

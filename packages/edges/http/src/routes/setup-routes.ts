@@ -24,7 +24,7 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
       tag: "session",
       summary: "Show this node",
       access: "public",
-      answers: { 200: { description: "The node, unclaimed", body: sessionStatusSchema } },
+      answers: { 200: { description: "The node, which is not set up yet", body: sessionStatusSchema } },
       handle: ({ caller }) => ({ status: 200, body: setup.status(caller.origin) }),
     }),
     route({
@@ -36,7 +36,7 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
       access: "public",
       action: "create mesh",
       body: setupRequestSchema,
-      answers: { 201: { description: "The mesh is created", body: setupResultSchema } },
+      answers: { 201: { description: "The mesh was created", body: setupResultSchema } },
       errors: ["FAILED_PRECONDITION"],
       handle: async ({ body, caller }) => ({ status: 201, body: await setup.setUp(body, caller.origin) }),
     }),
@@ -58,7 +58,7 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
         setup.checkCode(code, origin);
         return MAX_LARGE_RESTORE_BYTES;
       },
-      answers: { 201: { description: "The mesh is created", body: setupResultSchema } },
+      answers: { 201: { description: "The mesh was created", body: setupResultSchema } },
       errors: ["FAILED_PRECONDITION"],
       handle: async ({ body, caller }) => ({ status: 201, body: await setup.restore(body, caller.origin) }),
     }),

@@ -4,7 +4,7 @@ import { type Clock, type Logger, RateLimiter } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { ChannelStream } from "./channel-stream.ts";
-import type { StreamLine } from "./stream-line.ts";
+import type { StreamSocket } from "./stream-socket.ts";
 import type { StreamRequest, StreamSource } from "./stream-sockets.ts";
 
 interface Components {
@@ -27,7 +27,7 @@ export function channelSources(components: Components): readonly StreamSource[] 
   const { clock, gateway, logger, procedures } = components;
   const rate = new RateLimiter(CALLS_PER_NODE);
   /** The user of each open channel. */
-  const users = new Map<StreamLine, string>();
+  const users = new Map<StreamSocket, string>();
 
   function expectRoom(user: string): void {
     const ofUser = [...users.values()].filter((each) => each === user).length;
@@ -42,7 +42,7 @@ export function channelSources(components: Components): readonly StreamSource[] 
   function open(
     definition: ChannelDefinition,
     { equivalents }: ChannelBinding,
-    line: StreamLine,
+    socket: StreamSocket,
     { caller, query }: StreamRequest,
   ): ChannelStream {
     const { node = components.node() } = parseInput(querySchema, query, "query");
@@ -50,7 +50,7 @@ export function channelSources(components: Components): readonly StreamSource[] 
     const { userId, userName } = context.requester;
     const user = userId ?? `oidc ${userName}`;
     expectRoom(user);
-    users.set(line, user);
+    users.set(socket, user);
     const audit = (request: unknown, answer: ChannelAnswer) => {
       const op = opOf(request);
       const endpoint = Object.hasOwn(equivalents, op) ? equivalents[op] : undefined;
@@ -61,11 +61,11 @@ export function channelSources(components: Components): readonly StreamSource[] 
     };
     return new ChannelStream(
       {
-        line,
+        socket,
         call: (requests) => procedures.call(definition, { node, requests }, context),
         admit: () => rate.take(node, clock.monotonic()),
         audit,
-        onClosed: () => void users.delete(line),
+        onClosed: () => void users.delete(socket),
         clock,
         logger,
       },
@@ -81,7 +81,7 @@ export function channelSources(components: Components): readonly StreamSource[] 
         path: channel.path,
         access: right,
         takesRequests: true,
-        open: (line, request) => open(definition as ChannelDefinition, channel, line, request),
+        open: (socket, request) => open(definition as ChannelDefinition, channel, socket, request),
       },
     ];
   });

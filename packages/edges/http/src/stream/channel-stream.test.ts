@@ -13,23 +13,23 @@ const numbers = (count: number) => Array.from({ length: count }, (_, index) => i
 function fixture(more: Partial<ChannelStreamComponents> = {}) {
   const clock = new VirtualClock();
   const sent: object[] = [];
-  const line = {
+  const socket = {
     isOpen: true,
     isPaused: false,
     unsentBytes: 0,
     send: (message: object) => void sent.push(message),
-    pause: () => void Object.assign(line, { isPaused: true }),
-    resume: () => void Object.assign(line, { isPaused: false }),
-    close: () => void Object.assign(line, { isOpen: false }),
+    pause: () => void Object.assign(socket, { isPaused: true }),
+    resume: () => void Object.assign(socket, { isPaused: false }),
+    close: () => void Object.assign(socket, { isOpen: false }),
     recheck: vi.fn<() => void>(),
   };
   const call = vi.fn<ChannelStreamComponents["call"]>(async (requests) => echo(requests));
-  const components = { line, call, admit: () => 0, audit() {}, onClosed() {}, clock, logger: silentLogger };
+  const components = { socket, call, admit: () => 0, audit() {}, onClosed() {}, clock, logger: silentLogger };
   const stream = new ChannelStream({ ...components, ...more }, { node: nodeId(1) });
   return {
     call,
     clock,
-    line,
+    socket,
     sent,
     stream,
     batchSizes: () => call.mock.calls.map(([requests]) => requests.length),
@@ -52,7 +52,7 @@ describe("a channel", () => {
     expect(batchSizes()).toEqual([1, 64, 35]);
   });
 
-  it("bounds a batch by its size, and asks again for what the owner did not get to", async () => {
+  it("limits the size of a batch, and resends requests that the owner did not handle", async () => {
     const { ask, batchSizes, call, sent } = fixture();
     call.mockImplementation(async (requests) => echo(requests.slice(0, 1)));
     const requests = numbers(5).map((index) => String(index).repeat(30_000));
@@ -70,16 +70,16 @@ describe("a channel", () => {
     expect(sent).toEqual([{ kind: "error", code: "UNAVAILABLE", detail: "It is away" }, ...echo([1])]);
   });
 
-  it("runs and reads nothing more for a client that does not take its answers", async () => {
-    const { ask, call, line, sent, stream } = fixture();
-    line.unsentBytes = 128 * 1024;
+  it("pauses while the client is not reading its responses", async () => {
+    const { ask, call, socket, sent, stream } = fixture();
+    socket.unsentBytes = 128 * 1024;
     ask(numbers(512));
     await settle();
-    expect([call.mock.calls.length, line.isPaused]).toEqual([0, true]);
-    line.unsentBytes = 0;
+    expect([call.mock.calls.length, socket.isPaused]).toEqual([0, true]);
+    socket.unsentBytes = 0;
     stream.drained();
     await settle();
-    expect([sent.length, line.isPaused]).toEqual([512, false]);
+    expect([sent.length, socket.isPaused]).toEqual([512, false]);
   });
 
   it("waits for the rate limit instead of refusing", async () => {
@@ -92,7 +92,7 @@ describe("a channel", () => {
     expect(sent).toEqual(echo(numbers(3)));
   });
 
-  it("drops waiting requests when the client has gone", async () => {
+  it("drops waiting requests when the client disconnects", async () => {
     const { ask, batchSizes, stream } = fixture();
     ask(numbers(10));
     stream.closed();

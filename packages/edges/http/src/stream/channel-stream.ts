@@ -1,11 +1,11 @@
 import { type ChannelAnswer, errorAnswer, MAX_CHANNEL_BATCH } from "@pi-controller/procedures";
 import { type Clock, type Logger, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
-import { type Stream, type StreamLine, shownError } from "./stream-line.ts";
+import { type Stream, type StreamSocket, shownError } from "./stream-socket.ts";
 
 export interface ChannelStreamComponents {
-  readonly line: Pick<
-    StreamLine,
+  readonly socket: Pick<
+    StreamSocket,
     "close" | "isOpen" | "pause" | "recheck" | "resume" | "send" | "unsentBytes"
   >;
   /** Runs a batch. @returns the answers to its first requests */
@@ -53,15 +53,15 @@ export class ChannelStream implements Stream {
   }
 
   start(): void {
-    this.#components.line.send({ kind: "hello", node: this.#node });
+    this.#components.socket.send({ kind: "hello", node: this.#node });
   }
 
   receive(message: Buffer): void {
-    if (!this.#components.line.isOpen) return;
+    if (!this.#components.socket.isOpen) return;
     // Invalid JSON is refused in its turn, like any other invalid request.
     this.#waiting.push({ request: parseJson(message.toString()) ?? null, bytes: message.length });
     this.#waitingBytes += message.length;
-    if (this.#isFull()) this.#components.line.pause();
+    if (this.#isFull()) this.#components.socket.pause();
     this.#next();
   }
 
@@ -80,13 +80,13 @@ export class ChannelStream implements Stream {
   }
 
   #next(): void {
-    const { admit, clock, line } = this.#components;
+    const { admit, clock, socket } = this.#components;
     if (this.#isCalling || this.#timer.isSet || this.#waiting.length === 0) return;
     if (clock.monotonic() - this.#checkedMs >= RECHECK_MS) {
       this.#checkedMs = clock.monotonic();
-      line.recheck();
+      socket.recheck();
     }
-    if (!line.isOpen || line.unsentBytes >= MAX_UNSENT_BYTES) return;
+    if (!socket.isOpen || socket.unsentBytes >= MAX_UNSENT_BYTES) return;
     const waitMs = admit();
     if (waitMs > 0) this.#timer.set(waitMs);
     else void this.#runBatch();
@@ -94,16 +94,16 @@ export class ChannelStream implements Stream {
 
   /** Never rejects. */
   async #runBatch(): Promise<void> {
-    const { audit, line } = this.#components;
+    const { audit, socket } = this.#components;
     const requests = batchOf(this.#waiting);
     this.#isCalling = true;
     const answers = await this.#answer(requests);
     for (const [index, answer] of answers.entries()) {
       audit(requests[index], answer);
-      if (line.isOpen) line.send(answer);
+      if (socket.isOpen) socket.send(answer);
     }
     for (const { bytes } of this.#waiting.splice(0, answers.length)) this.#waitingBytes -= bytes;
-    if (!this.#isFull()) line.resume();
+    if (!this.#isFull()) socket.resume();
     // A call to this node may finish without any I/O, so let everything else run before the next one.
     if (this.#waiting.length > 0) await new Promise((resolve) => setImmediate(resolve));
     this.#isCalling = false;
@@ -112,11 +112,11 @@ export class ChannelStream implements Stream {
 
   /** If the call fails, each of its requests gets the error, and may or may not have run. */
   async #answer(requests: readonly unknown[]): Promise<readonly ChannelAnswer[]> {
-    const { call, line, logger } = this.#components;
+    const { call, socket, logger } = this.#components;
     try {
       return await call(requests);
     } catch (error) {
-      if (error instanceof MeshError && error.code === "UNAUTHENTICATED") line.close(error);
+      if (error instanceof MeshError && error.code === "UNAUTHENTICATED") socket.close(error);
       const answer = errorAnswer(shownError(error, logger));
       return requests.map(() => answer);
     }

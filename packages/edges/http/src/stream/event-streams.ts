@@ -6,7 +6,7 @@ import {
   parseInput,
 } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
-import type { Stream, StreamLine } from "./stream-line.ts";
+import type { Stream, StreamSocket } from "./stream-socket.ts";
 import type { StreamSource } from "./stream-sockets.ts";
 
 /**
@@ -31,11 +31,11 @@ export function eventStreams(events: EventReader, self: () => NodeId): StreamSou
     wake() {
       for (const stream of streams) stream.drained();
     },
-    open(line, request) {
+    open(socket, request) {
       const node = self();
       const query = parseInput(eventStreamQuerySchema, request.query, "query");
       const stream: Stream = {
-        ...eventStream(line, events, { node, query }),
+        ...eventStream(socket, events, { node, query }),
         closed: () => void streams.delete(stream),
       };
       streams.add(stream);
@@ -45,7 +45,7 @@ export function eventStreams(events: EventReader, self: () => NodeId): StreamSou
 }
 
 /** Where an event stream writes: a WebSocket, or a gRPC call. */
-interface EventLine extends Pick<StreamLine, "fail" | "isOpen" | "unsent"> {
+interface EventSocket extends Pick<StreamSocket, "fail" | "isOpen" | "unsent"> {
   send(message: EventStreamMessage): void;
 }
 
@@ -57,12 +57,12 @@ const BATCH = 64;
  * before they are sent, the client is told how many it missed.
  */
 export function eventStream(
-  line: EventLine,
+  socket: EventSocket,
   events: EventReader,
   { node, query }: { readonly node: NodeId; readonly query: EventStreamQuery },
 ): Omit<Stream, "closed"> {
   const filter = eventFilter(query);
-  const send = (message: EventStreamMessage) => line.send(message);
+  const send = (message: EventStreamMessage) => socket.send(message);
   let cursor = 0;
   let isGreeted = false;
   let isReading = false;
@@ -78,12 +78,12 @@ export function eventStream(
   /** Called when the log has new events, or the socket has room for more. */
   function drained(): void {
     // Reading can flush the log, which calls this function again, even before the hello is sent.
-    if (!isGreeted || isReading || line.unsent > 0 || !line.isOpen) return;
+    if (!isGreeted || isReading || socket.unsent > 0 || !socket.isOpen) return;
     isReading = true;
     try {
       sendBatch();
     } catch (error) {
-      line.fail(error);
+      socket.fail(error);
     } finally {
       isReading = false;
     }

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/procedures";
 import { parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { Stream, StreamLine } from "./stream-line.ts";
+import type { Stream, StreamSocket } from "./stream-socket.ts";
 import type { StreamSource } from "./stream-sockets.ts";
 
 /**
@@ -26,11 +26,11 @@ export function procedureStreams(procedures: Procedures, gateway: Gateway): read
     const source: StreamSource = {
       path: http.path,
       access: right,
-      open(line, { query, caller }) {
+      open(socket, { query, caller }) {
         parseInput(subjectOf(definition), query, "query");
         const context = gateway.contextOf(caller);
         const given = query as Readonly<Record<string, unknown>>;
-        return procedureStream(line, (reader) => procedures.follow(yielding, given, context, reader));
+        return procedureStream(socket, (reader) => procedures.follow(yielding, given, context, reader));
       },
     };
     return [source];
@@ -39,15 +39,15 @@ export function procedureStreams(procedures: Procedures, gateway: Gateway): read
 
 /** Sends one client what a procedure yields, at the client's own pace. */
 function procedureStream(
-  line: StreamLine,
+  socket: StreamSocket,
   follow: (reader: StreamReader<unknown>) => { close(): void },
 ): Stream {
   const waiting = new Set<() => void>();
-  const hasRoom = () => line.unsentBytes < MAX_UNSENT_BYTES;
+  const hasRoom = () => socket.unsentBytes < MAX_UNSENT_BYTES;
   const reader: StreamReader<unknown> = {
     tell(message) {
-      if (!line.isOpen) return false;
-      line.send(message);
+      if (!socket.isOpen) return false;
+      socket.send(message);
       return hasRoom();
     },
     ready(again) {

@@ -7,7 +7,7 @@ import { type WebSocket, WebSocketServer } from "ws";
 import type { Caller } from "../access/caller.ts";
 import { connectionInfo } from "../http/connection-info.ts";
 import type { ApiLimits } from "../options.ts";
-import { closeSocket, type Stream, StreamLine, shownError } from "./stream-line.ts";
+import { closeSocket, type Stream, StreamSocket, shownError } from "./stream-socket.ts";
 
 /** A connection that asks to become a WebSocket. */
 export interface Handshake {
@@ -30,7 +30,7 @@ export interface StreamSource {
   /** Its clients send messages. */
   readonly takesRequests?: true;
   /** @throws MeshError INVALID_ARGUMENT for an invalid query */
-  open(line: StreamLine, request: StreamRequest): Stream;
+  open(streamSocket: StreamSocket, request: StreamRequest): Stream;
 }
 
 interface Components {
@@ -54,12 +54,12 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
   const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = options;
   const oneWay = serverFor(MAX_CLIENT_MESSAGE_BYTES);
   const twoWay = serverFor(MAX_REQUEST_BYTES);
-  const lines = new Map<StreamLine, { readonly path: string; readonly address: string }>();
+  const streamSockets = new Map<StreamSocket, { readonly path: string; readonly address: string }>();
   const sockets = new Set<WebSocket>();
 
   /** The number of open streams at a path. */
   function size(path: string): number {
-    return [...lines.values()].filter((line) => line.path === path).length;
+    return [...streamSockets.values()].filter((streamSocket) => streamSocket.path === path).length;
   }
 
   /** Closes all sockets, and briefly waits for their clients to confirm. */
@@ -76,7 +76,7 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
 
   /** Ends the streams of clients that have lost their right. */
   function recheck(): void {
-    for (const line of lines.keys()) line.recheck();
+    for (const streamSocket of streamSockets.keys()) streamSocket.recheck();
   }
 
   /**
@@ -93,11 +93,11 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
   ): void {
     take(source.takesRequests === true ? twoWay : oneWay, handshake, (socket, address) => {
       expectRoom(address);
-      const line = new StreamLine({ socket, clock, logger }, { heartbeatMs, objection });
-      const opened = source.open(line, request);
-      lines.set(line, { path: source.path, address });
-      socket.once("close", () => void lines.delete(line));
-      line.start(opened);
+      const streamSocket = new StreamSocket({ socket, clock, logger }, { heartbeatMs, objection });
+      const opened = source.open(streamSocket, request);
+      streamSockets.set(streamSocket, { path: source.path, address });
+      socket.once("close", () => void streamSockets.delete(streamSocket));
+      streamSocket.start(opened);
     });
   }
 
@@ -127,11 +127,11 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
   }
 
   function expectRoom(address: string): void {
-    const isFull = lines.size >= maxStreams;
-    const ofAddress = [...lines.values()].filter((line) => line.address === address);
+    const isFull = streamSockets.size >= maxStreams;
+    const ofAddress = [...streamSockets.values()].filter((streamSocket) => streamSocket.address === address);
     if (!isFull && ofAddress.length < maxStreamsPerAddress) return;
-    const bound = isFull ? `${maxStreams}` : `${maxStreamsPerAddress} from ${address}`;
-    throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} streams at once`);
+    const bound = isFull ? `${maxStreams} streams` : `${maxStreamsPerAddress} streams from ${address}`;
+    throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} at once`);
   }
 
   return { sources, size, stop, recheck, accept, refuse };

@@ -24,7 +24,7 @@ export function describeEventReaderContract(name: string, make: () => Promise<Su
       expect(reader.logId).not.toBe("");
     });
 
-    it("counts from 1 and gives what comes after a number, oldest first", async () => {
+    it("numbers events from 1, and returns those after a sequence number, oldest first", async () => {
       const { reader } = await withEvents(5);
       expect([reader.latestSequence, reader.oldestSequence]).toEqual([5, 1]);
       expect(reader.after(2, {}, 2)).toEqual([
@@ -34,7 +34,7 @@ export function describeEventReaderContract(name: string, make: () => Promise<Su
       expect(reader.after(5, {}, 2)).toEqual([]);
     });
 
-    it("filters before it counts to the limit", async () => {
+    it("applies the filter before the limit", async () => {
       const { reader, append } = await withEvents(6);
       append(meshEvent(7, "hardware.voltage.low"));
       const sequences = (filter: object) => reader.after(0, filter, 2).map(({ sequence }) => sequence);
@@ -54,7 +54,7 @@ export function describeEventReaderContract(name: string, make: () => Promise<Su
       );
     });
 
-    it("tells of each event once, when it can be read already", async () => {
+    it("notifies observers once per event, after it is readable", async () => {
       const { reader, append } = await make();
       const told: [number, number][] = [];
       const unsubscribe = reader.observe(({ sequence }) => {

@@ -61,7 +61,7 @@ export const removeThing = procedure({
 
 const unknownWear = {
   state: "unknown",
-  summary: "Watched for less than a day: too early for an estimate.",
+  summary: "Monitored for less than a day: too early for an estimate.",
   disk: null,
   dailyBytes: null,
   writtenBytes: null,

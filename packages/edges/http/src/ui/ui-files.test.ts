@@ -21,7 +21,7 @@ async function builtUi(): Promise<string> {
 }
 
 describe("the UI", () => {
-  it("serves hashed files for ever, compressed beforehand, and the page anew each time", async () => {
+  it("serves hashed files as immutable and precompressed, and the page as no-cache", async () => {
     const { url, fetch } = await startApi({ uiDirectory: await builtUi() });
     const script = await fetch(`${url}/assets/index-B4dsf8_2.js`);
     expect(await script.text()).toBe("console.log(1)");
@@ -41,7 +41,7 @@ describe("the UI", () => {
     expect(page.headers.get("content-security-policy")).not.toContain("unsafe");
   });
 
-  it("gives its page for the paths of its own router, but not for files or the API", async () => {
+  it("serves the page for client-side routes, but not for files or the API", async () => {
     const { url, fetch } = await startApi({ uiDirectory: await builtUi() });
     expect(await (await fetch(`${url}/nodes/12D3KooWNode000001`)).text()).toContain("<title>UI</title>");
     for (const path of ["/assets/gone-12345678.js", "/api", "/api/v2/nodes", "/api/v1/nodes/x/y"]) {
@@ -63,14 +63,14 @@ describe("the UI", () => {
     "/%",
     "/secret.txt%00.html",
     `/${"a".repeat(5_000)}.txt`,
-  ])("does not let %s out", async (path) => {
+  ])("returns 404 for %s", async (path) => {
     const { url } = await startApi({ uiDirectory: await builtUi() });
     const answer = await sendRaw(url, `GET ${path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
     expect(answer).toMatch(/^HTTP\/1\.1 404 /);
     expect(answer).not.toContain("the secret");
   });
 
-  it("says in its page where the UI begins, as seen from the path that was asked for", async () => {
+  it("sets the page's base URL relative to the requested path", async () => {
     const uiDirectory = await builtUi();
     await writeFile(join(uiDirectory, "index.html"), '<!doctype html><base href="./">');
     const { url, fetch } = await startApi({ uiDirectory });
@@ -81,7 +81,7 @@ describe("the UI", () => {
     expect(await baseAt("/clusters/home")).toBe("../");
   });
 
-  it("says so when it is not built", async () => {
+  it("returns 503 with an explanation if it is not built", async () => {
     const { url, fetch } = await startApi({ uiDirectory: "/nonexistent" });
     const response = await fetch(`${url}/nodes`);
     expect(response.status).toBe(503);

@@ -47,14 +47,14 @@ ${body}
 
 /** Shown instead of the UI if it has not been built. */
 export const UI_NOT_BUILT = page(
-  `<p>This peer runs and serves its API: see <a href="/api/v1/openapi.json">its description</a>, once you are
+  `<p>This node is running and serves its API: see <a href="/api/v1/openapi.json">the OpenAPI document</a> once you are
 logged in.</p>`,
 );
 
 /** The same for an unclaimed node, which can also be set up without the UI. */
 export const SETUP_UI_NOT_BUILT =
-  page(`<p>This node belongs to no mesh yet. Its set-up code is on its console, in its log, and in the file
-<code>setup-code</code> of its data directory. To make a mesh with this node in it, write</p>
+  page(`<p>This node is not part of a mesh yet. Its set-up code is on its console, in its log, and in the file
+<code>setup-code</code> of its data directory. To create a mesh with this node, write</p>
 <pre>{
   "code": "XXXXX-XXXXX-XXXXX-XXXXX",
   "meshName": "home",
@@ -63,7 +63,7 @@ export const SETUP_UI_NOT_BUILT =
 }</pre>
 <p>to a file <code>setup.json</code> and send it to this address:</p>
 <pre>curl --json @setup.json http://127.0.0.1:8080/api/v1/setup</pre>
-<p>To have this node join a mesh that there is, approve it on any of the mesh's nodes, with the same code.</p>`);
+<p>To add this node to an existing mesh, approve it on any of the mesh's nodes, with the same code.</p>`);
 
 /**
  * @param path the URL's path, not decoded

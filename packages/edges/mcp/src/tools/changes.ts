@@ -24,7 +24,7 @@ export const planChange = tool({
   async read({ action: name, ...fields }, mesh, plans) {
     const action = actions[name];
     if (!isOffered(action, mesh))
-      throw new MeshError("PERMISSION_DENIED", `The token does not allow ${name}`);
+      throw new MeshError("PERMISSION_DENIED", `The API token does not allow ${name}`);
     refuseOtherFields(name, fields);
     const plan = await action.plan(fields, mesh);
     return "apply" in plan ? propose(plan, plans) : { changed: false, ...plan };

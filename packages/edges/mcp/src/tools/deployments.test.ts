@@ -48,7 +48,7 @@ it("deploys nothing if the plan has obstacles, or has changed since it was made"
   expect(realChanges(changes)).toEqual([]);
 });
 
-it("undoes to the revision in the plan, and deletes without touching objects", async () => {
+it("rolls back to the planned revision, and deletes without touching objects", async () => {
   const { changes, connect, standIn } = await startEdge();
   const view = { id: "hello", status: { units: [{ cluster: "home" }] } };
   standIn(undoDeployment, () => ({ ...applied("home"), restores: 3 }));

@@ -71,7 +71,7 @@ export async function planUndo(id: string, planning: Mesh): Promise<Plan> {
   const planned = await planning.call(undoDeployment, { id, dryRun: true });
   const input = { id, revision: planned.restores };
   return {
-    title: `Bring back revision ${planned.restores} of the deployment ${planned.id}`,
+    title: `Restore revision ${planned.restores} of the deployment ${planned.id}`,
     details: planDetails([planned]),
     async apply(mesh) {
       requireSamePlans([planned], [await mesh.call(undoDeployment, { ...input, dryRun: true })]);

@@ -42,7 +42,7 @@ async function start(answer = SWITCHED_ON) {
   return { call, changes, questions };
 }
 
-it("finds the devices of a room, with failed ones first and without a number", async () => {
+it("lists the devices of a room, with failed ones first and without a reading", async () => {
   const { call } = await start();
   const { data } = await call("read_devices", { search: "garden" });
   expect(data).toMatchObject({
@@ -62,7 +62,7 @@ it("has the user confirm the state that a toggle leads to, and its time limit", 
   expect(data).toMatchObject({ values: { on: "on" }, changedBy: "ada" });
 });
 
-it("says why and until when a command waits", async () => {
+it("reports why and until when a command is delayed", async () => {
   const until = new Date(10_000).toISOString();
   const overruled = { text: "ada wants it on", value: 1 };
   const reason = { source: "interlock", text: "its interlock's dead time", until, overruled };

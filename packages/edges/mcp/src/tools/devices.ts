@@ -71,7 +71,7 @@ function durationText(
 }
 
 function interlockTexts({ settings: { interlock } }: Device): string[] {
-  return interlock === undefined ? [] : [`The other outputs of the interlock ${interlock} go off first.`];
+  return interlock === undefined ? [] : [`The other outputs of the interlock ${interlock} turn off first.`];
 }
 
 function deviceSummary({

@@ -71,7 +71,7 @@ export function problemsOf({ activity, kind, machines, membership, metrics }: No
   const sample = metrics.value;
   const readings = sample === null ? undefined : readingsOf(sample);
   const checks = {
-    "does not respond": kind === "peer" && membership.state !== "alive" && activity === undefined,
+    "down or not responding": kind === "peer" && membership.state !== "alive" && activity === undefined,
     hot: (readings?.celsius ?? 0) >= HOT_CELSIUS,
     throttled: sample?.throttling?.throttled ?? false,
     "under-voltage": sample?.throttling?.underVoltage ?? sample?.underVoltage ?? false,

@@ -31,7 +31,7 @@ export async function findPin(mesh: Mesh, text: string, nodeText: string | undef
     return heldPin(await mesh.call(getReservation, { id: text }));
   const node = nodeText === undefined ? undefined : await findNode(mesh, nodeText);
   if (pinTextSchema.safeParse(text).success) {
-    if (node === undefined) throw new MeshError("INVALID_ARGUMENT", `Give the node that has ${text}`);
+    if (node === undefined) throw new MeshError("INVALID_ARGUMENT", `Specify the node that has ${text}`);
     return withHolder(mesh, { node: node.id, nodeName: node.name, resource: text });
   }
   const name = toNodeName(text);

@@ -52,7 +52,7 @@ export function planPin(pin: FoundPin, request: PinRequest, userName: string): P
     details: [
       `After ${request.seconds} s the pin is released, and ${SAFE_STATES[onExpire]}.`,
       ...(isActiveLow(mode) ? ["The pin is active low, so the voltage is the opposite of its value."] : []),
-      ...(isTakeover ? ["This replaces your reservation, which has no end, with one that does."] : []),
+      ...(isTakeover ? ["This replaces your permanent reservation with one that expires."] : []),
     ],
     async apply(mesh) {
       if (kept !== undefined && !isTakeover) return pinSummary(await drive(mesh, kept, mode, ttlMs));

@@ -30,7 +30,7 @@ async function start() {
 }
 
 describe("set_pin", () => {
-  it("holds a pin for a lease, which each call starts again, and then lets it go", async () => {
+  it("holds a pin for a lease that each call restarts, and then releases it", async () => {
     const { call, level, pins, reservations } = await start();
     await call("set_pin", { pin: "pump", value: "low", seconds: 10 });
     await pins.run(8_000);
@@ -71,14 +71,14 @@ describe("set_pin", () => {
     expect(await reservations()).toEqual([]);
   });
 
-  it("gives the user's own endless reservation a lease, keeps its wiring, and says so first", async () => {
+  it("warns before it adds a lease to the user's permanent reservation, and keeps its wiring", async () => {
     const { call, level, questions, reservations, reserve } = await start();
     await reserve("ada", { mode: { kind: "output", activeLow: true }, onExpire: "low" });
     expect(await call("set_pin", { pin: "Lamp", value: "high" })).toMatchObject({
       value: "high",
       activeLow: true,
     });
-    expect(questions[0]).toContain("replaces your reservation");
+    expect(questions[0]).toContain("replaces your permanent reservation");
     expect(questions[0]).toContain("active low");
     expect(level(23)).toBe("low");
     expect(await reservations()).toMatchObject([{ name: "lamp", ttlMs: 300_000, onExpire: "low" }]);
@@ -107,7 +107,7 @@ describe("set_pin", () => {
     expect(await reservations()).toMatchObject([{ name: "lamp", ttlMs: null }]);
   });
 
-  it("says so if it released a pin and could not reserve it again", async () => {
+  it("reports a pin that it released but could not reserve again", async () => {
     const { call, connect, reserve } = await start();
     await reserve("ada", {});
     const agent = await connect();
@@ -133,7 +133,7 @@ describe("set_pin", () => {
     expect(questions).toEqual([]);
   });
 
-  it("does not guess between pins of one name, even while one of them is on", async () => {
+  it("does not guess between pins with the same name, even while one of them is on", async () => {
     const { call } = await start();
     await call("set_pin", { node: "küche", pin: "fan", value: "high" });
     expect(await call("set_pin", { pin: "fan", value: "low" })).toMatchObject({

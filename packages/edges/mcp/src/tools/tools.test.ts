@@ -19,7 +19,7 @@ const operation = {
 };
 
 describe("reading", () => {
-  it("explains a node with what is available, and names what is not", async () => {
+  it("explains a node with the available data, and lists what is missing", async () => {
     const { connect, records, standIn } = await startEdge();
     standIn(listEvents, ({ node }) => ({
       items: [
@@ -58,7 +58,7 @@ describe("reading", () => {
     expect(omitted).toContainEqual(expect.stringMatching(/^data.lines: \d+ more did not fit$/));
   });
 
-  it("says how many nodes it left out, and which argument is wrong", async () => {
+  it("reports omitted nodes and invalid arguments", async () => {
     const agent = await (await startEdge()).connect();
     expect((await agent.call("find_nodes", { limit: 1 })).omitted).toEqual(["nodes: 1 more match"]);
     expect((await agent.call("find_nodes", { sort: "colour" })).data).toMatchObject({
@@ -172,7 +172,7 @@ describe("plan_change", () => {
     expect(created).toBe(1);
   });
 
-  it("leaves what needs a password to the user", async () => {
+  it("leaves changes that need a password to the user", async () => {
     const { connect, standIn } = await startEdge();
     standIn(planPower, () => ({ title: "Restart garden", skipped: [], remarks: [] }));
     const { data } = await (await connect()).call("plan_change", {

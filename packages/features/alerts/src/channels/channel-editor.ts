@@ -13,7 +13,7 @@ import type { AlertsContext } from "../ports.ts";
 import { type ChannelRecord, channelsCollection } from "../records.ts";
 import { type ChannelStore, recordDigest } from "./channel-store.ts";
 import { newSecret, type Secret, secretDigest, toDestination } from "./destination.ts";
-import type { Holders } from "./holders.ts";
+import type { SecretHolders } from "./holders.ts";
 
 /** Irrelevant for a lasting decision, whose check ignores the expiry. */
 const SIGNED_FOR_MS = 1_000;
@@ -24,7 +24,7 @@ type GivenOptions = Pick<ChannelUpdate, keyof ChannelOptions>;
 
 export interface ChannelEditorComponents extends Pick<AlertsContext, "documents" | "newId"> {
   readonly store: ChannelStore;
-  readonly holders: Pick<Holders, "spread">;
+  readonly holders: Pick<SecretHolders, "spread">;
 }
 
 /** Makes users' changes. Each resolves once it is on this node's disk, and a new secret on the other holders' too. */
@@ -43,7 +43,7 @@ export class ChannelEditor {
     return this.#change(async () => {
       const secret = newSecret(toDestination(kind, fields));
       if (store.all().some(({ record }) => record.name === name)) {
-        throw new MeshError("ALREADY_EXISTS", `There already is an alert channel called ${name}`);
+        throw new MeshError("ALREADY_EXISTS", `An alert channel named ${name} already exists`);
       }
       if (store.all().length >= MAX_CHANNELS) {
         throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_CHANNELS} alert channels`);

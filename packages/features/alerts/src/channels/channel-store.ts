@@ -70,7 +70,7 @@ export class ChannelStore {
   /** @throws MeshError NOT_FOUND */
   get(name: string): StoredChannel {
     const channel = this.all().find(({ record }) => record.name === name);
-    if (channel === undefined) throw new MeshError("NOT_FOUND", `There is no alert channel called ${name}`);
+    if (channel === undefined) throw new MeshError("NOT_FOUND", `Alert channel ${name} not found`);
     return channel;
   }
 

@@ -11,7 +11,7 @@ const holdersOf = (mesh: TestMesh) =>
   mesh.members.filter(({ hasSecret }) => hasSecret).map(({ name }) => name);
 
 describe("a channel's secret", () => {
-  it("goes to three nodes, and into no document or view", async () => {
+  it("is stored on three nodes, and never appears in a document or view", async () => {
     const mesh = await TestMesh.withChannel("abcdef");
     expect(holdersOf(mesh)).toHaveLength(3);
     const shown = [
@@ -21,7 +21,7 @@ describe("a channel's secret", () => {
     expect(JSON.stringify(shown)).not.toMatch(/example\.org|secret-topic/);
   });
 
-  it("goes to nodes that join, and to a replacement even after the signature has lapsed", async () => {
+  it("is copied to new and replacement nodes, even after the signature has lapsed", async () => {
     const mesh = await TestMesh.withChannel("a");
     for (const name of "bc") await mesh.add(name);
     await mesh.minutes(1);
@@ -44,7 +44,7 @@ describe("a channel's secret", () => {
     expect(await mesh.node("c").alerting.views.channels()).toEqual([]);
   });
 
-  it("survives a change of options, and is replaced by a new destination", async () => {
+  it("is kept when options change, but replaced when the destination changes", async () => {
     const mesh = await TestMesh.withChannel("abcd");
     await mesh.node("d").alerting.editor.update({ name: "phone", delaySeconds: 5 }, asAda);
     await mesh.minutes(1);
@@ -58,7 +58,7 @@ describe("a channel's secret", () => {
     expect([delaySeconds, senders.length]).toEqual([5, 3]);
   });
 
-  it("is not given up for a member that only claims to have it", async () => {
+  it("is not erased when another member only claims to have a copy", async () => {
     const mesh = await TestMesh.withChannel("abcd");
     const { record } = mesh.node("a").alerting.store.get("phone");
     const order = rendezvousOrder(
@@ -83,7 +83,7 @@ describe("a channel's secret", () => {
     expect(others.map(({ hasSecret }) => hasSecret)).toEqual([true, true, false]);
   });
 
-  it("is missed when all its holders are down", async () => {
+  it("is reported as unavailable when all nodes that have it are down", async () => {
     const mesh = await TestMesh.withChannel("abcd");
     for (const name of holdersOf(mesh)) await mesh.node(name).kill();
     const views = await mesh.members.find(({ running }) => running)?.alerting.views.channels();
@@ -91,7 +91,7 @@ describe("a channel's secret", () => {
   });
 });
 
-it("ignores a record that no user signed, and restores one that was removed from the document", async () => {
+it("reverts an unsigned change or removal of a channel's record", async () => {
   const mesh = await TestMesh.withChannel("abc");
   const records = mesh.collection("mesh", channelsCollection);
   const { record } = mesh.node("a").alerting.store.get("phone");
@@ -112,7 +112,7 @@ it("restores a deleted channel from a backup, without showing its destination", 
   expect(await compare()).toEqual([]);
 
   await alerting.editor.update({ name: "phone", url: "https://ntfy.example.org/other" }, asAda);
-  expect(await compare()).toMatchObject([{ change: "another destination" }]);
+  expect(await compare()).toMatchObject([{ change: "different destination" }]);
   await alerting.editor.delete("phone", asAda);
   for (const difference of await compare()) if ("apply" in difference) await difference.apply();
   expect(alerting.store.get("phone").secret?.destination).toMatchObject({ url: SECRET_URL });
@@ -129,11 +129,11 @@ describe("a destination", () => {
     ["webhook", { url: SECRET_URL }, "signingSecret is required"],
     ["email", { ...email, smtpUser: "ada" }, "smtpPassword is required"],
     ["email", { ...email, smtpUser: "ada", smtpPassword: "x", security: "none" }, "never sent unencrypted"],
-  ] as const)("for %s is refused with %j", (kind, fields, message) => {
+  ] as const)("is rejected for %s with the fields %j", (kind, fields, message) => {
     expect(() => toDestination(kind, fields)).toThrow(message);
   });
 
-  it("takes its encryption from the port, and its port from the encryption", () => {
+  it("derives the default encryption from the port, and vice versa", () => {
     expect(toDestination("email", email)).toMatchObject({ port: 587, security: "starttls" });
     expect(toDestination("email", { ...email, port: 465 })).toMatchObject({ security: "tls" });
     expect(toDestination("email", { ...email, security: "tls" })).toMatchObject({ port: 465 });

@@ -11,18 +11,18 @@ export const MAX_HOLDERS = 3;
 const CONFIRM_WITHIN_MS = 60_000;
 const MAX_UNCONFIRMED = 256;
 
-export interface HoldersComponents extends Pick<AlertsContext, "clock" | "documents" | "nodes"> {
+export interface SecretHoldersComponents extends Pick<AlertsContext, "clock" | "documents" | "nodes"> {
   readonly store: Pick<ChannelStore, "dropSecret" | "publish">;
   readonly ask: Ask;
 }
 
 /** Keeps each channel's secret on three nodes. */
-export class Holders {
-  readonly #components: HoldersComponents;
+export class SecretHolders {
+  readonly #components: SecretHoldersComponents;
   /** When a node took or gave a secret, by the monotonic clock. */
   readonly #unconfirmedMs = new RecentMap<string, number>(MAX_UNCONFIRMED);
 
-  constructor(components: HoldersComponents) {
+  constructor(components: SecretHoldersComponents) {
     this.#components = components;
   }
 

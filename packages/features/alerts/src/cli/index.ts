@@ -44,13 +44,13 @@ export const cli: FeatureCli = {
       columns,
       note: ({ items }) =>
         items.length === 0
-          ? "Nobody is told when something fails. See: pictl alerts create-channel --help"
+          ? "No alert channels are set up, so nobody is notified of failures. See: pictl alerts create-channel --help"
           : null,
     }),
     command([createChannel, updateChannel], {
       rows: (channel) => [channel],
       columns,
-      note: ({ name }) => `To try it, run: pictl alerts test ${name}`,
+      note: ({ name }) => `To test it, run: pictl alerts test ${name}`,
     }),
     command(createChannel, { example: "phone ntfy --url https://ntfy.example.org/TOPIC" }),
     command(updateChannel, { example: "phone --delay-seconds 300" }),

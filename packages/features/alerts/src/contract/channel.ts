@@ -57,8 +57,8 @@ export const destinationFieldsSchema = z.strictObject({
     .enum(["starttls", "tls", "none"], "must be starttls, tls or none")
     .optional()
     .describe("How the SMTP connection is encrypted; by default tls on port 465, and otherwise starttls"),
-  smtpUser: line("a user name", 254).optional().describe("The user name at the SMTP server"),
-  smtpPassword: line("a password", 512).optional().describe("The password at the SMTP server"),
+  smtpUser: line("a user name", 254).optional().describe("The user name for the SMTP server"),
+  smtpPassword: line("a password", 512).optional().describe("The password for the SMTP server"),
   from: emailSchema.optional().describe("The sender's email address"),
   to: z
     .array(emailSchema)

@@ -103,7 +103,8 @@ export class AlertState {
       await file.set(KEY, this.#state);
       this.#isUnsaved = false;
     } catch (error) {
-      if (!this.#isUnsaved) logger.warn({ error }, "Could not save the queue of alerts; they are still sent");
+      if (!this.#isUnsaved)
+        logger.warn({ error }, "Could not save the alert queue; alerts will still be sent");
       this.#isUnsaved = true;
       this.#writer.retryLater();
     }

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { asAda, SECRET_URL, TestMesh } from "../testing/mesh.fixture.ts";
 
-it("reports heat that lasts, and not again while it comes and goes or the node restarts", async () => {
+it("reports sustained overheating once, despite flapping and restarts", async () => {
   const mesh = await TestMesh.withChannel("abcd");
   const node = mesh.node("d");
   for (const minutes of [0.5, 3, 3, 3]) {
@@ -36,10 +36,10 @@ it("reports a disk that is too full to store the alert", async () => {
     node.diskUsed = used;
     await mesh.minutes(10);
   }
-  expect(mesh.titles).toEqual([["The disk of a is nearly full"], ["The disk of a has space again"]]);
+  expect(mesh.titles).toEqual([["The disk on a is nearly full"], ["The disk on a has free space again"]]);
 });
 
-it("groups sensors that fail together, and does not take an unread one for recovered", async () => {
+it("does not report a failed sensor as recovered while its status is unknown", async () => {
   const mesh = await TestMesh.withChannel("ab");
   const { devices } = mesh.node("b");
   for (const name of ["soil", "air"]) devices.set(name, { status: "failed", values: {}, problem: "Bad CRC" });
@@ -48,12 +48,12 @@ it("groups sensors that fail together, and does not take an unread one for recov
   await mesh.minutes(10);
   expect(mesh.titles.map((titles) => titles.sort())).toEqual([
     ["air on b has failed", "soil on b has failed"],
-    ["soil works again"],
+    ["soil is working again"],
   ]);
   expect(mesh.received[0]?.text).toContain("Bad CRC");
 });
 
-it("reports a sensor that keeps failing briefly, although it works at the moment", async () => {
+it("reports an unreliable sensor even while it is working", async () => {
   const mesh = await TestMesh.withChannel("a");
   const { devices } = mesh.node("a");
   devices.set("air", { status: "ok", values: {}, warning: "It keeps failing" });
@@ -63,7 +63,7 @@ it("reports a sensor that keeps failing briefly, although it works at the moment
   expect(mesh.titles).toEqual([["air on a is unreliable"], ["air is reliable again"]]);
 });
 
-it("reports an event that gossip has lost, and a job that keeps failing once an hour", async () => {
+it("reports a repeatedly failing job once an hour, even if gossip loses the event", async () => {
   const mesh = await TestMesh.withChannel("abcd");
   const [outsider = mesh.node("none")] = mesh.members.filter(({ hasSecret }) => !hasSecret);
   for (let minute = 0; minute < 90; minute++) {
@@ -74,7 +74,7 @@ it("reports an event that gossip has lost, and a job that keeps failing once an 
   expect(mesh.titles).toEqual([[title], [title]]);
 });
 
-it("reports a stop of all nodes once, and leaves out topics that were not chosen", async () => {
+it("reports a mesh-wide emergency stop once, and ignores topics that are not selected", async () => {
   const mesh = await TestMesh.withChannel("abc", { topics: ["stops"] });
   for (const node of mesh.members) {
     mesh.emit(node, "gpio.stop.set", { scope: "mesh", cause: "user", by: "ada", reason: "", stop: "stop-1" });
@@ -84,7 +84,7 @@ it("reports a stop of all nodes once, and leaves out topics that were not chosen
   expect(mesh.titles).toEqual([["Emergency stop on all nodes"]]);
 });
 
-it("reports an automatic stop once an hour while its alarm comes and goes, but every stop by a user", async () => {
+it("rate-limits alerts for automatic emergency stops, but not for manual ones", async () => {
   const mesh = await TestMesh.withChannel("a");
   for (let minute = 0; minute < 3; minute++) {
     for (const cause of ["under-voltage", "user"]) {
@@ -95,7 +95,7 @@ it("reports an automatic stop once an hour while its alarm comes and goes, but e
   expect(mesh.titles.map(({ length }) => length)).toEqual([2, 1, 1]);
 });
 
-it("lists a problem once, although channels report it after different delays", async () => {
+it("lists a problem once even if channels report it after different delays", async () => {
   const mesh = await TestMesh.withChannel("a");
   const { alarms, alerting } = mesh.node("a");
   await alerting.editor.create({ name: "tablet", kind: "ntfy", url: SECRET_URL, delaySeconds: 10 }, asAda);
@@ -115,7 +115,7 @@ it.each([
   ["backup.failed", "A backup failed on b"],
   ["backup.creation.failed", "b could not make the scheduled backup"],
   ["backup.copy.failed", "b could not copy backups to a target"],
-  ["storage.wear.high", "The disk of b is wearing out"],
+  ["storage.wear.high", "The disk on b is wearing out"],
   ["rules.rule.suspended", "The rule frost was suspended"],
   ["rules.rule.failed", "The rule frost has stopped working"],
 ])("reports %s once, with its cause", async (type, title) => {
@@ -126,9 +126,9 @@ it.each([
   expect(mesh.received).toMatchObject([{ alerts: [{ title, text: "The cause" }] }]);
 });
 
-it("reports a start from an old copy of a card", async () => {
+it("reports a node that booted from an old copy of its SD card", async () => {
   const mesh = await TestMesh.withChannel("ab");
   mesh.emit(mesh.node("b"), "storage.card.outdated", {});
   await mesh.minutes(1);
-  expect(mesh.received).toMatchObject([{ alerts: [{ title: "b started from an old copy of its card" }] }]);
+  expect(mesh.received).toMatchObject([{ alerts: [{ title: "b booted from an old copy of its SD card" }] }]);
 });

@@ -49,7 +49,7 @@ function machineConditions({ alarms, clock, nodes, roster }: ConditionSources): 
       isBad: alarms.isVoltageLow || dips.length >= REPEATED_DIPS,
       title: `${name} has under-voltage`,
       text: "Check its power supply and cable. Under-voltage can corrupt the SD card.",
-      recoveryTitle: `${name} has enough voltage again`,
+      recoveryTitle: `${name} no longer has under-voltage`,
     },
     {
       key: "temperature",
@@ -65,9 +65,9 @@ function machineConditions({ alarms, clock, nodes, roster }: ConditionSources): 
       topic: "disks",
       severity: "warning",
       isBad: used >= DISK_FULL || (used < DISK_RECOVERED ? false : undefined),
-      title: `The disk of ${name} is nearly full`,
-      text: `${Math.round(used * 100)}% of it is used.`,
-      recoveryTitle: `The disk of ${name} has space again`,
+      title: `The disk on ${name} is nearly full`,
+      text: `It is ${Math.round(used * 100)}% full.`,
+      recoveryTitle: `The disk on ${name} has free space again`,
     },
   ];
 }
@@ -84,7 +84,7 @@ function deviceConditions({ devices, nodes }: ConditionSources): Condition[] {
       isBad: status === "unknown" ? undefined : status === "failed",
       title: `${where} has failed`,
       text: problem ?? "",
-      recoveryTitle: `${displayName} works again`,
+      recoveryTitle: `${displayName} is working again`,
     };
     const unreliable = {
       ...common,

@@ -6,18 +6,18 @@ import { Debouncer } from "./debouncer.ts";
 /** A node is still alive for a moment after its goodbye. After this long, it must have come back. */
 const BACK_AFTER_MS = 30_000;
 
-export interface DeparturesComponents
+export interface DepartureTrackerComponents
   extends Pick<AlertsContext, "clock" | "membership" | "nodes">,
     Pick<AlertsPorts, "downtimeOf"> {
   readonly state: Pick<AlertState, "departures" | "setDeparture">;
 }
 
-/** Knows which nodes are away on purpose. */
-export class Departures {
-  readonly #components: DeparturesComponents;
+/** Tracks which nodes were shut down or restarted on purpose. */
+export class DepartureTracker {
+  readonly #components: DepartureTrackerComponents;
   readonly #returns: Debouncer;
 
-  constructor(components: DeparturesComponents) {
+  constructor(components: DepartureTrackerComponents) {
     this.#components = components;
     this.#returns = new Debouncer(components.clock);
   }

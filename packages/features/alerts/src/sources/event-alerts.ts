@@ -69,7 +69,7 @@ function emergencyStop({ field, node, period }: Facts): Description {
 const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map([
   ["gpio.stop.set", emergencyStop],
   ["jobs.run.failed", failedJob],
-  ["jobs.run.lost", stopped("job", "has lost a run")],
+  ["jobs.run.lost", stopped("job", "lost a run")],
   ["jobs.job.expired", stopped("job", "never ran")],
   ["jobs.job.suspended", stopped("job", "was suspended")],
   ["backup.failed", failedBackup((node) => `A backup failed on ${node}`)],
@@ -82,8 +82,8 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
     ({ node }) => ({
       topic: "disks",
       severity: "critical",
-      title: `${node} started from an old copy of its card`,
-      text: "Outputs and rules that have changed since the copy are off. Newer devices and rules can be restored.",
+      title: `${node} booted from an old copy of its SD card`,
+      text: "Outputs and rules that changed after the copy was made are turned off. Newer devices and rules can be restored.",
     }),
   ],
   [
@@ -91,7 +91,7 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
     ({ field, node, period }) => ({
       topic: "disks",
       severity: "warning",
-      title: `The disk of ${node} is wearing out`,
+      title: `The disk on ${node} is wearing out`,
       text: field("problem"),
       // The node reports it again after every restart.
       subject: [node, period(7 * DAY_MS)],

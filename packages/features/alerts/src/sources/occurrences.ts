@@ -7,7 +7,7 @@ export interface Occurrence extends Condition {
 }
 
 /** Gives a condition's alert the same id in all channels, which may report it at different times. */
-export class Occurrences {
+export class OccurrenceTracker {
   readonly #newId: () => string;
   #byKey = new Map<string, Occurrence>();
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { TestMesh } from "../testing/mesh.fixture.ts";
 
-describe("a node that dies", () => {
-  it.each(["a", "b", "c", "d"])("is reported once, and once more when it is back: %s", async (name) => {
+describe("a node that goes down", () => {
+  it.each(["a", "b", "c", "d"])("is reported once, and again when it is back: %s", async (name) => {
     const mesh = await TestMesh.withChannel("abcd");
     await mesh.node(name).kill();
     await mesh.minutes(30);
@@ -12,7 +12,7 @@ describe("a node that dies", () => {
     expect(mesh.titles).toEqual([[`${name} is down`], [`${name} is back`]]);
   });
 
-  it("is reported by the only other node, even after the receiver was down as well", async () => {
+  it("is reported by the only other node, even if the receiver was down too", async () => {
     const mesh = await TestMesh.withChannel("ab");
     mesh.isReceiverUp = false;
     await mesh.node("a").kill();
@@ -24,7 +24,7 @@ describe("a node that dies", () => {
     expect(mesh.titles.flat()).toEqual(["a is down", "a is back"]);
   });
 
-  it("is not reported for a blip", async () => {
+  it("is not reported if the outage is brief", async () => {
     const mesh = await TestMesh.withChannel("abc");
     for (let blip = 0; blip < 5; blip++) {
       await mesh.node("b").kill();
@@ -36,7 +36,7 @@ describe("a node that dies", () => {
     expect(mesh.titles).toEqual([]);
   });
 
-  it("shares a message with one that dies seconds later", async () => {
+  it("is reported in the same message as a node that goes down seconds later", async () => {
     const mesh = await TestMesh.withChannel("abcde");
     await mesh.node("b").kill();
     await mesh.minutes(0.25);
@@ -56,21 +56,24 @@ describe("a node that dies", () => {
   });
 });
 
-describe("a holder that was cut off", () => {
-  it.each([0, 1, 2])("does not report the others when it is back: rank %i", async (rank) => {
-    const mesh = await TestMesh.withChannel("abcde");
-    const node = await mesh.holder(rank);
-    node.isCutOff = true;
-    await mesh.minutes(20);
-    // It reaches the receiver again before its membership has caught up.
-    Object.assign(node, { isCutOff: false, seemsCutOff: true });
-    await mesh.minutes(6);
-    node.seemsCutOff = false;
-    await mesh.minutes(10);
-    expect(mesh.titles).toEqual([[`${node.name} is down`], [`${node.name} is back`]]);
-  });
+describe("a sender that was cut off", () => {
+  it.each([0, 1, 2])(
+    "does not report the other nodes as down after it reconnects (rank %i)",
+    async (rank) => {
+      const mesh = await TestMesh.withChannel("abcde");
+      const node = await mesh.holder(rank);
+      node.isCutOff = true;
+      await mesh.minutes(20);
+      // It reaches the receiver again before its membership has caught up.
+      Object.assign(node, { isCutOff: false, seemsCutOff: true });
+      await mesh.minutes(6);
+      node.seemsCutOff = false;
+      await mesh.minutes(10);
+      expect(mesh.titles).toEqual([[`${node.name} is down`], [`${node.name} is back`]]);
+    },
+  );
 
-  it("leaves neither a message nor a failing channel when the whole network was down", async () => {
+  it("sends no alerts and reports no failure after a total network outage", async () => {
     const mesh = await TestMesh.withChannel("abc");
     for (const isCutOff of [true, false]) {
       for (const node of mesh.members) node.isCutOff = isCutOff;
@@ -80,7 +83,7 @@ describe("a holder that was cut off", () => {
     expect(await mesh.node("a").alerting.views.channel("phone")).toMatchObject({ problem: null, waiting: 0 });
   });
 
-  it("still reports a node that really died meanwhile", async () => {
+  it("still reports a node that really went down in the meantime", async () => {
     const mesh = await TestMesh.withChannel("ab");
     mesh.node("a").isCutOff = true;
     await mesh.node("b").kill();
@@ -91,8 +94,8 @@ describe("a holder that was cut off", () => {
   });
 });
 
-describe("a planned absence", () => {
-  it("alerts nobody after a shutdown, even once the others have restarted and forgotten its goodbye", async () => {
+describe("planned downtime", () => {
+  it("does not alert for a node that was shut down, even after the other nodes restart", async () => {
     const mesh = await TestMesh.withChannel("abc");
     const node = mesh.node("c");
     node.absence = "left";
@@ -121,6 +124,6 @@ describe("a planned absence", () => {
     await mesh.minutes(9);
     expect(mesh.titles).toEqual([]);
     await mesh.minutes(2);
-    expect(mesh.titles).toEqual([["c is not back from its restart"]]);
+    expect(mesh.titles).toEqual([["c did not come back after a restart"]]);
   });
 });

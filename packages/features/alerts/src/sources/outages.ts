@@ -1,11 +1,11 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { StoredChannel } from "../channels/channel-store.ts";
-import type { Holders } from "../channels/holders.ts";
+import type { SecretHolders } from "../channels/holders.ts";
 import type { AlertsContext, NodeFacts } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue, type QueuedAlert, withOutage } from "../queue/journal.ts";
 import { Debouncer } from "./debouncer.ts";
-import type { Departures } from "./departures.ts";
+import type { DepartureTracker } from "./departures.ts";
 import { alertId, newAlert } from "./new-alert.ts";
 
 /** As long as a restart operation waits for a node. */
@@ -19,8 +19,8 @@ const TOGETHER_MS = 20_000;
 export interface OutagesComponents
   extends Pick<AlertsContext, "clock" | "membership" | "nodes" | "now" | "roster"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
-  readonly holders: Pick<Holders, "isFirst">;
-  readonly departures: Pick<Departures, "of">;
+  readonly holders: Pick<SecretHolders, "isFirst">;
+  readonly departures: Pick<DepartureTracker, "of">;
 }
 
 /** The id of a node's `outage`th alert, on which all holders agree without talking. */
@@ -105,10 +105,10 @@ export class Outages {
     const expected = nodes.all().filter((each) => nodes.isAlive(each) || departures.of(each) !== "shutdown");
     const hasMajority = expected.filter((each) => nodes.isAlive(each)).length * 2 > expected.length;
     const title =
-      departures.of(node) === "restart" ? `${name} is not back from its restart` : `${name} is down`;
+      departures.of(node) === "restart" ? `${name} did not come back after a restart` : `${name} is down`;
     const text = hasMajority
-      ? "It does not respond. Check its power and its network."
-      : `${self} cannot reach it. Check the power and network of both.`;
+      ? "Check its power supply and network connection."
+      : `${self} cannot reach it. Check the power supply and network connection of both nodes.`;
     const id = outageId(node, outage);
     const alert = newAlert({ id, topic: "nodes", severity: "critical", title, text, node }, now());
     return hasMajority ? alert : { ...alert, unconfirmed: { outage, bootEpoch: bootEpochOf(roster, node) } };

@@ -22,7 +22,7 @@ async function deliverTo(listener: RequestListener, clock = new VirtualClock()):
   );
 }
 
-it("follows no redirect", async () => {
+it("does not follow redirects", async () => {
   const paths: unknown[] = [];
   const delivery = deliverTo((request, response) => {
     paths.push(request.url);
@@ -37,22 +37,22 @@ it("does not read an endless response", async () => {
     (status: number): RequestListener =>
     (_request, response) =>
       response.writeHead(status).write("x".repeat(100_000));
-  await expect(deliverTo(endless(500))).rejects.toThrow(/^The server answered 500 Internal Server Error$/);
+  await expect(deliverTo(endless(500))).rejects.toThrow(/^The server returned 500 Internal Server Error$/);
   await expect(deliverTo(endless(200))).resolves.toBeUndefined();
 });
 
-it("gives up on a server that never answers", async () => {
+it("times out if the server never responds", async () => {
   const clock = new VirtualClock();
   await expect(deliverTo(() => void clock.advance(20_000), clock)).rejects.toThrow(
-    "did not answer within 20 seconds",
+    "did not respond within 20 seconds",
   );
 });
 
-it("reports the server's reason without the secrets that it repeats", async () => {
+it("redacts secrets from the server's error message", async () => {
   const delivery = deliverTo((request, response) =>
     response.writeHead(404).end(`No route\r\nfor ${request.url}`),
   );
-  await expect(delivery).rejects.toThrow("The server answered 404 Not Found: No route for [hidden][hidden]");
+  await expect(delivery).rejects.toThrow("The server returned 404 Not Found: No route for [hidden][hidden]");
   const ntfy = { kind: "ntfy", url: "https://push.example.org/pis" } as const;
   expect(withoutSecrets("push.example.org has no topic pis", ntfy)).toBe("[hidden] has no topic [hidden]");
 });

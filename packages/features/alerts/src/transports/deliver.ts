@@ -1,7 +1,7 @@
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
 import type { Destination } from "../channels/destination.ts";
 import type { AlertsContext } from "../ports.ts";
-import type { Deliver } from "../queue/courier.ts";
+import type { Deliver } from "../queue/alert-sender.ts";
 import { MAX_PROBLEM_CHARACTERS } from "../queue/journal.ts";
 import type { Message } from "../queue/message.ts";
 import { oneLine } from "../sources/new-alert.ts";
@@ -25,8 +25,8 @@ export function networkDelivery(
       await send(destination, message, { nowMs: now(), signal: AbortSignal.any([stopped, deadline.signal]) });
     } catch (error) {
       let cause = withoutSecrets(describeNetworkError(error), destination);
-      if (deadline.signal.aborted) cause = `the server did not answer within ${TIMEOUT_SECONDS} seconds`;
-      if (stopped.aborted) cause = "the sending node was stopped";
+      if (deadline.signal.aborted) cause = `the server did not respond within ${TIMEOUT_SECONDS} seconds`;
+      if (stopped.aborted) cause = "the sending node was shut down";
       const sentence = cause.charAt(0).toUpperCase() + cause.slice(1);
       // Without the original error, which names the address.
       throw new MeshError("UNAVAILABLE", oneLine(sentence, MAX_PROBLEM_CHARACTERS));

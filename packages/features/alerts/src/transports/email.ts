@@ -11,11 +11,11 @@ const MAX_RESPONSE_BYTES = 64 * 1024;
 const GREETING_TIMEOUT_MS = 15_000;
 
 const STAGES: Readonly<Record<string, string>> = {
-  EAUTH: "the server refused the user name or password",
+  EAUTH: "the server rejected the user name or password",
   ETLS: "the connection could not be encrypted with STARTTLS",
-  EENVELOPE: "the server refused the sender or the recipients",
-  EMESSAGE: "the server refused the message",
-  ETIMEDOUT: "the server did not answer; check the port, and whether it expects TLS instead of STARTTLS",
+  EENVELOPE: "the server rejected the sender or the recipients",
+  EMESSAGE: "the server rejected the message",
+  ETIMEDOUT: "the server did not respond; check the port, and whether it expects TLS instead of STARTTLS",
 };
 
 /** @throws MeshError UNAVAILABLE with the server's reason; Node's network errors */
@@ -52,7 +52,7 @@ export async function sendEmail(
     if (message.isTest && rejected.length > 0) {
       throw new MeshError(
         "UNAVAILABLE",
-        `the server refused the recipient ${rejected.map(String).join(", ")}`,
+        `the server rejected the recipient ${rejected.map(String).join(", ")}`,
       );
     }
   } finally {

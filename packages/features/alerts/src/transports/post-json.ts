@@ -37,7 +37,7 @@ export async function postJson({ body, headers, url }: JsonPost, signal: AbortSi
     const [response] = (await once(request.end(body), "response")) as [IncomingMessage];
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return;
-    const answered = `the server answered ${status} ${STATUS_CODES[status] ?? ""}`.trim();
+    const answered = `the server returned ${status} ${STATUS_CODES[status] ?? ""}`.trim();
     const isRedirect = status >= 300 && status < 400;
     const detail = isRedirect
       ? "redirects are not followed, so enter the final URL"

@@ -33,7 +33,7 @@ const trialRestore: BackgroundWork<z.infer<typeof createBackup.output>> = {
     if (started.trial.state !== "running") return { output: started };
     const backup = (await client.call(listBackups, {})).items.find(({ id }) => id === started.id);
     if (backup === undefined)
-      throw new MeshError("ABORTED", "The backup was deleted before its trial restore ended");
+      throw new MeshError("ABORTED", "The backup was deleted before its trial restore finished");
     return backup.trial.state === "running" ? undefined : { output: backup };
   },
 };

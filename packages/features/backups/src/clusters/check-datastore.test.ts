@@ -16,7 +16,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const check = () => checkDatastore(path, AbortSignal.timeout(30_000));
 
-it("counts what is in K3s' database, and tells when that is damaged", async () => {
+it("counts the objects in a K3s database, and rejects an empty or damaged one", async () => {
   const database = new DatabaseSync(path);
   database.exec("CREATE TABLE kine (id INTEGER PRIMARY KEY, name TEXT, deleted INTEGER, value BLOB)");
   const insert = database.prepare("INSERT INTO kine (name, deleted, value) VALUES (?, ?, zeroblob(2000))");
@@ -30,13 +30,13 @@ it("counts what is in K3s' database, and tells when that is damaged", async () =
   await expect(check()).rejects.toMatchObject({ code: "DATA_LOSS" });
 });
 
-it("compares a snapshot of etcd with the checksum behind it", async () => {
+it("verifies an etcd snapshot against its trailing checksum", async () => {
   const content = Buffer.alloc(1_024, "etcd");
   const sum = createHash("sha256").update(content).digest();
   writeFileSync(path, Buffer.concat([content, sum]));
   expect(await check()).toBeNull();
   writeFileSync(path, Buffer.concat([content, sum.toReversed()]));
-  await expect(check()).rejects.toThrow("another checksum");
+  await expect(check()).rejects.toThrow("checksum does not match");
   writeFileSync(path, content);
   await expect(check()).rejects.toThrow("incomplete");
 });

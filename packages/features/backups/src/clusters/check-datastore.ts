@@ -49,24 +49,24 @@ async function checkSqlite(path: string, signal: AbortSignal): Promise<number> {
     found = JSON.parse(stdout) as typeof found;
   } catch (error) {
     signal.throwIfAborted();
-    throw new MeshError("DATA_LOSS", "The database of the cluster cannot be read", { cause: error });
+    throw new MeshError("DATA_LOSS", "The cluster's database could not be read", { cause: error });
   }
   if (found.objects === undefined) {
-    throw new MeshError("DATA_LOSS", `The database of the cluster is damaged: ${found.problem}`);
+    throw new MeshError("DATA_LOSS", `The cluster's database is damaged: ${found.problem}`);
   }
   if (found.objects > 0) return found.objects;
-  throw new MeshError("DATA_LOSS", "The database of the cluster is empty");
+  throw new MeshError("DATA_LOSS", "The cluster's database is empty");
 }
 
 /** Verifies the SHA-256 that etcd appends to a snapshot, as `etcdutl snapshot restore` does. */
 async function checkSnapshot(path: string, bytes: number, signal: AbortSignal): Promise<void> {
   const end = bytes - HASH_BYTES;
-  if (end <= 0 || end % 512 !== 0) throw new MeshError("DATA_LOSS", "The snapshot of etcd is incomplete");
+  if (end <= 0 || end % 512 !== 0) throw new MeshError("DATA_LOSS", "The etcd snapshot is incomplete");
   const hash = createHash("sha256");
   for await (const chunk of createReadStream(path, { end: end - 1, signal })) hash.update(chunk as Buffer);
   const said: Buffer[] = [];
   for await (const chunk of createReadStream(path, { start: end })) said.push(chunk as Buffer);
   if (!hash.digest().equals(Buffer.concat(said))) {
-    throw new MeshError("DATA_LOSS", "The snapshot of etcd is damaged: it has another checksum");
+    throw new MeshError("DATA_LOSS", "The etcd snapshot is damaged: its checksum does not match");
   }
 }

@@ -88,8 +88,8 @@ export class ClusterBackupMaker {
       made = await this.#save(cluster, { madeAt, recipient }, signal);
     } catch (error) {
       if (signal.aborted) return;
-      logger.warn({ error, cluster: cluster.id }, "The data of a cluster could not be backed up");
-      const reason = error instanceof MeshError ? error.message : "see the log of this node";
+      logger.warn({ error, cluster: cluster.id }, "Could not back up a cluster");
+      const reason = error instanceof MeshError ? error.message : "see this node's log";
       trial = { state: "failed", problem: reason.slice(0, 500) };
     }
     const record: ClusterBackupRecord = {

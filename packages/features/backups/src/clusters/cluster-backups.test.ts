@@ -97,7 +97,7 @@ async function startServer() {
 
 const context = {} as CallContext;
 
-it("a cluster is saved once with each backup of the mesh, and opened by the kit at the node that is told to", async () => {
+it("backs up a cluster once per mesh backup, and decrypts it with the kit's key", async () => {
   const kit = await newAgeKey();
   const view = { recipient: kit.recipient, createdAt: MESH_BACKUP.madeAt, createdBy: "ada" };
   const { clusterDirectory, failed, maker, self, startRestores } = await startServer();
@@ -108,11 +108,11 @@ it("a cluster is saved once with each backup of the mesh, and opened by the kit 
 
   const restores = startRestores();
   const { id } = restores.find("lab");
-  expect(() => restores.find("home")).toThrow("no backup of what is in cluster home");
+  expect(() => restores.find("home")).toThrow("no backup of cluster home");
   await expect(restores.unlock(id, (await newAgeKey()).identity)).rejects.toMatchObject({
     details: { fields: [{ field: "kitKey" }] },
   });
-  await expect(restores.open(id, signal)).rejects.toThrow("does not have the key");
+  await expect(restores.open(id, signal)).rejects.toThrow("no longer has the key");
   await restores.give(id, await restores.unlock(id, kit.identity), self, context);
   // As after a restart, before anything else of the peer has started.
   const again = startRestores();
@@ -125,7 +125,7 @@ it("a cluster is saved once with each backup of the mesh, and opened by the kit 
   expect(readFileSync(join(folder, "keys"), "utf8")).toBe("{}");
 });
 
-it("what is in a cluster can be downloaded from any node, or the one that has it is named", async () => {
+it("downloads a cluster backup through any node, or names the node that has it", async () => {
   const { recipient } = await newAgeKey();
   const view = { recipient, createdAt: MESH_BACKUP.madeAt, createdBy: "ada" };
   const { clusterDirectory, files, maker, self } = await startServer();
@@ -150,11 +150,11 @@ it("what is in a cluster can be downloaded from any node, or the one that has it
   }
   await expect(given(other.store, false)).rejects.toMatchObject({
     code: "UNAVAILABLE",
-    message: expect.stringContaining("Turn one on: pi-a"),
+    message: expect.stringContaining("Start one of them: pi-a"),
   });
 });
 
-it("data that K3s could not read is no backup, and says so", async () => {
+it("records a failed backup if the cluster's database is damaged", async () => {
   const { recipient } = await newAgeKey();
   const view = { recipient, createdAt: MESH_BACKUP.madeAt, createdBy: "ada" };
   const { clusterDirectory, failed, files, maker, startRestores } = await startServer();
@@ -162,7 +162,7 @@ it("data that K3s could not read is no backup, and says so", async () => {
   writeFileSync(join(folder, "state.db"), data);
   await maker.makeIfDue(MESH_BACKUP, view, signal);
   expect(clusterDirectory.all()).toMatchObject([{ file: null, trial: { state: "failed" } }]);
-  expect(failed).toEqual([expect.stringMatching(/^Cluster lab: The database of the cluster/)]);
+  expect(failed).toEqual([expect.stringMatching(/^Cluster lab: The cluster's database/)]);
   expect(() => startRestores().find("lab")).toThrow("There is no backup");
   expect(files.list()).toEqual([]);
 });

@@ -33,10 +33,10 @@ export class ClusterDirectory {
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a backup that failed */
   get(id: string): ListedCluster & { readonly file: NonNullable<ClusterBackupRecord["file"]> } {
     const record = this.all().find((each) => each.id === id);
-    if (record === undefined) throw new MeshError("NOT_FOUND", `Backup ${id} of a cluster not found`);
+    if (record === undefined) throw new MeshError("NOT_FOUND", `Cluster backup ${id} not found`);
     const { file, trial } = record;
     if (file !== null) return { ...record, file };
-    throw new MeshError("FAILED_PRECONDITION", `This backup could not be made: ${trial.problem ?? ""}`);
+    throw new MeshError("FAILED_PRECONDITION", `This backup failed: ${trial.problem ?? ""}`);
   }
 
   viewOf(

@@ -51,7 +51,7 @@ async function open(path: string, known = key) {
   });
 }
 
-it("has the data of a cluster and its token, and nothing of them in clear", async () => {
+it("encrypts a cluster's data and token, and reads them back", async () => {
   const path = await write();
   expect(readFileSync(path).includes("K10secret")).toBe(false);
   const { about, token } = await open(path);
@@ -60,12 +60,12 @@ it("has the data of a cluster and its token, and nothing of them in clear", asyn
   expect(CONTENT.equals(readFileSync(join(folder, "data")))).toBe(true);
 });
 
-it("is refused with the reason when it is cut, damaged, forged, or of another kit", async () => {
+it("explains why a truncated, damaged, forged or foreign file is rejected", async () => {
   const path = await write();
   const whole = readFileSync(path);
   await expect(open(path, await newAgeKey())).rejects.toThrow("belongs to another emergency kit");
   writeFileSync(path, "something else");
-  await expect(open(path)).rejects.toThrow("is not a backup of a cluster");
+  await expect(open(path)).rejects.toThrow("is not a cluster backup");
   for (const length of [600, 1_500_000, whole.length - 1]) {
     writeFileSync(path, whole.subarray(0, length));
     await expect(open(path)).rejects.toThrow("is incomplete or damaged");

@@ -19,12 +19,12 @@ const TOKEN = "token";
 
 const README = `The data of a Kubernetes cluster (K3s), backed up by Pi-Controller.
 
-state.db    its database, where one server keeps it in SQLite, or
-snapshot    that of etcd
-token       what K3s opens it with
+state.db    the SQLite database of a single-server cluster, or
+snapshot    the etcd snapshot
+token       the server token that K3s needs to restore it
 about.json  when and where it was made
 
-To restore it, upload the encrypted file on the page "Backups", or follow K3s' own manual, "Backup and Restore".
+To restore it, upload the encrypted file on the "Backups" page, or follow "Backup and Restore" in the K3s manual.
 `;
 
 const aboutSchema = z.object({
@@ -139,7 +139,7 @@ export async function openClusterFile(
     if ((error as NodeJS.ErrnoException).code === "ENOSPC") {
       throw new MeshError(
         "RESOURCE_EXHAUSTED",
-        "The disk of this node is full: the data of the cluster does not fit",
+        "This node does not have enough disk space for the cluster's data",
       );
     }
     throw badBackup("is incomplete or damaged", error);
@@ -151,7 +151,7 @@ export async function openClusterFile(
     throw badBackup("is damaged");
   const signature = Buffer.from(found.get(SIGNATURE) ?? "", "base64");
   if (isGenuine(about.node, Buffer.from(DOMAIN + text), signature)) return { about, token };
-  throw badBackup("is not signed by a node of this mesh, or of the one that it was restored from");
+  throw badBackup("is not signed by a node of this mesh, or of the mesh that it was restored from");
 }
 
 function aboutOf(text: string): ClusterFileAbout {
@@ -165,8 +165,8 @@ function aboutOf(text: string): ClusterFileAbout {
   if (about.success) return about.data;
   const newer = z.looseObject({ format: z.int().min(2), version: z.string().max(64) }).safeParse(json);
   if (newer.success)
-    throw badBackup(`was made by a newer version (${newer.data.version}): install that first`);
-  throw badBackup("has no data of a cluster", about.error);
+    throw badBackup(`was made by a newer version (${newer.data.version}): install that version first`);
+  throw badBackup("contains no cluster data", about.error);
 }
 
 /** @returns the SHA-256 of the written data */
@@ -176,7 +176,7 @@ async function writeData(path: string, body: AsyncIterable<Uint8Array>): Promise
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.byteLength;
-    if (bytes > MAX_CLUSTER_BYTES) throw badBackup("is larger than 2 GB once it is unpacked");
+    if (bytes > MAX_CLUSTER_BYTES) throw badBackup("is larger than 2 GB when unpacked");
     hash.update(chunk);
     await file.writeFile(chunk);
   }
@@ -188,7 +188,7 @@ async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.byteLength;
-    if (bytes > MAX_TEXT_BYTES) throw badBackup("has no data of a cluster");
+    if (bytes > MAX_TEXT_BYTES) throw badBackup("contains no cluster data");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

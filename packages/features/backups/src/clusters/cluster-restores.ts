@@ -86,13 +86,13 @@ export class ClusterRestores {
     if (id !== undefined) {
       const found = clusterDirectory.get(id);
       if (found.cluster === cluster) return found;
-      throw new MeshError("NOT_FOUND", `Backup ${id} is of cluster ${found.cluster}, not ${cluster}`);
+      throw new MeshError("NOT_FOUND", `Backup ${id} belongs to cluster ${found.cluster}, not ${cluster}`);
     }
     const newest = clusterDirectory
       .all()
       .find(({ cluster: of, file, trial }) => of === cluster && file !== null && trial.state !== "failed");
     if (newest !== undefined) return newest;
-    throw new MeshError("NOT_FOUND", `There is no backup of what is in cluster ${cluster}`);
+    throw new MeshError("NOT_FOUND", `There is no backup of cluster ${cluster}`);
   }
 
   /** @throws MeshError INVALID_ARGUMENT naming `kitKey` */
@@ -117,7 +117,7 @@ export class ClusterRestores {
     await this.prepare();
     const key = this.#keys.get(id);
     if (key === undefined) {
-      throw new MeshError("FAILED_PRECONDITION", "This node does not have the key of the backup any more");
+      throw new MeshError("FAILED_PRECONDITION", "This node no longer has the key for this backup");
     }
     const { file } = clusterDirectory.get(id);
     const path = await files.fetch({ sha256: file.sha256, bytes: file.bytes }, { signal });
@@ -154,11 +154,11 @@ export class ClusterRestores {
 /** Hands a node the key to the one cluster backup that it is to restore. Internal: no edge offers it. */
 export const keepClusterKey = procedure({
   name: "backups.keep-cluster-key",
-  summary: "Keep the key of one backup of a cluster, to restore it",
+  summary: "Store the key of a cluster backup for a restore",
   input: z.strictObject({
     node: nodeIdSchema,
     backup: ulidSchema,
-    fileKey: z.string().regex(/^[A-Za-z0-9+/]{22}==$/, "must be the key of a file"),
+    fileKey: z.string().regex(/^[A-Za-z0-9+/]{22}==$/, "must be a file key"),
   }),
   output: z.null(),
   right: { verb: "create", resource: "clusters" },

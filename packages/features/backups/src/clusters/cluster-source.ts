@@ -22,7 +22,7 @@ export function clusterSource(inTurn: ClusterSource["inTurn"], k3s: K3sSnapshots
             if (offset >= first.bytes) return;
             part = Buffer.from((await k3s.readK3sSnapshot({ name: NAME, offset })).content, "base64");
           }
-          throw new MeshError("DATA_LOSS", "The data of the cluster is shorter than it was");
+          throw new MeshError("DATA_LOSS", "The cluster's snapshot is shorter than expected");
         };
         return await use({ datastore: first.datastore, bytes: first.bytes, token, content: content() });
       } finally {

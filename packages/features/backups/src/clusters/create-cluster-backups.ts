@@ -74,7 +74,7 @@ export function createClusterBackups(
     { keysPath: clusterKeysPath, directory: join(clusterDataPath, "restore") },
   );
   const stopped = new AbortController();
-  const onError = (error: unknown) => logger.warn({ error }, "Could not back up the cluster of this node");
+  const onError = (error: unknown) => logger.warn({ error }, "Could not back up this node's cluster");
   const backUpIfDue = async (): Promise<void> => {
     const present = await kit.current();
     if (present !== undefined) await maker.makeIfDue(directory.all()[0], present, stopped.signal);
@@ -96,7 +96,7 @@ export function createClusterBackups(
     ],
     checkSoon: () => reconciler.trigger(),
     service: {
-      name: "backups of clusters",
+      name: "cluster backups",
       async start() {
         await restores.prepare();
         // Left over if a crash interrupted a trial.
@@ -105,7 +105,7 @@ export function createClusterBackups(
       },
       async stop() {
         timer?.cancel();
-        stopped.abort(new MeshError("CANCELLED", "The peer stops"));
+        stopped.abort(new MeshError("CANCELLED", "The peer is shutting down"));
         reconciler.stop();
         await reconciler.settled();
       },

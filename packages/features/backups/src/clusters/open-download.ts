@@ -30,7 +30,10 @@ export async function openDownload(
   if (!(await waitForRecord(clock, isWithinReach))) {
     const known = files.holders(sha256);
     const names = (known.length === 0 ? [node] : known).map((holder) => nodes.nameOf(holder)).join(", ");
-    throw new MeshError("UNAVAILABLE", `No node that has this backup can be reached. Turn one on: ${names}`);
+    throw new MeshError(
+      "UNAVAILABLE",
+      `All nodes that have this backup are down. Start one of them: ${names}`,
+    );
   }
   const content = files.read({ bytes, sha256 }, { signal });
   return { fileName: clusterFileNameOf({ backup: backup ?? id, cluster }), bytes, content };

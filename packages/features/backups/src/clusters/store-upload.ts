@@ -16,7 +16,7 @@ export interface StoreUploadComponents {
 }
 
 const UPLOADED =
-  "It was uploaded: whether it is whole shows when somebody opens it with the key of its emergency kit";
+  "This backup was uploaded, and cannot be verified until it is decrypted with its emergency kit's key";
 
 /** Stores a cluster backup that a user uploads. @throws MeshError INVALID_ARGUMENT if the file is not a backup */
 export async function storeUpload(

@@ -7,7 +7,7 @@ const oldCards = "/api/v1/old-cards";
 
 export const listOldCards = procedure({
   name: "old-cards.list",
-  summary: "List the nodes that have started from an old copy of their card",
+  summary: "List the nodes that have booted from an old copy of their SD card",
   description: "A node is listed until a user dismisses it.",
   input: z.strictObject({}),
   output: z.object({

@@ -129,8 +129,8 @@ export const deleteBackup = procedure({
   name: "backups.delete",
   summary: "Delete a backup from all nodes and all backup targets",
   description:
-    "Deleting a mesh backup also deletes its cluster backups; a cluster backup can be deleted alone by its own id. Offline " +
-    "nodes delete their copies when they return. Downloaded files are not affected.",
+    "Deleting a mesh backup also deletes its cluster backups; a cluster backup can be deleted alone by its own id. Nodes that " +
+    "are down delete their copies when they return. Downloaded files are not affected.",
   input: backupIdInputSchema,
   output: z.null(),
   right: { verb: "delete", resource: "backups" },

@@ -28,13 +28,13 @@ export async function newAgeKey(): Promise<AgeKey> {
  */
 export async function readAgeKey(text: string, field = "key"): Promise<AgeKey> {
   const [, typed] = TYPED_KEY.exec(text.toUpperCase().replace(/[^0-9A-Z]/g, "")) ?? [];
-  if (typed === undefined) throw wrongKey(`must begin with ${PREFIX} and have 74 characters`, field);
+  if (typed === undefined) throw wrongKey(`must start with ${PREFIX} and be 74 characters long`, field);
   const data = typed.replaceAll(/./g, (character) => LOOKALIKES[character] ?? character);
   try {
     return await keyOf(PREFIX + data);
   } catch {
     // The cause is dropped, because it may contain the key.
-    throw wrongKey("has a typing error: compare it with the emergency kit", field);
+    throw wrongKey("contains a typo: compare it with the emergency kit", field);
   }
 }
 
@@ -64,13 +64,13 @@ export async function decrypt(
     bytes = armor.decode(file);
   } catch (error) {
     const isCut = file.trimStart().startsWith("-----BEGIN AGE ENCRYPTED FILE-----");
-    throw badBackup(isCut ? "is incomplete or damaged" : "is not a backup of Pi-Controller", error);
+    throw badBackup(isCut ? "is incomplete or damaged" : "is not a Pi-Controller backup", error);
   }
   try {
     return await decrypter.decrypt(bytes);
   } catch (error) {
     if (error instanceof Error && error.message.startsWith("no identity matched")) {
-      throw wrongKey("does not open this backup: it belongs to another emergency kit", field);
+      throw wrongKey("does not decrypt this backup: it belongs to another emergency kit", field);
     }
     throw badBackup("is incomplete or damaged", error);
   }
@@ -109,7 +109,7 @@ export async function openStream(content: Readable, key: FileKey): Promise<Reada
 export function ageHeader(start: Uint8Array): Uint8Array {
   const text = Buffer.from(start.subarray(0, MAX_HEADER_BYTES)).toString("latin1");
   const [header] = /^age-encryption\.org\/v1\n[^]*?\n--- [^\n]+\n/.exec(text) ?? [];
-  if (header === undefined) throw badBackup("is not a backup of a cluster");
+  if (header === undefined) throw badBackup("is not a cluster backup");
   return Buffer.from(header, "latin1");
 }
 
@@ -126,7 +126,7 @@ export async function fileKeyOf(
     return await decrypter.decryptHeader(header);
   } catch (error) {
     if (error instanceof Error && error.message.startsWith("no identity matched")) {
-      throw wrongKey("does not open this backup: it belongs to another emergency kit", field);
+      throw wrongKey("does not decrypt this backup: it belongs to another emergency kit", field);
     }
     throw badBackup("is incomplete or damaged", error);
   }

@@ -19,7 +19,10 @@ export async function pack(files: Readonly<Record<string, string>>, madeAtMs: nu
 }
 
 export function tooLarge(): MeshError {
-  return new MeshError("RESOURCE_EXHAUSTED", "The mesh is too large for a backup that a new node would take");
+  return new MeshError(
+    "RESOURCE_EXHAUSTED",
+    "The mesh is too large to back up: the backup would exceed the size limit for a restore",
+  );
 }
 
 /**

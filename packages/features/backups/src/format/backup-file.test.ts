@@ -42,7 +42,7 @@ const wrongField = (field: string, message: string) => ({
 });
 
 describe("a backup", () => {
-  it("is opened by the key of the kit, and by that of its trial", async () => {
+  it("can be decrypted with the kit's key or the trial restore's key", async () => {
     const trial = await newAgeKey();
     const file = await seal([kit.recipient, trial.recipient]);
     for (const key of [kit, trial]) {
@@ -57,13 +57,13 @@ describe("a backup", () => {
     expect(file + decoded).not.toContain("node-one-00001");
   });
 
-  it("is a compressed tar that other programs read", async () => {
+  it("is a standard compressed tar archive", async () => {
     const files = await unpack(await decrypt(await seal(), kit));
     expect([...files.keys()]).toEqual(["README.txt", "about.json", "about.signature", "mesh.json"]);
     expect(JSON.parse(files.get("mesh.json") ?? "")).toEqual(content);
   });
 
-  it("has room for what people have signed in many years, and says when it has not", async () => {
+  it("holds years of signed records, but is rejected above the size limit", async () => {
     const signed = (count: number) =>
       Array.from({ length: count }, () => ({
         statement: "{}",
@@ -79,7 +79,7 @@ describe("a backup", () => {
     await expect(refused).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
   });
 
-  it("says what is wrong with key or file", async () => {
+  it("reports whether the key or the file is invalid", async () => {
     const file = await seal();
     await expect(openBackup(file, await newAgeKey())).rejects.toMatchObject(
       wrongField("key", "another emergency kit"),
@@ -91,20 +91,24 @@ describe("a backup", () => {
     await expect(openBackup(shorter, kit)).rejects.toMatchObject(
       wrongField("backup", "incomplete or damaged"),
     );
-    await expect(openBackup("holiday.jpg", kit)).rejects.toMatchObject(wrongField("backup", "not a backup"));
+    await expect(openBackup("holiday.jpg", kit)).rejects.toMatchObject(
+      wrongField("backup", "not a Pi-Controller backup"),
+    );
     const foreign = await encrypt(Buffer.from("hello"), [kit.recipient]);
-    await expect(openBackup(foreign, kit)).rejects.toMatchObject(wrongField("backup", "not a backup"));
+    await expect(openBackup(foreign, kit)).rejects.toMatchObject(
+      wrongField("backup", "not a Pi-Controller backup"),
+    );
   });
 
-  it("of a newer version is refused with that version", async () => {
+  it("is rejected if a newer version made it, and the error names that version", async () => {
     const files = { "about.json": JSON.stringify({ format: 2, version: "9.0.0", new: true }) };
     const file = await encrypt(await pack(files, Date.parse(MADE_AT)), [kit.recipient]);
     await expect(openBackup(file, kit)).rejects.toMatchObject(wrongField("backup", "newer version (9.0.0)"));
   });
 });
 
-describe("the key of a kit", () => {
-  it("is found in whatever people copy, scan or type", async () => {
+describe("an emergency kit's key", () => {
+  it("is recognized in lower case, with spaces or with surrounding text", async () => {
     const { identity } = kit;
     const typed = [
       identity,
@@ -129,11 +133,11 @@ describe("the key of a kit", () => {
     expect(await readAgeKey(key.identity.replaceAll(printed, typed))).toEqual(key);
   });
 
-  it("is refused with a typing error", async () => {
+  it("is rejected if it contains a typo", async () => {
     const last = kit.identity.at(-1) === "Q" ? "P" : "Q";
     await expect(readAgeKey(kit.identity.slice(0, -1) + last)).rejects.toMatchObject(
-      wrongField("key", "typing error"),
+      wrongField("key", "contains a typo"),
     );
-    await expect(readAgeKey(kit.recipient)).rejects.toMatchObject(wrongField("key", "must begin with"));
+    await expect(readAgeKey(kit.recipient)).rejects.toMatchObject(wrongField("key", "must start with"));
   });
 });

@@ -50,10 +50,10 @@ export interface NodeSigner {
 const README = `A backup of a mesh of Raspberry Pis, made by Pi-Controller.
 
 about.json  when it was made, where, and what is in it
-mesh.json   users, roles and API tokens as they were signed, quotas, nodes, reservations of pins, clusters
+mesh.json   users, roles and API tokens as they were signed, quotas, nodes, pin reservations, clusters
 
-To restore it, give the encrypted file and the key of the emergency kit to a Pi that is not set up yet:
-open its page and choose "Restore from a backup".
+To restore it, open the page of a Pi that is not set up yet, choose "Restore from a backup",
+and provide the encrypted file and the emergency kit's key.
 `;
 
 /**
@@ -92,7 +92,7 @@ export async function openBackup(
 ): Promise<OpenedBackup> {
   const files = await unpack(await decrypt(file, key, field)).catch((error: unknown) => {
     if (error instanceof Error && error.name === "MeshError") throw error;
-    throw badBackup("is not a backup of Pi-Controller", error);
+    throw badBackup("is not a Pi-Controller backup", error);
   });
   const text = files.get(ABOUT) ?? "";
   const about = aboutOf(text);
@@ -128,7 +128,7 @@ function aboutOf(text: string): About {
       `was made by a newer version (${newer.data.version}): install that version on this node first`,
     );
   }
-  throw badBackup("is not a backup of Pi-Controller", about.error);
+  throw badBackup("is not a Pi-Controller backup", about.error);
 }
 
 function signedBytes(text: string): Uint8Array {

@@ -15,18 +15,18 @@ const firstParts = {
 const { users, settings, ...sameName } = firstParts;
 const firstLayout = { statements: users, ...settings, ...sameName, backups };
 
-it("writes the parts of the first release where that release reads them", () => {
+it("writes the first release's parts in that release's layout", () => {
   expect(contentOf({ ...firstParts, lamps: ["porch"] }, backups)).toEqual({
     ...firstLayout,
     parts: { lamps: ["porch"] },
   });
 });
 
-it("reads the parts of a backup that the first release made", () => {
+it("reads the parts of a backup made by the first release", () => {
   expect(partsOf(meshContentSchema.parse(firstLayout))).toEqual(firstParts);
 });
 
-it("reads back the parts of later features", () => {
+it("round-trips the parts of features that were added later", () => {
   const saved = { ...firstParts, lamps: ["porch"] };
   expect(partsOf(meshContentSchema.parse(contentOf(saved, backups)))).toEqual(saved);
 });

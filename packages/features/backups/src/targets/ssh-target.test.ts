@@ -35,5 +35,5 @@ describe("the address of an SSH target", () => {
     "ada:secret@nas/a",
     "https://nas/a",
     "fd00::1/a",
-  ])("is refused as %s", (place) => expect(() => parse(place)).toThrow("place: must"));
+  ])("is rejected if written as %s", (place) => expect(() => parse(place)).toThrow("place: must"));
 });

@@ -9,7 +9,7 @@ it.each([
   ["ssh", "ada@nas:backups", "ada@nas/backups", false],
   ["ssh", "ada@nas:backups", "bob@nas:backups", false],
   ["ssh", "ada@nas/backups", "ada@nas:2222/backups", false],
-] as const)("%s: %s is the same location as %s: %s", async (kind, one, other, isSame) => {
+] as const)("%s: treats %s and %s as the same location: %s", async (kind, one, other, isSame) => {
   const [first, second] = await Promise.all([one, other].map((place) => locationOf({ kind, place })));
   expect(first === second).toBe(isSame);
 });

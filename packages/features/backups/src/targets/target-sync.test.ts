@@ -76,18 +76,18 @@ it("replaces copies that were deleted or truncated", async () => {
   expect(contents).toEqual(["backup 1", "lab-of-2", "backup 2"]);
 });
 
-it("stops counting a lost copy that cannot be made again, and still makes the others", async () => {
+it("stops counting a lost copy that cannot be recreated, and still makes the others", async () => {
   const newest = backup("2");
   const backups = [newest, backup("1")];
   await sync(backups);
   rmSync(usb, { recursive: true });
   rmSync(join(directory, newest.sha256));
-  await expect(sync(backups)).rejects.toThrow(`Cannot get ${fileOf("2")} from the other nodes`);
+  await expect(sync(backups)).rejects.toThrow(`Could not fetch ${fileOf("2")} from the other nodes`);
   expect(record.copies).toEqual(["1"]);
   expect(readdirSync(usb)).toEqual([fileOf("1")]);
 });
 
-it("expires old copies on a drive that comes back, and leaves other files alone", async () => {
+it("deletes expired copies from a reconnected drive, and leaves other files alone", async () => {
   await sync([backup("2"), backup("1")], { clusters: [clusterData("lab-of-1", "1")] });
   writeFileSync(join(usb, fileOf("0")), "from another mesh");
   renameSync(usb, join(directory, "drawer"));
@@ -100,7 +100,7 @@ it("expires old copies on a drive that comes back, and leaves other files alone"
   expect(record.copies).toEqual(["2", "3"]);
 });
 
-it("neither counts nor keeps a copy that reads back differently", async () => {
+it("discards a copy that fails read-back verification", async () => {
   const faults = { hashOf: async () => hash("sha256", "something else") };
   await expect(sync([backup("1")], { faults })).rejects.toMatchObject({ code: "DATA_LOSS" });
   expect(record).toMatchObject({ copies: [], copiedAt: null });

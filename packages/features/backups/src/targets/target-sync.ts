@@ -84,7 +84,7 @@ export class TargetSync {
         if (!(error instanceof MeshError) || signal.aborted) throw error;
         unavailable ??= new MeshError(
           error.code,
-          `Cannot get ${nameOf(copy)} from the other nodes: ${error.message}`,
+          `Could not fetch ${nameOf(copy)} from the other nodes: ${error.message}`,
         );
       });
       if (path === undefined) continue;

@@ -16,7 +16,7 @@ const vault: Vault = {
   open: (sealed) => Buffer.from(sealed, "base64").toString(),
 };
 
-it("what opens a target lasts over a restart, sealed and for nobody else", async () => {
+it("stores target credentials encrypted, in a private file that survives a restart", async () => {
   const path = join(directory, "backup-targets");
   const settings = {
     kind: "s3",

@@ -16,7 +16,7 @@ import { TargetSync, type TargetSyncComponents } from "./target-sync.ts";
 import { testTarget } from "./verify.ts";
 
 const FORGOTTEN = "this node has lost the target's credentials: remove the target, and add it again";
-const OFFLINE = "The node is offline, and makes no copies until it is back";
+const OFFLINE = "The node is down, and cannot copy backups until it is back";
 /** How often a server is asked whether it still has its copies. Folders cost nothing, and are checked on every pass. */
 const CHECK_SERVER_EVERY_MS = 3_600_000;
 /** The same interval, while somebody is looking at the list of targets. */
@@ -201,7 +201,8 @@ export class Targets {
       if (signal.aborted) return;
       if (!(error instanceof MeshError)) throw error;
       problem = error.message.slice(0, MAX_PROBLEM_CHARACTERS);
-      if (problem !== before.problem) logger.warn({ target: id, problem }, "Backups could not be copied");
+      if (problem !== before.problem)
+        logger.warn({ target: id, problem }, "Could not copy backups to a target");
       if (before.problem === null) this.#components.onCopyFailed?.(id, problem);
     }
     const after = { ...sync.record, problem };

@@ -82,8 +82,12 @@ export const cli: FeatureCli = {
         { title: "Role", of: ({ role }) => role },
         { title: "State", of: ({ simulated, state }) => marked(state, simulated) },
         { title: "Version", of: ({ version }) => version },
-        { title: "Certificates end", isWide: true, of: ({ certificateExpiresAt }) => certificateExpiresAt },
-        { title: "Not as it should be", of: ({ drift }) => drift.join("; ") },
+        {
+          title: "Certificates expire",
+          isWide: true,
+          of: ({ certificateExpiresAt }) => certificateExpiresAt,
+        },
+        { title: "Drift", of: ({ drift }) => drift.join("; ") },
       ],
     }),
     command(
@@ -99,7 +103,7 @@ export const cli: FeatureCli = {
       {
         text: planText,
         affectedData: ({ volumes }) => volumesText(volumes),
-        problems: ({ canStart }) => (canStart ? [] : ["This cannot start yet: see the problems above."]),
+        problems: ({ canStart }) => (canStart ? [] : ["Cannot start until the problems above are fixed."]),
       },
     ),
     command(createCluster, { example: "home kitchen porch garden --dry-run" }),

@@ -35,7 +35,7 @@ export async function planText(
       .join(""),
     await volumesText(volumes),
     numberedLines(operation.steps.map(({ title }) => title)),
-    canStart ? "Nothing has been changed: leave out --dry-run to start.\n" : "",
+    canStart ? "Nothing was changed. Run it again without --dry-run to start.\n" : "",
   ];
   return parts.filter((part) => part !== "").join("\n");
 }

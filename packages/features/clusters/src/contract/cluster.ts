@@ -200,7 +200,7 @@ export const clusterKubeconfigInputSchema = z.strictObject({
     .max(253)
     .optional()
     .describe(
-      "The host name or address by which you reach the mesh; the kubeconfig names a server the same way",
+      "The host name or address that you use to reach the mesh; the kubeconfig uses the same kind of address",
     ),
 });
 

@@ -121,7 +121,7 @@ export const confirmRelease = procedure({
   name: "k3s-releases.confirm",
   summary: "Confirm the files of a K3s release again",
   description:
-    "Needed when the user who added them has changed their password or left, or the node that they used was removed.",
+    "Needed when the user who added them has changed their password or was removed, or the node that they used was removed.",
   input: z.strictObject({
     version,
     hashes: z

@@ -31,7 +31,7 @@ export type K3sFiles = z.infer<typeof k3sFilesSchema>;
 
 export const snapshotNameSchema = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, "must be a name of at most 63 of a-z, 0-9 and -");
+  .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, "must be at most 63 lower-case letters, digits and hyphens");
 
 export const snapshotQuerySchema = z.strictObject({ name: snapshotNameSchema, offset: z.int().min(0) });
 export type K3sSnapshotQuery = z.infer<typeof snapshotQuerySchema>;
@@ -74,11 +74,11 @@ export const k3sConfigurationSchema = z
   })
   .refine(({ role, joinUrl }) => role === "server" || joinUrl !== null, {
     path: ["joinUrl"],
-    error: "must be the URL of a server: an agent cannot be the first of a cluster",
+    error: "must be the URL of a server: an agent cannot be the first node of a cluster",
   })
   .refine(({ clusterInit, joinUrl }) => !clusterInit || joinUrl === null, {
     path: ["clusterInit"],
-    error: "must be false for a machine that joins others",
+    error: "must be false for a machine that joins an existing cluster",
   });
 export type K3sConfiguration = z.infer<typeof k3sConfigurationSchema>;
 

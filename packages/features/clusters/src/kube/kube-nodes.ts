@@ -146,9 +146,9 @@ export function serverProblem(
     // This also checks the database, so it fails without a quorum.
     await kube.get("/readyz");
     const node = await findKubeNode(kube, kubeName);
-    if (node === undefined || !isUp(node, network)) return "Kubernetes does not report its node as ready";
+    if (node === undefined || !isUp(node, network)) return "Kubernetes does not report the node as ready";
     const isOther = version !== undefined && node.status?.nodeInfo?.kubeletVersion !== version;
-    return isOther ? "Kubernetes still sees another version on its node" : undefined;
+    return isOther ? "Kubernetes still reports a different version for the node" : undefined;
   }).catch(describeKubeFailure);
 }
 

@@ -2,11 +2,11 @@ import { type ClusterAccess, type KubeApi, KubeConnection, KubeError } from "@pi
 import type { Service } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import { askServer } from "../ask-server.ts";
-import type { Directory } from "../directory.ts";
+import type { ClusterDirectory } from "../cluster-directory.ts";
 import type { ClustersComponents } from "../ports.ts";
 
 interface ServerAccessComponents extends Pick<ClustersComponents, "host" | "nodes"> {
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
 }
 
 /** Gives other features the API of any cluster through its servers. It connects on first use. */

@@ -29,7 +29,7 @@ export function planAddition(options: AdditionPlanOptions): OperationPlan {
   if (first === undefined || alive.length < quorumOf(servers.length)) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `Only ${alive.length} of ${servers.length} servers of cluster ${id} are online: too few to add a node`,
+      `Only ${alive.length} of ${servers.length} servers of cluster ${id} are up: too few to add a node`,
     );
   }
   const newServers = nodes.filter(({ role }) => role === "server").length;

@@ -71,7 +71,7 @@ async function createUntil(isInPhase: (steps: Steps) => boolean) {
   };
 }
 
-describe("the creation of a cluster", () => {
+describe("creating a cluster", () => {
   it.each(PHASES)("survives a coordinator that is killed when %s", async (_phase, isInPhase) => {
     const { world, coordinator, expectDone, repeats, takeOver } = await createUntil(isInPhase);
     const interrupted = coordinator.acting.size;

@@ -78,7 +78,7 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
     const names = away.map(({ name }) => name).join(", ");
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${names} cannot be reached, and may still run cluster ${id}: turn it on, or remove it from the mesh if it is gone for good`,
+      `${names} is down, and may still have cluster ${id} installed: turn it on, or remove it from the mesh if it is permanently gone`,
     );
   }
   const check: PlannedStep = {
@@ -109,11 +109,13 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
       }),
     ],
     remarks: [
-      `The cluster will be as it was on ${saved.madeAt.slice(0, 16).replace("T", " at ")} (UTC).`,
+      `The cluster will be restored to its state on ${saved.madeAt.slice(0, 16).replace("T", " at ")} (UTC).`,
       ...(present.length === 0
         ? []
-        : [`All that was changed in it since is lost. It is removed from ${present.length} nodes first.`]),
-      "Volumes are not in a backup: pods find their files as they are now, if the node that has them is in the restored cluster.",
+        : [
+            `All changes since then will be lost. The cluster is first removed from ${present.length} nodes.`,
+          ]),
+      "Backups do not include volumes. Pods keep their current files if the node that stores them is in the restored cluster.",
       ...remarksOnServers(nodes.filter(({ role }) => role === "server").length, nodes.length),
     ],
     access:

@@ -19,18 +19,18 @@ function cluster(names: readonly [string, ...string[]], offline: readonly string
 const outline = ({ before, after }: DowntimePlan) =>
   [before, after].map((steps) => steps.map(({ id, node }) => `${id} at ${node}`));
 
-describe("the restart of a cluster node", () => {
-  it("is drained and uncordoned by another server", () => {
+describe("restarting a cluster node", () => {
+  it("drains and uncordons the node through another server", () => {
     const plan = planRestart(cluster(["s1", "s2", "s3"]));
     expect(outline(plan)).toEqual([["drain.s1 at s2"], ["ready.s1 at s1", "undrain.s1 at s2"]]);
     expect(plan.remarks).toEqual([]);
   });
 
-  it("only waits for a node that is alone", () => {
+  it("only waits for readiness in a single-node cluster", () => {
     expect(outline(planRestart(cluster(["s1"])))).toEqual([[], ["ready.s1 at s1"]]);
   });
 
-  it("warns when the API loses its quorum meanwhile", () => {
+  it("warns if the API will lose quorum during the restart", () => {
     const { remarks } = planRestart(cluster(["s1", "s2", "s3"], ["s3"]));
     expect(remarks).toEqual(["The API of cluster home is unavailable while s1 restarts."]);
   });
@@ -40,14 +40,14 @@ describe("the restart of a cluster node", () => {
   });
 });
 
-describe("the shutdown of a cluster node", () => {
-  it("is drained by a server that stays on", () => {
+describe("shutting down a cluster node", () => {
+  it("drains the node through a server that stays on", () => {
     const plan = planShutdown(cluster(["a1", "s1", "s2", "s3"]), new Set(["a1", "s1"]));
     expect(outline(plan)).toEqual([["drain.a1 at s2"], ["undrain.a1 at s2"]]);
     expect(plan.after[0]?.input).toMatchObject({ afterShutdown: true });
   });
 
-  it("is not drained when the cluster stops", () => {
+  it("skips the drain if the whole cluster stops", () => {
     const plan = planShutdown(cluster(["a1", "s1", "s2", "s3"]), new Set(["a1", "s1", "s2"]));
     expect(outline(plan)).toEqual([[], []]);
     expect(plan.remarks).toEqual([expect.stringContaining("Cluster home stops")]);

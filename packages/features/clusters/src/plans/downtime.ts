@@ -27,7 +27,7 @@ export function planRestart({ member, members, record: { id, uid, version } }: C
   const online = members.filter(({ isAlive }) => isAlive);
   const servers = serversOf(online);
   if (!hasQuorum(servers, members)) {
-    return withoutSteps(`Too many servers of cluster ${id} are offline, so its nodes cannot be drained.`);
+    return withoutSteps(`Too many servers of cluster ${id} are down, so its nodes cannot be drained.`);
   }
   const others = servers.filter((server) => server.node !== node);
   const remarks = hasQuorum(others, members)
@@ -67,7 +67,7 @@ export function planShutdown(
   const [server] = staying;
   if (server === undefined || !hasQuorum(staying, members)) {
     return withoutSteps(
-      `Cluster ${record.id} stops, because too few of its servers stay on. Its nodes are not drained.`,
+      `Cluster ${record.id} will stop, because too few of its servers stay on. Its nodes are not drained.`,
     );
   }
   return {

@@ -9,20 +9,20 @@ function drain(spec: string, index: number) {
   return planDrain({ cluster: "home", members, member, timeoutMs: 1_000, ignoreUnmanaged: false });
 }
 
-describe("a drain for maintenance", () => {
-  it("cordons first, on another server, and keeps the cordon after a failure", () => {
+describe("draining a node for maintenance", () => {
+  it("cordons the node first and leaves it cordoned after a failure", () => {
     const plan = drain("sssa", 0);
     expect(waves(plan)).toEqual([["cordon"], ["drain.pi-1"]]);
     expect(plan.steps.map(({ node }) => node)).toEqual(["node-2-0000", "node-2-0000"]);
     expect(plan.onFailure).toBe("keep");
   });
 
-  it("warns that the pods of the only online node stop", () => {
-    expect(drain("s.a", 0).remarks[0]).toContain("No other node is online");
+  it("warns that pods will stop if no other node is up", () => {
+    expect(drain("s.a", 0).remarks[0]).toContain("No other node is up");
   });
 
-  it("is refused for an offline node, and without a server", () => {
-    expect(() => drain("s.a", 1)).toThrow("pi-2 is offline");
-    expect(() => drain("a.s", 0)).toThrow("All servers of cluster home are offline");
+  it("is refused if the node or every server is down", () => {
+    expect(() => drain("s.a", 1)).toThrow("pi-2 is down");
+    expect(() => drain("a.s", 0)).toThrow("All servers of cluster home are down");
   });
 });

@@ -23,13 +23,13 @@ export function planDrain(options: DrainPlanOptions): OperationPlan {
   if (!member.isAlive) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${name} is offline, so its pods cannot be stopped: cordon it instead`,
+      `${name} is down, so its pods cannot be stopped: cordon it instead`,
     );
   }
   const others = members.filter(({ isAlive, node }) => isAlive && node !== member.node);
   const [server] = serversOf([...others, member]);
   if (server === undefined) {
-    throw new MeshError("FAILED_PRECONDITION", `All servers of cluster ${cluster} are offline`);
+    throw new MeshError("FAILED_PRECONDITION", `All servers of cluster ${cluster} are down`);
   }
   return {
     kind: "clusters.drain",
@@ -48,7 +48,7 @@ export function planDrain(options: DrainPlanOptions): OperationPlan {
     ],
     remarks: [
       others.length === 0
-        ? `No other node is online, so the pods of ${name} stop until you uncordon it.`
+        ? `No other node is up, so the pods of ${name} stop until you uncordon it.`
         : `Pods that need a volume or pin of ${name} cannot move, and stop until you uncordon it.`,
       "Files in emptyDir volumes are lost. Pods of DaemonSets keep running.",
     ],

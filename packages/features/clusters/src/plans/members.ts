@@ -25,16 +25,19 @@ export function remarksOnServers(servers: number, nodes: number): readonly strin
   if (servers === 1) {
     if (nodes === 1) return [];
     return [
-      "One server stores the data of the cluster, in SQLite. While it is off, pods on other nodes keep running, but nothing can be changed or restarted. With three nodes on SSDs or NVMe disks, the cluster would survive the loss of one.",
+      "A single server stores the cluster's data, in SQLite. While it is down, pods on other nodes keep running, but nothing can be changed or restarted. With three nodes on SSDs or NVMe disks, the cluster would survive the loss of one.",
     ];
   }
   if (servers % 2 === 0) {
     const survives = servers / 2 - 1;
-    const loss = survives === 0 ? "the loss of neither" : `the loss of ${survives}, as ${servers - 1} do`;
-    return [`${servers} servers survive ${loss}: use ${servers - 1} or ${servers + 1}.`];
+    const loss =
+      survives === 0
+        ? "no failures"
+        : `only ${survives} ${survives === 1 ? "failure" : "failures"}, the same as ${servers - 1} servers`;
+    return [`${servers} servers tolerate ${loss}: use ${servers - 1} or ${servers + 1}.`];
   }
   const survives = (servers - 1) / 2;
   return [
-    `The cluster survives the loss of ${survives === 1 ? "one server" : `${survives} servers`} of ${servers}.`,
+    `The cluster survives the loss of ${survives === 1 ? "one server" : `${survives} servers`} out of ${servers}.`,
   ];
 }

@@ -19,7 +19,7 @@ describe("a plan to create a cluster", () => {
     timeFrom: ["node-1-0000", "node-2-0000"],
   });
 
-  it("starts the first server alone, then the others one by one, then all agents", () => {
+  it("starts the servers one by one, then all agents together", () => {
     expect(waves(plan).slice(1)).toEqual([
       [1, 2, 3, 4, 5].map((n) => `prepare.pi-${n}`),
       [1, 2, 3, 4, 5].map((n) => `fetch.pi-${n}`),
@@ -30,12 +30,12 @@ describe("a plan to create a cluster", () => {
     ]);
   });
 
-  it("has each step act at the node that it is about, and no secret in it", () => {
+  it("runs each step on its own node and contains no secrets", () => {
     for (const { id, node } of plan.steps.slice(1)) expect(node).toBe(`node-${id.at(-1)}-0000`);
     expect(JSON.stringify(plan)).not.toMatch(/token|K10|password/i);
   });
 
-  it("takes all back when a step fails", () => {
+  it("rolls everything back when a step fails", () => {
     expect(plan.onFailure).toBe("undo");
   });
 });
@@ -54,7 +54,7 @@ describe("a plan to restore a cluster", () => {
     });
   };
 
-  it("finds the backup good before it removes anything, and removes all before it starts anything", () => {
+  it("verifies the backup, then removes the old cluster, then starts the new one", () => {
     expect(waves(restore("sa", "sa"))).toEqual([
       ["check"],
       ["remove.pi-2"],
@@ -67,8 +67,8 @@ describe("a plan to restore a cluster", () => {
     ]);
   });
 
-  it("is refused while a server that cannot be reached may still run the cluster", () => {
-    expect(() => restore("sa.s", "s")).toThrow("pi-3 cannot be reached, and may still run cluster home");
+  it("is refused while a server of the old cluster is down", () => {
+    expect(() => restore("sa.s", "s")).toThrow("pi-3 is down, and may still have cluster home installed");
     expect(restore("s.a", "s").steps).toHaveLength(6);
   });
 });
@@ -85,7 +85,7 @@ describe("a plan to add nodes", () => {
     });
   };
 
-  it("moves a lone server's data to etcd before another server joins, when all are ready to", () => {
+  it("migrates a single server's data to etcd before another server joins", () => {
     const plan = add("sa", "ss", "sqlite");
     expect(waves(plan).slice(2)).toEqual([
       ["snapshot"],
@@ -97,7 +97,7 @@ describe("a plan to add nodes", () => {
     expect(plan.remarks[0]).toContain("cannot be undone");
   });
 
-  it("leaves the data where it is for agents", () => {
+  it("does not migrate the data when only agents join", () => {
     expect(waves(add("s", "aa", "sqlite"))).toEqual([
       ["prepare.pi-2", "prepare.pi-3"],
       ["fetch.pi-2", "fetch.pi-3"],
@@ -110,14 +110,14 @@ describe("a plan to add nodes", () => {
   });
 });
 
-describe("a plan to take a node out", () => {
+describe("a plan to remove a node", () => {
   const remove = (spec: string, name: string, isOlderPeer = false) => {
     const members = clusterMembers(spec);
     const leaving = members.find((it) => it.name === name) as ClusterMember;
     return planRemoval({ record, members, leaving, drainTimeoutMs: 1, deleteVolumes: false, isOlderPeer });
   };
 
-  it("moves its pods first, has a server forget it, and then removes K3s", () => {
+  it("drains the node and deletes it from Kubernetes before removing K3s", () => {
     const plan = remove("sssa", "pi-1");
     expect(waves(plan)).toEqual([["drain.pi-1"], ["retire.pi-1"], ["forget.pi-1"], ["remove.pi-1"]]);
     expect(plan.steps.map(({ node }) => node)).toEqual([
@@ -126,33 +126,33 @@ describe("a plan to take a node out", () => {
       "node-2-0000",
       "node-1-0000",
     ]);
-    expect(plan.remarks[0]).toContain("2 servers survive the loss of neither");
+    expect(plan.remarks[0]).toContain("2 servers tolerate no failures");
   });
 
-  it("does not retire an agent, or a server whose peer does not know that step", () => {
+  it("skips the retire step for agents and for servers on an older release", () => {
     expect(waves(remove("sssa", "pi-4"))).toEqual([["drain.pi-4"], ["forget.pi-4"], ["remove.pi-4"]]);
     expect(waves(remove("sssa", "pi-1", true))).toEqual([["drain.pi-1"], ["forget.pi-1"], ["remove.pi-1"]]);
   });
 
-  it("only forgets a node that is away", () => {
+  it("only deletes the node from Kubernetes if it is down", () => {
     expect(waves(remove("s.a", "pi-2"))).toEqual([["forget.pi-2"]]);
     expect(waves(remove("ss.s", "pi-3"))).toEqual([["forget.pi-3"]]);
   });
 
   it.each([
     ["the last server", "sa", "pi-1", "only server"],
-    ["one without which the others are no quorum", "ss.s", "pi-1", "would stop, because pi-3 is offline"],
-    ["any, where there is no quorum now", "s.ss", "pi-2", "Too few servers"],
+    ["a server that is needed for quorum", "ss.s", "pi-1", "would stop, because pi-3 is down"],
+    ["any node while the cluster has no quorum", "s.ss", "pi-2", "Too few servers"],
   ])("is refused for %s", (_, spec, name, message) => {
     expect(() => remove(spec, name)).toThrow(message);
   });
 });
 
-describe("a plan to upgrade", () => {
+describe("a plan to upgrade a cluster", () => {
   const upgrade = (members: ClusterMember[], to: string) =>
     planUpgrade({ record: clusterRecord({ version: "v1.36.1+k3s1" }), members, to, snapshot: "before" });
 
-  it("changes one server at a time, then agents a few at a time", () => {
+  it("upgrades servers one at a time, then agents in batches", () => {
     const plan = upgrade(clusterMembers(`sss${"a".repeat(10)}`, "v1.36.1+k3s1"), "v1.36.9+k3s1");
     const own = waves(plan).slice(1);
     expect(own.slice(0, 4)).toEqual([["snapshot"], ["upgrade.pi-1"], ["upgrade.pi-2"], ["upgrade.pi-3"]]);
@@ -160,7 +160,7 @@ describe("a plan to upgrade", () => {
     expect(own.at(-1)).toEqual(["note"]);
   });
 
-  it("moves pods away where the minor version changes, and has another server do that", () => {
+  it("drains nodes through another server when the minor version changes", () => {
     const plan = upgrade(clusterMembers("sss", "v1.36.1+k3s1"), VERSION);
     const first = plan.steps.filter(({ id }) => id.endsWith("drain.pi-1") || id === "upgrade.pi-1");
     expect(first.map(({ id, node }) => `${id} at ${node}`)).toEqual([
@@ -171,7 +171,7 @@ describe("a plan to upgrade", () => {
     expect(waves(upgrade(clusterMembers("s", "v1.36.1+k3s1"), VERSION))).toHaveLength(4);
   });
 
-  it("goes on with those that an earlier one has left out", () => {
+  it("upgrades only the nodes that an earlier upgrade missed", () => {
     const members = clusterMembers("saa", "v1.36.9+k3s1").map((it) =>
       it.name === "pi-3" ? { ...it, version: "v1.36.1+k3s1" } : it,
     );
@@ -184,14 +184,14 @@ describe("a plan to upgrade", () => {
     expect(() => upgrade(clusterMembers("s", "v1.36.1+k3s1"), "v1.36.1+k3s1")).toThrow("already");
   });
 
-  it("needs all servers, and leaves no minor version out", () => {
-    expect(() => upgrade(clusterMembers("ss.s"), VERSION)).toThrow("pi-3 of cluster home is offline");
+  it("is refused if a server is down or a minor version is skipped", () => {
+    expect(() => upgrade(clusterMembers("ss.s"), VERSION)).toThrow("pi-3 of cluster home is down");
     expect(() => upgrade(clusterMembers("s"), "v1.38.0+k3s1")).toThrow("upgrade to v1.37 first");
   });
 });
 
 describe("a plan to delete a cluster", () => {
-  it("removes K3s from agents, then from servers, then forgets the cluster", () => {
+  it("removes K3s from agents, then from servers, then deletes the record", () => {
     const plan = planDeletion({
       record,
       members: clusterMembers("sa.a"),
@@ -200,6 +200,6 @@ describe("a plan to delete a cluster", () => {
       deleteVolumes: false,
     });
     expect(waves(plan)).toEqual([["remove.pi-2"], ["remove.pi-1"], ["forget"]]);
-    expect(plan.remarks[1]).toContain("Offline: pi-3");
+    expect(plan.remarks[1]).toContain("Down: pi-3");
   });
 });

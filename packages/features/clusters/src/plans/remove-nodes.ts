@@ -60,7 +60,7 @@ function retireStep({ kubeName, name, node }: ClusterMember, after: readonly str
 }
 
 function remarksOnOfflineNode({ name, role }: ClusterMember): readonly string[] {
-  const stops = `${name} is offline. When it comes back, it stops and disables K3s, and keeps its data and volumes.`;
+  const stops = `${name} is down. When it comes back, it stops and disables K3s, and keeps its data and volumes.`;
   const token = `${name} still has the server token, which gives full access to the cluster. If you no longer control that machine, rotate the token with k3s token rotate.`;
   return role === "server" ? [stops, token] : [stops];
 }
@@ -83,11 +83,11 @@ function serverThatStays(
   const [first] = alive;
   const aliveNow = alive.length + (leaving.role === "server" && leaving.isAlive ? 1 : 0);
   if (first === undefined || aliveNow < quorumOf(servers.length)) {
-    throw fail(`Too few servers of cluster ${id} are online to change it: start them first`);
+    throw fail(`Too few servers of cluster ${id} are up to allow changes: start them first`);
   }
   if (alive.length < quorumOf(staying.length)) {
     const away = staying.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
-    throw fail(`Without ${leaving.name}, cluster ${id} would stop, because ${away.join(" and ")} is offline`);
+    throw fail(`Without ${leaving.name}, cluster ${id} would stop, because ${away.join(" and ")} is down`);
   }
   return first;
 }
@@ -127,7 +127,7 @@ export function planDeletion(options: DeletionPlanOptions): OperationPlan {
       ...(away.length === 0
         ? []
         : [
-            `Offline: ${away.join(", ")}. K3s stays on these nodes until they join another cluster or are reset. Their volumes are kept.`,
+            `Down: ${away.join(", ")}. K3s stays on these nodes until they join another cluster or are reset. Their volumes are kept.`,
           ]),
     ],
     access: { verb: "delete", resource: "clusters", name: id },

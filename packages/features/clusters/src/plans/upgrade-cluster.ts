@@ -31,7 +31,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
   if (missing !== undefined || first === undefined) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `The server ${missing?.name ?? ""} of cluster ${id} is offline: an upgrade needs all servers`,
+      `The server ${missing?.name ?? ""} of cluster ${id} is down: an upgrade needs all servers`,
     );
   }
   const present = members.filter(({ isAlive }) => isAlive);
@@ -39,7 +39,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
   // After a failed upgrade, the last node may have kept the new version. The steps then only check that all servers are ready.
   const behind = outdated.length === 0 && version !== to ? servers : outdated;
   if (behind.length === 0) {
-    throw new MeshError("FAILED_PRECONDITION", `All online nodes of cluster ${id} already run ${to}`);
+    throw new MeshError("FAILED_PRECONDITION", `All running nodes of cluster ${id} are already on ${to}`);
   }
   const saved = { name: snapshot, node: first.node };
   const fetches = behind.map((member) => fetchStep(member, to, []));
@@ -125,14 +125,12 @@ function upgradeRemarks(
     `The data of the cluster is backed up first, as ${snapshot} on ${first.name}.`,
     ...(isSameMinor(version, to)
       ? []
-      : [`A server that fails with ${to} cannot go back by itself: that needs a restore of the data.`]),
+      : [`A server that fails on ${to} cannot be rolled back automatically: its data has to be restored.`]),
     ...(serversOf(members).length === 1
       ? ["Its API is unavailable for about a minute while its only server restarts."]
       : []),
     ...(away.length === 0
       ? []
-      : [
-          `Offline: ${away.join(", ")}. Run the upgrade again when they are back: it only changes those nodes.`,
-        ]),
+      : [`Down: ${away.join(", ")}. Run the upgrade again when they are back: it only changes those nodes.`]),
   ];
 }

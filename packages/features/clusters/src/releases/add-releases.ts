@@ -11,12 +11,12 @@ import {
 } from "../contract/k3s-release.ts";
 import { checkComplete, type IncomingFile, storeChecked } from "./check-content.ts";
 import { checksumsIn } from "./checksums.ts";
-import { type OfficialFilesComponents, storeDownload } from "./official-files.ts";
+import { type OfficialFileDownloaderComponents, storeDownload } from "./official-file-downloader.ts";
 import type { HashedFile, ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
 import type { ReleaseTransfers, RunningTransfer } from "./release-transfers.ts";
 import { fileNamesOf } from "./release-website.ts";
 
-export interface AddReleasesComponents extends Pick<OfficialFilesComponents, "files" | "website"> {
+export interface AddReleasesComponents extends Pick<OfficialFileDownloaderComponents, "files" | "website"> {
   readonly catalogue: ReleaseCatalogue;
   readonly transfers: ReleaseTransfers;
   /** The directory into which users copy files by hand. */
@@ -46,7 +46,7 @@ export async function beginDownload(
     for (const fileName of fileNamesOf(architecture)) {
       const sha256 = hashes.get(fileName);
       if (sha256 === undefined) {
-        throw new MeshError("NOT_FOUND", `The release ${version} has no checksum for ${fileName}`);
+        throw new MeshError("NOT_FOUND", `Release ${version} has no checksum for ${fileName}`);
       }
       const file = { version, fileName, sha256 };
       wanted.push({ ...file, signature: await catalogue.sign(file, author) });

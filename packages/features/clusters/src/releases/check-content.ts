@@ -94,7 +94,7 @@ async function checkProgramEnd(path: string, bytes: number, fileName: string): P
   const header = await buffer(createReadStream(path, { end: HEADER_BYTES - 1 }));
   const endBytes = Number(header.readBigUInt64LE(40)) + header.readUInt16LE(58) * header.readUInt16LE(60);
   if (endBytes <= bytes) return;
-  const message = `${fileName} is incomplete: it has ${bytes} bytes of at least ${endBytes}. Copy it again`;
+  const message = `${fileName} is incomplete: it has ${bytes} bytes, but at least ${endBytes} are expected. Copy it again`;
   throw new MeshError("INVALID_ARGUMENT", message);
 }
 

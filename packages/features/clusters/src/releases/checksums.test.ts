@@ -8,7 +8,7 @@ const HASH = "ab".repeat(32);
 const LINE = `${HASH}  k3s-arm64\n`;
 const NAME = "sha256sum-arm64.txt";
 
-describe("the checksum files of a folder", () => {
+describe("checksum files in a folder", () => {
   let folder: string;
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "checksums-"));
@@ -21,7 +21,7 @@ describe("the checksum files of a folder", () => {
   }
 
   it.each(["sha256sum-arm64 (1).txt", "sha256sum-arm64.txt.1", "Copy of sha256sum-arm64.txt", "SHA256SUMS"])(
-    "include %s",
+    "are recognized under the name %s",
     async (name) => expect(await hashFrom({ [name]: LINE })).toBe(HASH),
   );
 
@@ -30,11 +30,11 @@ describe("the checksum files of a folder", () => {
     ["indentation and upper case", `  ${HASH.toUpperCase()}\tk3s-arm64 \n`],
     ["carriage returns only", `${HASH}  k3s\r${HASH}  k3s-arm64\r`],
     ["a Windows path", `${HASH} *C:\\My files\\k3s-arm64\r\n`],
-  ])("are read with %s", async (_what, content) => expect(await hashFrom({ [NAME]: content })).toBe(HASH));
+  ])("are parsed with %s", async (_what, content) => expect(await hashFrom({ [NAME]: content })).toBe(HASH));
 
   it("may be absent", async () => expect(await hashFrom({})).toBeUndefined());
 
-  it("may be there twice, and beside the metadata that macOS writes", async () => {
+  it("may be duplicated or accompanied by macOS metadata files", async () => {
     const files = { [NAME]: LINE, "sha256sum-arm64 (1).txt": LINE, [`._${NAME}`]: "\0\x05\x16\x07" };
     expect(await hashFrom(files)).toBe(HASH);
   });
@@ -49,12 +49,12 @@ describe("the checksum files of a folder", () => {
       { [NAME]: LINE, "sha256sum-arm64 (1).txt": LINE.replace("ab", "cd") },
       /k3s-arm64 has different checksums/,
     ],
-  ])("are refused for %s", async (_what, files, message) => {
+  ])("are rejected given %s", async (_what, files, message) => {
     await expect(hashFrom(files)).rejects.toThrow(message);
   });
 
-  it("are refused when one cannot be read", async () => {
+  it("are rejected if one cannot be read", async () => {
     await mkdir(join(folder, NAME));
-    await expect(hashFrom({})).rejects.toThrow(/cannot be read \(EISDIR\)/);
+    await expect(hashFrom({})).rejects.toThrow(/Could not read .* \(EISDIR\)/);
   });
 });

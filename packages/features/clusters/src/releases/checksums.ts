@@ -53,7 +53,7 @@ export async function checksumsIn(
 
 async function readChecksumFile(path: string): Promise<ReturnType<typeof parseChecksums>> {
   const content = await readSmallFile(path).catch((error: NodeJS.ErrnoException) => {
-    throw refusal(`${path} cannot be read (${error.code}): make it a file that all users may read`);
+    throw refusal(`Could not read ${path} (${error.code}): it must be a file that all users can read`);
   });
   const entries = content === undefined ? [] : parseChecksums(decodeTyped(content));
   if (entries.length > 0) return entries;

@@ -13,7 +13,7 @@ import {
 } from "../contract/k3s-release.ts";
 import type { manifest } from "../manifest.ts";
 import { type AddReleasesComponents, beginDownload, beginImport, storeUpload } from "./add-releases.ts";
-import { OfficialFiles, type OfficialFilesComponents } from "./official-files.ts";
+import { OfficialFileDownloader, type OfficialFileDownloaderComponents } from "./official-file-downloader.ts";
 import { ReleaseProvider } from "./provide-releases.ts";
 import {
   type DropOldFilesComponents,
@@ -27,7 +27,7 @@ import {
 import { ReleaseTransfers } from "./release-transfers.ts";
 import { ReleaseWebsite, type ReleaseWebsiteOptions } from "./release-website.ts";
 
-type ReleasesComponents = Omit<OfficialFilesComponents, "website"> &
+type ReleasesComponents = Omit<OfficialFileDownloaderComponents, "website"> &
   ReleaseCatalogueComponents &
   Pick<FeatureContext<typeof manifest>, "logger" | "settings">;
 
@@ -53,8 +53,8 @@ export function releasesFeature(
   const catalogue = new ReleaseCatalogue(components);
   const transfers = new ReleaseTransfers(components);
   const adding = { files, catalogue, transfers, website, importDirectory: options.importDirectory };
-  const official = new OfficialFiles({ ...components, website });
-  const provide = new ReleaseProvider({ clock, files, catalogue, official, website });
+  const downloader = new OfficialFileDownloader({ ...components, website });
+  const provide = new ReleaseProvider({ clock, files, catalogue, downloader, website });
 
   async function list(): Promise<ReleaseList> {
     const items = catalogue.all().map(async (record) => {
@@ -78,8 +78,8 @@ export function releasesFeature(
     name: "K3s releases",
     async start() {
       const tidy = () => dropOldFiles({ ...ports, catalogue, files });
-      const onError = (error: unknown) => logger.warn({ error }, "Old files of K3s cannot be removed");
-      subscriptions.add(official.serve(), removeWithRecords(catalogue, components));
+      const onError = (error: unknown) => logger.warn({ error }, "Failed to remove old K3s files");
+      subscriptions.add(downloader.serve(), removeWithRecords(catalogue, components));
       subscriptions.add(repeat(clock, TIDY_INTERVAL_MS, tidy, onError));
     },
     async stop() {
@@ -125,7 +125,7 @@ function removeWithRecords(
     try {
       if (await catalogue.isConfirmed(record)) confirmed.set(releaseKey(record), record.sha256);
     } catch (error) {
-      logger.warn({ error }, "A release cannot be judged");
+      logger.warn({ error }, "Failed to verify the signature of a K3s release");
     }
   };
   for (const record of collection.all()) void learn(record);
@@ -137,7 +137,7 @@ function removeWithRecords(
       confirmed.delete(id);
       if (collection.all().some(({ sha256 }) => sha256 === before)) continue;
       files.remove(before).catch((error: unknown) => {
-        logger.warn({ error, sha256: before }, "A file of a deleted release cannot be removed");
+        logger.warn({ error, sha256: before }, "Failed to remove a file of a deleted K3s release");
       });
     }
   });

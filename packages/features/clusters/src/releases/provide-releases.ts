@@ -4,13 +4,13 @@ import { MeshError } from "@pi-controller/schema";
 import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
 import type { K3sReleases } from "../ports.ts";
 import { compareVersions } from "../survey/k3s-version.ts";
-import type { OfficialFiles } from "./official-files.ts";
+import type { OfficialFileDownloader } from "./official-file-downloader.ts";
 import type { HashedFile, ReleaseCatalogue } from "./release-catalogue.ts";
 import { fileNamesOf, type ReleaseWebsite } from "./release-website.ts";
 
 export interface ProvideReleasesComponents extends Pick<FeatureContext, "clock" | "files"> {
   readonly catalogue: ReleaseCatalogue;
-  readonly official: OfficialFiles;
+  readonly downloader: OfficialFileDownloader;
   readonly website: Pick<ReleaseWebsite, "versions" | "checksums">;
 }
 
@@ -83,7 +83,7 @@ export class ReleaseProvider implements K3sReleases {
       beforeBytes += file.bytes ?? 0;
     }
     const [program, images = null] = placed;
-    if (program === undefined) throw new MeshError("INTERNAL", "A release without a program was provided");
+    if (program === undefined) throw new MeshError("INTERNAL", "The K3s release has no binary");
     return { version, program: { path: program.path, sha256: program.sha256 }, images };
   }
 
@@ -105,9 +105,9 @@ export class ReleaseProvider implements K3sReleases {
   }
 
   #fetchFile(file: WantedFile, options: TransferOptions): Promise<string> {
-    const { files, official } = this.#components;
+    const { files, downloader } = this.#components;
     const { bytes, sha256 } = file;
-    return bytes === undefined ? official.fetch(file, options) : files.fetch({ sha256, bytes }, options);
+    return bytes === undefined ? downloader.fetch(file, options) : files.fetch({ sha256, bytes }, options);
   }
 
   /** The program first, then the images, if there are any. @throws MeshError FAILED_PRECONDITION */
@@ -133,7 +133,7 @@ export class ReleaseProvider implements K3sReleases {
       return sha256 === undefined ? [] : [{ version, fileName, sha256, bytes: undefined }];
     });
     if (wanted[0]?.fileName !== fileNamesOf(architecture)[0])
-      throw cannotHave(version, architecture, "it has no program");
+      throw cannotHave(version, architecture, "the release has no binary");
     this.#published.set(key, wanted);
     return wanted;
   }

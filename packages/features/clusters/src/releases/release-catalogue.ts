@@ -104,10 +104,7 @@ export class ReleaseCatalogue {
   async confirm(version: string, hashes: readonly string[], author: ReleaseAuthor): Promise<void> {
     const records = this.#filesOf(version);
     if (records.some(({ sha256 }) => !hashes.includes(sha256))) {
-      throw new MeshError(
-        "ABORTED",
-        "The files of this release were changed in the meantime: check their hashes again",
-      );
+      throw new MeshError("ABORTED", "The files of this release have changed: check their checksums again");
     }
     for (const record of records) await this.put(record, author, await this.sign(record, author));
   }

@@ -29,8 +29,8 @@ function start(count: number) {
   return { files, states, transfers };
 }
 
-describe("transfers of files", () => {
-  it("run eight at a time, and each of the others in its turn", async () => {
+describe("release file transfers", () => {
+  it("run eight at a time and queue the rest", async () => {
     const { files, states, transfers } = start(30);
     expect(states()).toEqual([0, 0, 8, 22]);
     files[0]?.resolve();
@@ -45,7 +45,7 @@ describe("transfers of files", () => {
     expect(await transfers.run(fileOf(50, "upload"), async () => "taken")).toBe("taken");
   });
 
-  it("are refused together when too many wait, and come once when they are asked for again", () => {
+  it("are rejected as a batch when the queue is full, not counting duplicates", () => {
     const { files, states, transfers } = start(30);
     const work = () => new Promise(() => {});
     transfers.begin(files.map(({ transfer }) => ({ transfer, work })));

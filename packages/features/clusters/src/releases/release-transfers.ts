@@ -72,7 +72,7 @@ export class ReleaseTransfers {
 
   async stop(): Promise<void> {
     this.#waiting = [];
-    this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
+    this.#stopping.abort(new MeshError("CANCELLED", "The peer is shutting down"));
     await Promise.allSettled(this.#running);
   }
 
@@ -112,7 +112,7 @@ export class ReleaseTransfers {
       });
       if (!isKnown) {
         const { fileName, version } = transfer;
-        this.#logger.error({ error, fileName, version }, "The transfer of a K3s file failed");
+        this.#logger.error({ error, fileName, version }, "Failed to transfer a K3s file");
       }
       throw error;
     } finally {
@@ -141,7 +141,7 @@ function hasEnded({ state }: ReleaseTransfer): boolean {
 }
 
 function tooMany(): MeshError {
-  return new MeshError("RESOURCE_EXHAUSTED", "Too many transfers at the same time: try again later", {
+  return new MeshError("RESOURCE_EXHAUSTED", "Too many transfers are in progress: try again later", {
     retryAfterMs: 30_000,
   });
 }

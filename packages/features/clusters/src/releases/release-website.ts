@@ -46,7 +46,7 @@ export class ReleaseWebsite {
   async versions(signal: AbortSignal): Promise<readonly string[]> {
     const { channelsUrl } = this.#options;
     const parsed = channelsSchema.safeParse(parseJson(await this.#text(channelsUrl, signal)));
-    if (!parsed.success) throw unavailable(channelsUrl, "its answer is not a list of K3s channels");
+    if (!parsed.success) throw unavailable(channelsUrl, "the response is not a list of K3s channels");
     const channels = parsed.data.data.filter(({ id }) => id !== "testing");
     const stable = channels.filter(({ id }) => id === "stable");
     const latest = [...stable, ...channels].flatMap(({ latest: version }) => version ?? []);
@@ -61,7 +61,7 @@ export class ReleaseWebsite {
   ): Promise<ReadonlyMap<string, string>> {
     const url = this.#urlOf(version, checksumsNameOf(architecture));
     const hashes = new Map(parseChecksums(await this.#text(url, signal)));
-    if (hashes.size === 0) throw unavailable(url, "its answer has no checksums");
+    if (hashes.size === 0) throw unavailable(url, "the response contains no checksums");
     return hashes;
   }
 
@@ -116,7 +116,7 @@ export class ReleaseWebsite {
     try {
       for await (const chunk of response as AsyncIterable<Buffer>) {
         bytes += chunk.byteLength;
-        if (bytes > MAX_TEXT_BYTES) throw unavailable(url, "its answer is too long");
+        if (bytes > MAX_TEXT_BYTES) throw unavailable(url, "the response is too large");
         chunks.push(chunk);
       }
     } catch (error) {
@@ -139,11 +139,14 @@ export class ReleaseWebsite {
       const { location } = response.headers;
       if (statusCode === 404) throw new MeshError("NOT_FOUND", `${url} not found`);
       if (statusCode < 300 || statusCode > 399 || location === undefined) {
-        throw unavailable(url, `it answers with status ${statusCode}`);
+        throw unavailable(url, `the server responded with status ${statusCode}`);
       }
       const next = new URL(location, target);
       if (next.protocol !== "https:" && next.protocol !== target.protocol) {
-        throw unavailable(url, `it redirects to ${next.protocol}//${next.host}, which is not encrypted`);
+        throw unavailable(
+          url,
+          `the server redirected to ${next.protocol}//${next.host}, which is not encrypted`,
+        );
       }
       target = next;
     }
@@ -158,7 +161,7 @@ export class ReleaseWebsite {
       const agent = isSecure ? this.#agents.https : this.#agents.http;
       const options = { agent, headers: { "user-agent": "pi-controller", ...headers }, signal };
       const request = (isSecure ? httpsGet : httpGet)(url, options, resolve);
-      request.setTimeout(SILENCE_MS, () => request.destroy(new Error("no answer for 30 s")));
+      request.setTimeout(SILENCE_MS, () => request.destroy(new Error("no data received for 30 s")));
       request.on("error", (error) => reject(failure(url.href, error, signal)));
     });
   }
@@ -167,7 +170,7 @@ export class ReleaseWebsite {
 function failure(url: string, error: unknown, signal: AbortSignal): MeshError {
   if (error instanceof MeshError) return error;
   if (signal.aborted && signal.reason instanceof MeshError) return signal.reason;
-  return unavailable(url, signal.aborted ? "no answer in time" : describeNetworkError(error), error);
+  return unavailable(url, signal.aborted ? "the request timed out" : describeNetworkError(error), error);
 }
 
 function unavailable(url: string, reason: string, cause?: unknown): MeshError {

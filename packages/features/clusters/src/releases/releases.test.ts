@@ -17,7 +17,7 @@ import { dropOldFiles } from "./release-catalogue.ts";
 
 const signal = () => new AbortController().signal;
 
-describe("releases of K3s", () => {
+describe("K3s releases", () => {
   let mesh: ReleaseMesh;
   beforeEach(() => {
     mesh = new ReleaseMesh();
@@ -62,7 +62,7 @@ describe("releases of K3s", () => {
     );
   }
 
-  it("are downloaded by one node, and installed from it by another", async () => {
+  it("are downloaded by one node and fetched from it by another", async () => {
     const [a, b] = (await mesh.start(2)) as [ReleaseNode, ReleaseNode];
     expect((await list(a)).available).toEqual([VERSION, "v1.38.0+k3s1"]);
     mesh.website.breakAfterBytes = 1_000_000;
@@ -87,7 +87,7 @@ describe("releases of K3s", () => {
     expect(b.releases.provide.has(VERSION, "arm64")).toBe(true);
   });
 
-  it("come from the internet once when several nodes need one that nobody has added", async () => {
+  it("are downloaded only once when several nodes need the same one", async () => {
     const nodes = await mesh.start(4);
     const provided = await Promise.all(
       nodes.map(({ releases }) => releases.provide.provide(VERSION, "arm64", { signal: signal() })),
@@ -102,7 +102,7 @@ describe("releases of K3s", () => {
     ]);
   });
 
-  it("that the internet has a checksum of, but does not give, are refused at every node", async () => {
+  it("fail on every node if the download site lists a checksum but lacks the file", async () => {
     const nodes = await mesh.start(2);
     mesh.website.files.delete(`/download/${VERSION}/k3s-arm64`);
     const refused = nodes.map(({ releases }) =>
@@ -113,7 +113,7 @@ describe("releases of K3s", () => {
     await Promise.all(refused);
   });
 
-  it("are no longer waited for when the caller that wants them is told to stop", async () => {
+  it("reject with CANCELLED when the caller aborts a download", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     mesh.website.isStalled = true;
     const stop = new AbortController();
@@ -123,7 +123,7 @@ describe("releases of K3s", () => {
     await expect(provided).rejects.toMatchObject({ code: "CANCELLED" });
   });
 
-  it("leave a node when they take too much of it, unless somebody has added them", async () => {
+  it("are evicted when they exceed the disk budget, unless a user added them", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     await a.releases.provide.provide(VERSION, "arm64", { signal: signal() });
     await upload(a, "k3s", programFor(X64));
@@ -135,7 +135,7 @@ describe("releases of K3s", () => {
     expect(a.store.list().map(({ sha256 }) => sha256)).toEqual([hashOf(programFor(X64))]);
   });
 
-  it("are taken from what somebody copied to a node, when the checksums fit", async () => {
+  it("are imported from a node's import directory if the checksums match", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     await expect(call(a, "import", { version: VERSION })).rejects.toThrow(/copy k3s-arm64/);
     const folder = join(a.importDirectory, VERSION);
@@ -165,29 +165,29 @@ describe("releases of K3s", () => {
 
   it.each([
     ["a web page", "k3s-arm64", Buffer.from("<!DOCTYPE html><html>Log in</html>".padEnd(5_000)), /web page/],
-    ["another architecture", "k3s-arm64", programFor(X64), /program for x64, not for arm64/],
+    ["for another architecture", "k3s-arm64", programFor(X64), /program for x64, not for arm64/],
     ["text", "k3s", Buffer.from("404: Not Found"), /not a Linux program/],
     [
-      "half a program",
+      "a truncated binary",
       "k3s-arm64",
       programFor(ARM64).subarray(0, 1_000_000),
       /incomplete: it has 1000000 bytes/,
     ],
     [
-      "half an archive",
+      "a truncated archive",
       "k3s-airgap-images-arm64.tar.zst",
       images.subarray(0, 60_000),
       /incomplete or damaged/,
     ],
-    ["no archive", "k3s-airgap-images-arm64.tar.zst", programFor(ARM64), /not a .zst archive/],
-  ])("refuses %s for a file", async (_what, fileName, content, problem) => {
+    ["not an archive", "k3s-airgap-images-arm64.tar.zst", programFor(ARM64), /not a .zst archive/],
+  ])("reject an upload that is %s", async (_what, fileName, content, problem) => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     await expect(upload(a, fileName, content)).rejects.toThrow(problem);
     expect(a.store.list()).toEqual([]);
     expect((await list(a)).items).toEqual([]);
   });
 
-  it("are installed only while somebody stands behind them who may", async () => {
+  it("are installed only while signed by an authorized user", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     const program = programFor(ARM64);
     await expect(upload(a, "k3s-arm64", program, "0".repeat(64))).rejects.toThrow(/Wrong file/);

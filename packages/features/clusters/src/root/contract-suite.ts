@@ -50,12 +50,13 @@ export const contractSuite: ContractSuite = (machine) => {
     for (;;) {
       const k3s = await host.k3s();
       if (k3s.state === state) return k3s;
-      if (performance.now() > deadline) throw new Error(`K3s is not ${state} but ${JSON.stringify(k3s)}`);
+      if (performance.now() > deadline)
+        throw new Error(`Expected K3s to be ${state}, but got ${JSON.stringify(k3s)}`);
       await sleep(50);
     }
   };
 
-  it("takes K3s through its life, and leaves nothing of it", async () => {
+  it("installs, runs and removes K3s without leaving anything behind", async () => {
     await host.installK3s(release());
     expect(await host.k3s()).toEqual({
       state: "stopped",
@@ -137,7 +138,7 @@ export const contractSuite: ContractSuite = (machine) => {
     expect(await machine.existing(TRACES)).toEqual([]);
   });
 
-  it("repeats each action without harm", async () => {
+  it("allows every action to be repeated safely", async () => {
     for (let round = 0; round < 2; round++) {
       await host.installK3s(release());
       await host.configureK3s(firstServer());
@@ -150,7 +151,7 @@ export const contractSuite: ContractSuite = (machine) => {
     expect((await host.k3s()).state).toBe("removed");
   });
 
-  it("installs no file with another hash than expected", async () => {
+  it("refuses to install a file with the wrong hash", async () => {
     const files = release();
     const wrong = { ...files, program: { ...files.program, sha256: "0".repeat(64) } };
     expect((await refusal(host.installK3s(wrong))).code).toBe("INVALID_ARGUMENT");
@@ -163,7 +164,7 @@ export const contractSuite: ContractSuite = (machine) => {
     expect(await machine.existing(TRACES)).toEqual([]);
   });
 
-  it("says why K3s does not run, without secrets", async () => {
+  it("reports why K3s is not running, without revealing secrets", async () => {
     const token = "K10ab::server:wrong-password";
     await host.installK3s(release());
     await host.configureK3s({
@@ -188,7 +189,7 @@ export const contractSuite: ContractSuite = (machine) => {
     await host.removeK3s();
   });
 
-  it("restarts K3s after a crash only while its automatic start is on", async () => {
+  it("restarts K3s after a crash only while auto-start is enabled", async () => {
     await host.installK3s(release());
     await host.configureK3s({ ...firstServer(), token: "wrong" });
     await host.setK3sAutoStart(false);
@@ -203,7 +204,7 @@ export const contractSuite: ContractSuite = (machine) => {
     await host.removeK3s();
   });
 
-  it("does not call an agent running before a server has accepted it, also after a crash", async () => {
+  it("reports an agent as running only once a server has accepted it", async () => {
     const agent = {
       ...firstServer(),
       role: "agent",
@@ -221,7 +222,7 @@ export const contractSuite: ContractSuite = (machine) => {
     await host.removeK3s();
   });
 
-  it("names the field that is wrong, and changes nothing", async () => {
+  it("names the invalid field and changes nothing", async () => {
     const fieldOf = async (call: Promise<unknown>) =>
       (await refusal(call)).details.fields?.map(({ field }) => field);
     const files = release();
@@ -240,7 +241,7 @@ export const contractSuite: ContractSuite = (machine) => {
     expect(await machine.existing(TRACES)).toEqual([]);
   });
 
-  it("leaves alone a K3s that somebody else has installed", async () => {
+  it("does not touch a K3s that Pi-Controller did not install", async () => {
     const unit = "/etc/systemd/system/k3s.service";
     await machine.put(unit, "[Service]\nExecStart=/bin/true\n");
     expect((await host.k3s()).state).toBe("foreign");

@@ -25,7 +25,7 @@ import {
 } from "./set-up-k3s.ts";
 import { simulation } from "./simulation.ts";
 
-const snapshotName = { input: snapshotNameSchema, inputName: "name of a snapshot" };
+const snapshotName = { input: snapshotNameSchema, inputName: "snapshot name" };
 
 export const k3sActions = defineRootActions(
   {
@@ -34,7 +34,7 @@ export const k3sActions = defineRootActions(
     installK3s: rootAction({
       effect: "write",
       input: k3sFilesSchema,
-      inputName: "files of K3s",
+      inputName: "K3s files",
       uploads: { program: "program", images: "images" },
       summarize: ({ program, version }) => `${version}, SHA-256 ${program.sha256}`,
       run: installK3s,
@@ -43,7 +43,7 @@ export const k3sActions = defineRootActions(
     configureK3s: rootAction({
       effect: "write",
       input: k3sConfigurationSchema,
-      inputName: "configuration of K3s",
+      inputName: "K3s configuration",
       summarize: ({ joinUrl, role }) => `as ${role}${joinUrl === null ? "" : ` of ${joinUrl}`}`,
       run: configureK3s,
     }),
@@ -57,7 +57,7 @@ export const k3sActions = defineRootActions(
     setK3sAutoStart: rootAction({
       effect: "write",
       input: z.boolean(),
-      inputName: "automatic start of K3s",
+      inputName: "K3s auto-start setting",
       run: setK3sAutoStart,
     }),
     /** Stops the service and its pods, and keeps it from starting at boot until `startK3s`. Its files and data stay. */
@@ -90,7 +90,7 @@ export const k3sActions = defineRootActions(
       effect: "write",
       concurrent: true,
       input: tokenLifetimeSchema,
-      inputName: "lifetime of a token",
+      inputName: "token lifetime",
       run: createAgentToken,
     }),
     /**
@@ -102,7 +102,7 @@ export const k3sActions = defineRootActions(
     offerDevices: rootAction({
       effect: "write",
       input: deviceNamesSchema,
-      inputName: "names of devices",
+      inputName: "device names",
       run: offerDevices,
     }),
 
@@ -112,7 +112,7 @@ export const k3sActions = defineRootActions(
     readK3sSnapshot: rootAction({
       effect: "read",
       input: snapshotQuerySchema,
-      inputName: "part of a snapshot",
+      inputName: "snapshot part",
       run: readSnapshot,
     }),
     /** Succeeds even if there is no such snapshot. */

@@ -8,7 +8,10 @@ export async function readSecret(access: RootAccess, what: "kubeconfig" | "serve
   await installedRecord(access);
   const text = await access.read(what === "kubeconfig" ? KUBECONFIG : SERVER_TOKEN);
   if (text === undefined) {
-    throw new MeshError("FAILED_PRECONDITION", `There is no ${what} here: K3s has not run as a server yet`);
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `No ${what} found: K3s has not run as a server on this machine yet`,
+    );
   }
   return what === "kubeconfig" ? text : text.trim();
 }

@@ -68,7 +68,7 @@ export async function readSnapshot(
   await installedRecord(access);
   const folder = folderOf(name);
   if (!(await access.exists(folder)) || (await access.exists(unfinished(folder)))) {
-    throw new MeshError("NOT_FOUND", `There is no snapshot ${name} on this machine`);
+    throw new MeshError("NOT_FOUND", `Snapshot ${name} not found on this machine`);
   }
   // K3s appends the node's name and the time to the snapshot's name.
   const files = (await runChecked(access, "find", [folder, "-type", "f", "-printf", "%s %p\\n"]))
@@ -76,7 +76,7 @@ export async function readSnapshot(
     .map((line) => ({ bytes: Number.parseInt(line, 10), path: line.slice(line.indexOf(" ") + 1) }));
   const database = files.find(({ path }) => path === `${folder}/${DATABASE}`);
   const file = database ?? files.find(({ path }) => path.startsWith(`${folder}/${name}-`));
-  if (file === undefined) throw new MeshError("DATA_LOSS", `The snapshot ${name} has no data`);
+  if (file === undefined) throw new MeshError("DATA_LOSS", `Snapshot ${name} has no data`);
   const part = await access.readPart(file.path, offset, PART_BYTES);
   return {
     datastore: database === undefined ? "etcd" : "sqlite",

@@ -16,7 +16,7 @@ export async function listVolumes(access: RootAccess): Promise<readonly K3sVolum
 
 export async function deleteVolumes(access: RootAccess): Promise<void> {
   if ((await ownRecord(access)) !== undefined) {
-    throw new MeshError("FAILED_PRECONDITION", "Pods may still use the volumes: remove K3s first");
+    throw new MeshError("FAILED_PRECONDITION", "Pods may still be using the volumes: remove K3s first");
   }
   for (const path of await volumePaths(access)) await access.remove(path);
   await removeEmptyFolders(access, [K3S_VOLUMES_FOLDER, DATA_FOLDER, RANCHER_FOLDER]);

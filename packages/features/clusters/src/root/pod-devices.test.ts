@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { deviceSpecification, podDevicesIn } from "./pod-devices.ts";
 
-it("shows each share of an I2C bus to its containers as the bus, from a directory of its own", () => {
+it("mounts each I2C bus share at the bus's path, from its own host directory", () => {
   const { devices } = deviceSpecification(podDevicesIn("/peer"), ["i2c-1", "i2c-1-share2"]);
   const busAt = (hostPath: string) => ({
     env: ["I2C_1_SOCKET=/run/pins/i2c-1/socket"],

@@ -30,8 +30,8 @@ function hostWhere(name: string, outcome: () => Promise<ProgramResult>): K3sClie
   });
 }
 
-describe("the data folder", () => {
-  it("is not another K3s while it is empty or holds only lost+found", async () => {
+describe("the K3s data folder", () => {
+  it("does not count as a foreign K3s if it is empty or holds only lost+found", async () => {
     mkdirSync(pathOf(DATA), { recursive: true });
     expect((await machine.host.k3s()).state).toBe("removed");
     mkdirSync(pathOf(`${DATA}/lost+found`));
@@ -40,7 +40,7 @@ describe("the data folder", () => {
     expect((await machine.host.k3s()).state).toBe("foreign");
   });
 
-  it("stays a link to another disk, which is emptied", async () => {
+  it("is emptied but kept on removal if it is a symlink to another disk", async () => {
     mkdirSync(pathOf("/mnt/ssd/lost+found"), { recursive: true });
     mkdirSync(pathOf("/var/lib/rancher"), { recursive: true });
     symlinkSync(pathOf("/mnt/ssd"), pathOf(DATA));
@@ -72,7 +72,7 @@ describe("removing K3s", () => {
     expect(textOf("/restored")).toBe("-A INPUT -j ACCEPT\n");
   });
 
-  it("deletes the network namespaces of pods, and no others", async () => {
+  it("deletes only the network namespaces of pods", async () => {
     await machine.host.installK3s(files());
     for (const name of ["cni-1234", "vpn"]) await machine.put(`/run/netns/${name}`, "");
     await machine.host.removeK3s();
@@ -80,8 +80,8 @@ describe("removing K3s", () => {
   });
 });
 
-describe("the commands that come with K3s", () => {
-  it("are installed and removed with it", async () => {
+describe("the commands bundled with K3s", () => {
+  it("are installed and removed together with K3s", async () => {
     await machine.host.installK3s(files());
     expect(namesIn(COMMANDS)).toEqual(["crictl", "ctr", "k3s", "k3s-killall.sh", "kubectl"]);
     expect(textOf(`${COMMANDS}/kubectl`)).toBe(textOf(`${COMMANDS}/k3s`));
@@ -89,7 +89,7 @@ describe("the commands that come with K3s", () => {
     expect(namesIn(COMMANDS)).toEqual([]);
   });
 
-  it("never replace, shadow or remove those of somebody else", async () => {
+  it("never replace, shadow or remove commands that were installed separately", async () => {
     await machine.put(`${COMMANDS}/kubectl`, "theirs");
     await machine.put(`${COMMANDS}/k3s-killall.sh`, "theirs");
     await machine.put("/usr/bin/ctr", "theirs");
@@ -104,7 +104,7 @@ describe("the commands that come with K3s", () => {
     ]);
   });
 
-  it("stay when somebody has replaced them since", async () => {
+  it("are kept on removal if they were replaced after installation", async () => {
     await machine.host.installK3s(files());
     rmSync(pathOf(`${COMMANDS}/kubectl`));
     await machine.put(`${COMMANDS}/kubectl`, "theirs");

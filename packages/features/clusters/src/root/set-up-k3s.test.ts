@@ -59,14 +59,14 @@ const server: K3sConfiguration = {
   disable: [],
 };
 
-describe("a server that is to keep its data in etcd", () => {
-  it("begins anew where moving it there broke off", async () => {
+describe("configuring a server for etcd", () => {
+  it("discards the partial etcd data of an interrupted migration", async () => {
     const { access, has } = await machineWith("state.db", "etcd/member/wal");
     await configureK3s(access, server);
     expect([has("state.db"), has("etcd")]).toEqual([true, false]);
   });
 
-  it("keeps what is there when it has been moved, or was never elsewhere", async () => {
+  it("keeps the etcd data after a completed migration", async () => {
     const { access, has } = await machineWith("state.db.migrated", "etcd/member/wal");
     await configureK3s(access, server);
     expect(has("etcd/member/wal")).toBe(true);

@@ -40,13 +40,13 @@ describe("K3s on a simulated machine", () => {
   const isRunning = (host: { k3s(): Promise<{ state: string }> }) =>
     expect.poll(async () => (await host.k3s()).state, { timeout: 60_000 }).toBe("running");
 
-  it("has the port of K3s for itself, beside others", async () => {
+  it("runs on several machines at once, each with its own address", async () => {
     const [one, other] = await Promise.all([start(), start()]);
     expect(one.address).not.toBe(other.address);
     await Promise.all([runK3s(one), runK3s(other)]);
   });
 
-  it("ends K3s when it is switched off, and starts it when it is switched on", async () => {
+  it("stops at power-off and starts at power-on", async () => {
     const before = await start();
     await runK3s(before);
     await before.switchOff();
@@ -56,7 +56,7 @@ describe("K3s on a simulated machine", () => {
     expect((await after.host.facts([6443])).busyPorts).toEqual([]);
   });
 
-  it("brings the kubelet to the peer, and containers to its devices", async () => {
+  it("connects the kubelet to the peer, and containers to their devices", async () => {
     const machine = await start();
     await runK3s(machine);
     const { ofDevice, registration } = podDevicesIn(machine.peerDirectory);
@@ -91,14 +91,14 @@ describe("K3s on a simulated machine", () => {
     });
   });
 
-  it("starts K3s again after a reboot", async () => {
+  it("starts again after a reboot", async () => {
     const machine = await start();
     await runK3s(machine);
     await machine.host.reboot();
     await isRunning(machine.host);
   });
 
-  it("leaves a disabled K3s off when it is switched on", async () => {
+  it("stays off at power-on if it is disabled", async () => {
     const before = await start();
     await runK3s(before);
     await before.host.disableK3s();

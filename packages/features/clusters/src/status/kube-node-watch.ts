@@ -26,7 +26,7 @@ export function healthPublisher(
   const looks = new SerialQueue();
   return () =>
     looks.run(look).catch((error: unknown) => {
-      logger.warn({ error }, "This node's Kubernetes could not be looked at");
+      logger.warn({ error }, "Failed to check this node's Kubernetes status");
     });
 
   /** Programs that have moved to the ingress ports since the cluster was created. */
@@ -106,11 +106,11 @@ function findDrift(
 }
 
 function k3sDrift({ state, role, reason }: K3sState, record: KubeNodeRecord): string | undefined {
-  if (state === "failed") return `K3s does not start: ${reason ?? "reason unknown"}`;
+  if (state === "failed") return `K3s failed to start: ${reason ?? "reason unknown"}`;
   if (state === "starting") return `K3s has not finished starting${reason === null ? "" : `: ${reason}`}`;
   if (state === "stopped") return "K3s is stopped: start it with systemctl start k3s or k3s-agent";
   if (state === "removed" || state === "foreign") return "K3s was removed or replaced manually";
-  return role === record.role ? undefined : `K3s runs as ${role}, not as ${record.role}`;
+  return role === record.role ? undefined : `K3s is running as ${role} instead of ${record.role}`;
 }
 
 /**

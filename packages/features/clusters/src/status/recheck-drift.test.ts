@@ -25,7 +25,7 @@ function start(stored: string[] | undefined, find: () => string[] = () => []) {
 }
 
 it.each([
-  ["is in no cluster", undefined],
+  ["is not in a cluster", undefined],
   ["is healthy", []],
 ])("does not check a node that %s", async (_what, stored) => {
   const { clock, publishHealth } = start(stored);
@@ -33,8 +33,8 @@ it.each([
   expect(publishHealth).not.toHaveBeenCalled();
 });
 
-it("checks soon after a restart with drift on record, and after each new problem", async () => {
-  const { clock, publish, publishHealth } = start(["The pins controller is impaired"]);
+it("rechecks soon after a restart with recorded drift, and after each new problem", async () => {
+  const { clock, publish, publishHealth } = start(["The pins controller is degraded"]);
   await clock.advance(5_000);
   expect(publishHealth).toHaveBeenCalledTimes(1);
   await clock.advance(HOUR_MS);
@@ -43,14 +43,14 @@ it("checks soon after a restart with drift on record, and after each new problem
   expect(publishHealth).toHaveBeenCalledTimes(2);
 });
 
-it("gives up on a lasting problem, even if its text keeps changing", async () => {
+it("stops rechecking a persistent problem, even if its text keeps changing", async () => {
   let crashes = 0;
-  const { clock, publishHealth } = start(["K3s does not start"], () => [`K3s crashed ${++crashes} times`]);
+  const { clock, publishHealth } = start(["K3s failed to start"], () => [`K3s crashed ${++crashes} times`]);
   await clock.advance(HOUR_MS);
   expect(publishHealth).toHaveBeenCalledTimes(5);
 });
 
-it("does not check once it is stopped", async () => {
+it("does not check after it is stopped", async () => {
   const { clock, publishHealth, stop } = start(["K3s is stopped"]);
   stop();
   await clock.advance(HOUR_MS);

@@ -25,19 +25,19 @@ function asker(input: object, action = "clusters.prepare"): AskingNode {
   return { node, operation: "01K4XG7YQ00000000000000001", isUndoing: false, steps: [step] };
 }
 
-describe("the questions of nodes that join", () => {
+describe("handling requests from joining nodes", () => {
   const planned = { cluster, kubeName: "pi-b", role: "agent" };
 
   it.each([
-    ["the role of a server", asker(planned), { ...planned, role: "server" }],
+    ["another role", asker(planned), { ...planned, role: "server" }],
     ["another name", asker(planned), { ...planned, kubeName: "pi-a" }],
     [
       "another cluster",
       asker({ ...planned, cluster: { ...cluster, uid: "01K4XG7YQ00000000000000003" } }),
       planned,
     ],
-    ["a step that lets nobody in", asker(planned, "clusters.upgrade"), planned],
-  ])("are refused for %s than planned", async (_what, from, asked) => {
+    ["a step that adds no node", asker(planned, "clusters.upgrade"), planned],
+  ])("rejects a request that does not match the plan: %s", async (_what, from, asked) => {
     for (const question of ["clusters.join", "clusters.forget-node"]) {
       await expect(answers().get(question)?.(asked, from)).rejects.toMatchObject({
         code: "PERMISSION_DENIED",
@@ -45,14 +45,14 @@ describe("the questions of nodes that join", () => {
     }
   });
 
-  it("give no token to a node whose step is being undone", async () => {
+  it("issues no token to a node whose step is being undone", async () => {
     const leaving = { ...asker(planned), isUndoing: true };
     await expect(answers().get("clusters.join")?.(planned, leaving)).rejects.toMatchObject({
       code: "PERMISSION_DENIED",
     });
   });
 
-  it("are looked at when they are as planned", async () => {
+  it("lets a request that matches the plan through to the server check", async () => {
     await expect(answers().get("clusters.join")?.(planned, asker(planned))).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
       message: "This node is not a server of cluster home",
@@ -62,7 +62,7 @@ describe("the questions of nodes that join", () => {
 
 const again = { id: "home", uid: "01K4XG7YQ00000000000000003" };
 
-it("gives agents that join together one token, and a new one to a later cluster, after a minute and after a failure", async () => {
+it("shares one token among agents that join the same cluster within a minute", async () => {
   const clock = new VirtualClock();
   let made = 0;
   const createAgentToken = async () => {

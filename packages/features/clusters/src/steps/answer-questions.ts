@@ -87,7 +87,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
   function settingsOf(cluster: ClusterKey): ClusterRecord {
     const record = documents.mesh.collection(clustersCollection).get(cluster.id);
     if (record?.uid === cluster.uid) return record;
-    throw new MeshError("UNAVAILABLE", `This node has not heard of the cluster ${cluster.id} yet`);
+    throw new MeshError("UNAVAILABLE", `Cluster ${cluster.id} is not known on this node yet`);
   }
 
   function answer<Payload extends z.ZodType, Answer extends z.ZodType>(
@@ -116,7 +116,7 @@ function requirePlanned(
   if (isPlanned) return;
   throw new MeshError(
     "PERMISSION_DENIED",
-    `No plan has this node in the cluster ${cluster.id} as ${kubeName}`,
+    `No operation adds this node to cluster ${cluster.id} as ${kubeName}`,
   );
 }
 

@@ -12,7 +12,7 @@ function brokenAt(...observations: readonly Observation[]): number | undefined {
   )?.[0];
 }
 
-it("lets a slow attempt after a crash take its time", () => {
+it("tolerates a slow start after a crash", () => {
   expect(brokenAt([0, "starting", 0], [10, "failed", 0], [15, "starting", 1], [600, "starting", 1])).toBe(
     undefined,
   );
@@ -24,7 +24,7 @@ it("tolerates quick crashes while the server is busy", () => {
   );
 });
 
-it("gives up when the restarts keep growing, also if K3s seems to run in between", () => {
+it("gives up when restarts keep increasing, even if K3s briefly appears to run", () => {
   const loop = [0, 1, 2, 3].flatMap((restarts): Observation[] => [
     [restarts * 60, "running", restarts],
     [restarts * 60 + 55, "failed", restarts],

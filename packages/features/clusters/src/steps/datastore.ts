@@ -53,7 +53,7 @@ export function moveToEtcd({ host, k3s }: StepComponents) {
       await restartOnEtcd({ host, k3s }, { cluster, version, settings }, context);
       // An interrupted copy silently leaves K3s with an empty database (k3s-io/k3s issue 3231).
       if ((await withKubeRetries(host, context, identityOf)) !== record.dataIdentity) {
-        throw new StepFailure("K3s has started with an empty database instead of this cluster's data", {
+        throw new StepFailure("K3s started with an empty database instead of this cluster's data", {
           advice: `The data is safe in the snapshot ${snapshot} on this node: restore it before you continue.`,
         });
       }

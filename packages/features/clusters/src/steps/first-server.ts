@@ -47,7 +47,7 @@ export function checkBackup({ backups }: StepComponents) {
     name: "clusters.check-backup",
     input: z.object({ cluster: clusterIdSchema, backup: ulidSchema }),
     async run({ backup, cluster }, context) {
-      context.report("Fetching the backup, and checking it");
+      context.report("Fetching and verifying the backup");
       const data = await open(backups, { backup, cluster }, context);
       await data.release();
     },
@@ -94,14 +94,14 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
     const identity = await withKubeRetries(host, context, identityOf);
     await restartOnEtcd({ host, k3s }, server, context);
     if ((await withKubeRetries(host, context, identityOf)) === identity) return;
-    throw new StepFailure("K3s has started with an empty database instead of the restored data", {
+    throw new StepFailure("K3s started with an empty database instead of the restored data", {
       advice: "The backup is unchanged: restore it again.",
     });
   }
 
   async function missingKubelet(kubeName: string, sinceMs: number): Promise<string | undefined> {
     const isThere = await withKube(host, (kube) => takeOverNodes(kube, kubeName, sinceMs));
-    return isThere ? undefined : "Kubernetes has not heard of this node yet";
+    return isThere ? undefined : "This node has not registered with Kubernetes yet";
   }
 }
 
@@ -119,12 +119,12 @@ async function open(
     const advice =
       error.code === "RESOURCE_EXHAUSTED"
         ? "Free some space on this node, or choose another one as the server."
-        : "Restore an earlier backup, or upload this one again; make sure that the nodes that have it are on.";
+        : "Restore an earlier backup, or upload this one again. Make sure that the nodes that store it are up.";
     throw asStepFailure(error, advice);
   }
   if (data.cluster === cluster) return data;
   await data.release();
   throw new StepFailure(`This is a backup of cluster ${data.cluster}, not of ${cluster}`, {
-    advice: `Restore cluster ${data.cluster} from it, or upload the file of ${cluster}.`,
+    advice: `Restore cluster ${data.cluster} from it, or upload a backup of ${cluster}.`,
   });
 }

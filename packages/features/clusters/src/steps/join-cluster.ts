@@ -32,8 +32,8 @@ export function joinCluster({ host, k3s, own }: StepComponents) {
         context.report("Joining the cluster");
         const answer = await askFirst(context, servers, questions.join, { cluster, kubeName, role });
         if (answer === undefined) {
-          throw new StepFailure(`No server of cluster ${cluster.id} accepts this node`, {
-            advice: "Make sure that its servers are on and ready, then try again.",
+          throw new StepFailure(`No server of cluster ${cluster.id} accepted this node`, {
+            advice: "Make sure that its servers are up and ready, then try again.",
             retryable: true,
           });
         }
@@ -57,10 +57,10 @@ export function joinCluster({ host, k3s, own }: StepComponents) {
     const { cluster, kubeName, role } = record;
     // Otherwise a server would restart and join again as soon as it is out: see `retireServer`.
     if ((await host.k3s()).role === "server") await host.setK3sAutoStart(false);
-    const advice = "Make sure that its servers are on and ready, then remove the node.";
+    const advice = "Make sure that its servers are up and ready, then remove the node.";
     await waitUntil(context, FORGET_WITHIN_MS, advice, async () => {
       const answer = await askFirst(context, servers, questions.forgetNode, { cluster, kubeName, role });
-      return answer?.isGone ? undefined : `Cluster ${cluster.id} does not release this node`;
+      return answer?.isGone ? undefined : `Cluster ${cluster.id} has not removed this node`;
     });
   }
 }

@@ -52,7 +52,7 @@ export function drainNode({ host }: StepComponents) {
         await cordon(kube, node, context.operation);
         const look = () => stillThere(kube, { kubeName, loneMayStay }, context);
         const advice =
-          "Check what blocks them: usually a PodDisruptionBudget, or a lack of space on other nodes.";
+          "Check what is blocking them: usually a PodDisruptionBudget, or a lack of space on other nodes.";
         await waitUntil(context, timeoutMs, advice, look);
       }),
     undo: ({ kubeName }, context) =>
@@ -73,7 +73,7 @@ async function stillThere(
   }
   if (moving.length === 0) return undefined;
   context.report(`Moving ${moving.length} ${moving.length === 1 ? "pod" : "pods"} to other nodes`);
-  return `These pods have not left the node: ${listOf(moving)}`;
+  return `These pods are still on the node: ${listOf(moving)}`;
 }
 
 function listOf(names: readonly string[]): string {
@@ -100,7 +100,7 @@ export function undrainNode({ host }: StepComponents) {
 /** Gives up without an error, because the node may have been switched on again at once. */
 async function waitUntilNotReady(kube: KubeClient, kubeName: string, context: StepContext): Promise<void> {
   const { clock, report, signal } = context;
-  report("Waiting until Kubernetes has noticed that the node is off");
+  report("Waiting for Kubernetes to detect that the node is down");
   const deadlineMs = clock.monotonic() + NOTICED_WITHIN_MS;
   while (clock.monotonic() < deadlineMs) {
     const node = await findKubeNode(kube, kubeName);

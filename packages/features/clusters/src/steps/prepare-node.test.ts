@@ -34,7 +34,7 @@ function stubbornPi(): (operation: string) => Promise<void> {
 }
 
 describe("preparing a node whose memory cgroup stays off", () => {
-  it("reboots once, and then fails with the reason however often it is repeated", async () => {
+  it("reboots only once, then fails with the reason on every retry", async () => {
     const prepare = stubbornPi();
     await expect(prepare("first")).rejects.toThrow("rebooted");
     const failure = { message: expect.stringContaining("memory cgroup is still off"), retryable: false };

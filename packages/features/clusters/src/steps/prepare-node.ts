@@ -81,7 +81,7 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
     if (record.hasRebooted) throw memoryCgroupStillOff();
     const { rebootNeeded } = await host.enableMemoryCgroup();
     if (!rebootNeeded) return;
-    context.report("Restarting the node, to turn on the memory cgroup");
+    context.report("Restarting the node to turn on the memory cgroup");
     await own.put({ ...record, hasRebooted: true });
     await host.reboot();
     // The reboot ends this process, and the step runs again when the node is back. Only a simulated one leaves it running.
@@ -101,7 +101,7 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
 function memoryCgroupStillOff(): StepFailure {
   return new StepFailure("The memory cgroup is still off after it was turned on and the node restarted", {
     advice:
-      "Look at /proc/cmdline on the node. If cgroup_enable=memory is missing there, the node does not boot with the cmdline.txt in /boot/firmware: " +
+      "Check /proc/cmdline on the node. If cgroup_enable=memory is missing, the node is not booting with the cmdline.txt in /boot/firmware: " +
       "add it to the first line of the one that it uses. Remove any cgroup_disable=memory after it. Then restart the node and try again.",
   });
 }

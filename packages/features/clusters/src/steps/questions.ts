@@ -50,7 +50,7 @@ export async function ask<Payload extends z.ZodType, Answer extends z.ZodType>(
 ): Promise<z.output<Answer>> {
   const parsed = answer.safeParse(await context.ask(node, name, payload.parse(asked)));
   // The error does not quote the answer, which may contain a token.
-  if (!parsed.success) throw new MeshError("UNAVAILABLE", `Another node gave no proper answer to ${name}`);
+  if (!parsed.success) throw new MeshError("UNAVAILABLE", `Another node sent an invalid response to ${name}`);
   return parsed.data;
 }
 
@@ -65,7 +65,10 @@ export async function askFirst<Payload extends z.ZodType, Answer extends z.ZodTy
     try {
       return await ask(context, node, question, asked);
     } catch (error) {
-      context.logger.info({ error, node, question: question.name }, "A node did not answer a step");
+      context.logger.info(
+        { error, node, question: question.name },
+        "A step's request to another node failed",
+      );
     }
   }
   return undefined;

@@ -82,7 +82,7 @@ export class LocalK3s {
     const address = addressOf(facts);
     if (address === undefined) {
       throw new StepFailure("This node has no IPv4 address that other nodes can reach", {
-        advice: "Give it an address in your router, or a static one.",
+        advice: "Assign it an address in your router, or configure a static one.",
       });
     }
     const tlsNames = record.role === "server" ? this.#tlsNames(facts) : [];
@@ -125,11 +125,11 @@ export class LocalK3s {
     const { clock, host, publishHealth } = this.#components;
     const crashes = new CrashLoopDetector();
     context.report("Waiting until Kubernetes is ready on this node");
-    const advice = "Look at its log with journalctl -u k3s -u k3s-agent on this node.";
+    const advice = "Check its log with journalctl -u k3s -u k3s-agent on this node.";
     await waitUntil(context, READY_WITHIN_MS, advice, async () => {
       const k3s = await host.k3s();
       if (crashes.observe(k3s, clock.monotonic()) === "broken") {
-        throw new StepFailure(`K3s does not start: ${k3s.reason ?? "reason unknown"}`);
+        throw new StepFailure(`K3s failed to start: ${k3s.reason ?? "reason unknown"}`);
       }
       if (k3s.state === "running") return findMissing();
       return k3s.reason === null ? "K3s has not started" : `K3s has not started (${k3s.reason})`;
@@ -142,7 +142,7 @@ export class LocalK3s {
   async checkOwnServer({ cluster, kubeName }: KubeNodeRecord, version: string): Promise<string | undefined> {
     const { documents, host } = this.#components;
     const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
-    if (settings?.uid !== cluster.uid) return `This node has not heard of the cluster ${cluster.id} yet`;
+    if (settings?.uid !== cluster.uid) return `Cluster ${cluster.id} is not known on this node yet`;
     return serverProblem(host, { kubeName, network: settings.network, version });
   }
 
@@ -156,10 +156,12 @@ export class LocalK3s {
     if (record.role === "server") return this.checkOwnServer(record, version);
     const asked = { cluster: record.cluster, kubeName: record.kubeName, waitMs: SERVER_WAITS_MS };
     const state = await askFirst(context, servers, questions.nodeState, asked);
-    if (state === undefined) return "No server reports whether this node is ready";
-    if (state === null) return "Kubernetes does not know this node yet";
+    if (state === undefined) return "No server has reported whether this node is ready";
+    if (state === null) return "This node has not registered with Kubernetes yet";
     if (!state.isReady) return "Kubernetes does not report this node as ready";
-    return state.version === version ? undefined : "Kubernetes still sees another version on this node";
+    return state.version === version
+      ? undefined
+      : "Kubernetes still reports a different version for this node";
   }
 
   /** Marks this node as a member, which other nodes may then rely on. */
@@ -172,12 +174,12 @@ export class LocalK3s {
 }
 
 const ADVICE: Partial<Record<ErrorCode, string>> = {
-  RESOURCE_EXHAUSTED: "Free some space on this node, or use a larger disk; then start again.",
+  RESOURCE_EXHAUSTED: "Free some space on this node, or use a larger disk; then try again.",
   INVALID_ARGUMENT:
-    "The file was damaged on its way, or on this node's disk. Start again; then check the disk.",
-  DATA_LOSS: "Upload the files of this version again, then start again.",
-  NOT_FOUND: "See that a node that has the files of this version is on, or upload them again.",
-  UNAVAILABLE: "See that the nodes that have the files of this version are on, then start again.",
+    "The file was corrupted in transit or on this node's disk. Try again, and check the disk if it fails again.",
+  DATA_LOSS: "Upload the files of this version again, then retry.",
+  NOT_FOUND: "Make sure that a node with the files of this version is up, or upload them again.",
+  UNAVAILABLE: "Make sure that the nodes with the files of this version are up, then try again.",
 };
 
 /** Explains a failure to fetch or write the K3s files. @throws StepFailure with advice; other errors unchanged */

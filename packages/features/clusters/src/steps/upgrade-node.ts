@@ -49,7 +49,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
 
   async function change(version: string, context: StepContext): Promise<void> {
     await k3s.install(version, context);
-    context.report(`Restarting K3s as ${version}`);
+    context.report(`Restarting K3s with ${version}`);
     await host.stopK3s();
     await host.startK3s();
   }
@@ -63,7 +63,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
       for (const node of servers) {
         const problem = await ask(context, node, questions.serverHealth, { cluster }).then(
           (health) => health.problem,
-          () => "it does not answer",
+          () => "it is not responding",
         );
         if (problem !== null) return `The server ${nodes.nameOf(node)} has a problem: ${problem}`;
       }
@@ -80,9 +80,12 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
       snapshot === undefined
         ? "the snapshot that this upgrade took on its first server"
         : `the snapshot ${snapshot.name} on ${nodes.nameOf(snapshot.node)}`;
-    return new StepFailure(`${problem.message}. This server keeps ${to}, which may have changed the data`, {
-      advice: `Fix the cause and run the upgrade again. Going back to ${from} needs the earlier data: restore a backup of the cluster, or ${saved}.`,
-    });
+    return new StepFailure(
+      `${problem.message}. This server stays on ${to}, which may have changed the data`,
+      {
+        advice: `Fix the cause and run the upgrade again. Rolling back to ${from} requires the earlier data: restore a backup of the cluster, or ${saved}.`,
+      },
+    );
   }
 
   async function goBack(
@@ -91,20 +94,20 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
     problem: StepFailure,
     context: StepContext,
   ): Promise<never> {
-    context.report(`Going back to ${from}`);
+    context.report(`Rolling back to ${from}`);
     try {
       await change(from, context);
       await k3s.untilReady(context, missing);
     } catch (error) {
       context.signal.throwIfAborted();
-      context.logger.warn({ error }, "A node did not go back to the version that it had");
-      throw new StepFailure(`${problem.message}. Going back to ${from} failed, too`, {
-        advice: problem.advice ?? "Look at the log of K3s on this node.",
+      context.logger.warn({ error }, "Failed to roll a node back to its previous version");
+      throw new StepFailure(`${problem.message}. The rollback to ${from} also failed`, {
+        advice: problem.advice ?? "Check the K3s log on this node.",
       });
     }
-    throw new StepFailure(`${problem.message}. This node runs ${from} again`, {
+    throw new StepFailure(`${problem.message}. This node was rolled back to ${from}`, {
       advice:
-        "Nodes that were already upgraded keep the new version, which works with the old one. Try again later.",
+        "Nodes that were already upgraded keep the new version, which is compatible with the old one. Try again later.",
     });
   }
 }

@@ -25,7 +25,7 @@ export async function waitUntil(
     if (waitedMs >= timeoutMs) {
       const minutes = Math.round(timeoutMs / 60_000);
       const time = minutes < 2 ? `${Math.round(timeoutMs / 1_000)} seconds` : `${minutes} minutes`;
-      throw new StepFailure(`${missing}, after ${time}`, { advice });
+      throw new StepFailure(`${missing} (timed out after ${time})`, { advice });
     }
     await sleep(clock, Math.min(pollPauseMs(waitedMs), timeoutMs - waitedMs), signal);
   }

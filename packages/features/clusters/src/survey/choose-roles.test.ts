@@ -9,18 +9,18 @@ function serversAmong(nodes: readonly Candidate[]): string[] {
   return nodes.filter(({ node }) => roles.get(node)?.role === "server").map(({ name }) => name);
 }
 
-describe("the roles that a plan gives", () => {
-  it("are one server with SQLite where nodes have cards, and it says why", () => {
+describe("choosing node roles", () => {
+  it("picks one SQLite server if the nodes have SD cards, and explains why", () => {
     const { datastore, roles } = chooseRoles(candidates("abc", () => pi()));
     expect(datastore).toBe("sqlite");
     expect([...roles.values()].map(({ role }) => role)).toEqual(["server", "agent", "agent"]);
     expect(roles.get("node-a-0000")?.reason).toBe(
-      "8 GB of memory and an SD card: the best place for the data",
+      "8 GB of memory and an SD card: the best available for the cluster's data",
     );
     expect(roles.get("node-b-0000")?.reason).toContain("would wear out its SD card");
   });
 
-  it("are three servers with etcd where three have disks that bear it, five in a large cluster", () => {
+  it("picks three etcd servers given three fast disks, and five in a large cluster", () => {
     const onFast = (fast: string) => (name: string) => pi(fast.includes(name) ? { disk: nvme } : {});
     expect(serversAmong(candidates("abcd", onFast("bcd")))).toEqual(["pi-b", "pi-c", "pi-d"]);
     expect(chooseRoles(candidates("abcd", onFast("bcd"))).datastore).toBe("etcd");
@@ -29,14 +29,14 @@ describe("the roles that a plan gives", () => {
     expect(serversAmong(candidates("abcdefghij", onFast("abcdefg")))).toHaveLength(5);
   });
 
-  it("give the data to a node with enough memory before one with a better disk", () => {
+  it("prefers a server with enough memory to one with a better disk", () => {
     const small = pi({ memoryBytes: 0.9 * GIBIBYTE, disk: nvme });
     expect(serversAmong(candidates("ab", (name) => (name === "a" ? small : pi())))).toEqual(["pi-b"]);
     const slow = pi({ disk: { type: "nvme", syncMs: 40 } });
     expect(serversAmong(candidates("abc", () => slow))).toEqual(["pi-a"]);
   });
 
-  it("are those that the user has chosen, and the others follow", () => {
+  it("keeps the roles that the user chose and assigns the rest", () => {
     const [a, b, c] = candidates("abc", () => pi({ disk: nvme })) as [Candidate, Candidate, Candidate];
     const chosen = [a, { ...b, role: "server" as const }, c];
     expect(serversAmong(chosen)).toEqual(["pi-b"]);
@@ -45,7 +45,7 @@ describe("the roles that a plan gives", () => {
     expect(serversAmong([{ ...a, role: "agent" }])).toEqual([]);
   });
 
-  it("do not depend on the order in which nodes were named", () => {
+  it("does not depend on the order of the nodes", () => {
     const nodes = candidates("cab", () => pi());
     expect(serversAmong(nodes)).toEqual(["pi-a"]);
     expect(serversAmong(nodes.toReversed())).toEqual(["pi-a"]);

@@ -102,13 +102,13 @@ function reasonFor({ facts }: Candidate, role: ClusterRole, servers: number): st
   if (role === "server") {
     return servers > 1
       ? `${machine}: suitable for the cluster's data`
-      : `${machine}: the best place for the data`;
+      : `${machine}: the best available for the cluster's data`;
   }
   if (facts.memoryBytes < SERVER_MEMORY_BYTES) {
     return `Runs pods: a server needs 2 GB of memory, and this node has ${formatMemory(facts.memoryBytes)}`;
   }
   if (!canRunEtcd(facts))
-    return `Runs pods: the writes of a server would wear out its ${diskNames[facts.disk.type]}`;
+    return `Runs pods: a server's writes would wear out its ${diskNames[facts.disk.type]}`;
   return "Runs pods: there are enough servers";
 }
 

@@ -11,12 +11,12 @@ function found(facts: HostFacts, intention: Partial<Intention> = {}): string[] {
   return findObstacles(facts, { ...server, ...intention }).map(({ kind, message }) => `${kind}: ${message}`);
 }
 
-describe("what is found on a machine", () => {
-  it("is nothing on a Pi on which all is well", () => {
+describe("preflight checks of a machine", () => {
+  it("find nothing on a healthy Pi", () => {
     expect(found(pi())).toEqual([]);
   });
 
-  it("is a card that etcd would wear out, by its size, and no other disk or datastore", () => {
+  it("warn about wear only for an etcd server on an SD card", () => {
     const onCard = (gigabytes: number) =>
       found(pi({ disk: { type: "sd-card", totalBytes: gigabytes * 1e9 } }), { datastore: "etcd" });
     expect(onCard(32)).toEqual([
@@ -30,26 +30,26 @@ describe("what is found on a machine", () => {
 
   it.each<[string, Parameters<typeof pi>[0], string]>([
     ["no memory cgroup", { memoryCgroup: "off" }, "repair: Turns on the memory cgroup and restarts the node"],
-    ["a clock in 1970", { nowMs: 5_000 }, "repair: Sets the clock, which is slow"],
+    ["a clock in 1970", { nowMs: 5_000 }, "repair: Sets the clock, which is behind"],
     [
       "a clock in the future",
       { nowMs: NOW_MS + 3 * 86_400_000 },
       "problem: Its clock is 3 days ahead of the other nodes",
     ],
     [
-      "a kernel without it",
+      "a kernel without the memory cgroup",
       { memoryCgroup: "missing" },
       "problem: The kernel does not support memory limits",
     ],
     ["cgroups v1", { cgroupVersion: 1 }, "problem: The system uses cgroups v1"],
     ["no gateway", { defaultRoute: null }, "problem: It has no default route"],
     [
-      "IPv6 alone",
+      "an IPv6-only network",
       { addresses: [{ interface: "eth0", address: "fe80::1" }] },
       "problem: It has no IPv4 address on eth0",
     ],
     [
-      "a taken port",
+      "a port in use",
       { busyPorts: [{ port: 6443, program: "nginx" }] },
       "problem: K3s needs port 6443, which is used by nginx",
     ],
@@ -59,30 +59,26 @@ describe("what is found on a machine", () => {
       "problem: Only 1.0 GB of its disk is free: K3s needs 2 GB",
     ],
     ["16 KiB pages", { pageSizeBytes: 16_384 }, "warning: The kernel uses 16 KiB pages"],
-    ["1 GB of memory", { memoryBytes: 0.9 * GIBIBYTE }, "warning: 1 GB of memory is not much for a server"],
+    ["1 GB of memory", { memoryBytes: 0.9 * GIBIBYTE }, "warning: 1 GB of memory is low for a server"],
+    ["512 MB of memory", { memoryBytes: 0.42 * GIBIBYTE }, "problem: 512 MB of memory is low for a server"],
     [
-      "512 MB of memory",
-      { memoryBytes: 0.42 * GIBIBYTE },
-      "problem: 512 MB of memory is not much for a server",
-    ],
-    [
-      "somebody else's K3s",
+      "a K3s that was installed separately",
       { k3s: { state: "foreign", role: null, version: null, sha256: null, reason: null } },
       "problem: K3s is already installed, but not by Pi-Controller",
     ],
-  ])("names %s", (_, changes, expected) => {
+  ])("report %s", (_, changes, expected) => {
     const all = found(pi(changes));
     expect(all).toHaveLength(1);
     expect(all[0]).toContain(expected);
   });
 
-  it("depends on what the node is to be, and on the version", () => {
+  it("depend on the node's role and the K3s version", () => {
     expect(found(pi({ memoryBytes: 0.9 * GIBIBYTE }), { role: "agent" })).toEqual([]);
     expect(found(pi({ busyPorts: [{ port: 2379, program: null }] }), { role: "agent" })).toEqual([]);
     expect(found(pi({ cgroupVersion: 1 }), { version: "v1.34.1+k3s1" })[0]).toMatch(/^warning/);
   });
 
-  it("says of every problem what to do", () => {
+  it("give advice for every problem", () => {
     const broken = pi({
       memoryCgroup: "missing",
       defaultRoute: null,

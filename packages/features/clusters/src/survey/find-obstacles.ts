@@ -77,9 +77,9 @@ function kernelFindings(facts: HostFacts, { version }: Intention): NodeFinding[]
   if (facts.cgroupVersion === 1) {
     const kind = needsCgroup2(version) ? "problem" : "warning";
     const advice =
-      "Install Raspberry Pi OS 12 or later, or take systemd.unified_cgroup_hierarchy=0 out of cmdline.txt and restart.";
+      "Install Raspberry Pi OS 12 or later, or remove systemd.unified_cgroup_hierarchy=0 from cmdline.txt and restart.";
     found.push(
-      finding(kind, "The system uses cgroups v1, which Kubernetes no longer supports since 1.35", advice),
+      finding(kind, "The system uses cgroups v1, which Kubernetes 1.35 and later do not support", advice),
     );
   }
   if (facts.pageSizeBytes > 4_096) {
@@ -95,9 +95,9 @@ function kernelFindings(facts: HostFacts, { version }: Intention): NodeFinding[]
 
 function clockFindings(facts: HostFacts, { nowMs }: Intention): NodeFinding[] {
   const aheadMs = facts.nowMs - nowMs;
-  if (aheadMs < -CLOCK_TOLERANCE_MS) return [finding("repair", "Sets the clock, which is slow")];
+  if (aheadMs < -CLOCK_TOLERANCE_MS) return [finding("repair", "Sets the clock, which is behind")];
   if (aheadMs <= CLOCK_TOLERANCE_MS) return [];
-  const advice = "Check the date on this node and the others; a time server keeps them together.";
+  const advice = "Check the date on this node and the others; a time server keeps them in sync.";
   return [finding("problem", `Its clock is ${formatDuration(aheadMs)} ahead of the other nodes`, advice)];
 }
 
@@ -113,10 +113,10 @@ function networkFindings(facts: HostFacts, { role }: Intention): NodeFinding[] {
   const found: NodeFinding[] = [];
   if (facts.defaultRoute === null) {
     const advice =
-      "Set a gateway. Without a router a dummy one will do: ip route add default dev eth0 metric 5000";
+      "Set a gateway. Without a router, a dummy route will do: ip route add default dev eth0 metric 5000";
     found.push(finding("problem", "It has no default route, which K3s needs to start", advice));
   } else if (addressOf(facts) === undefined) {
-    const advice = "Give it an address in your router, or a static one.";
+    const advice = "Assign it an address in your router, or configure a static one.";
     found.push(finding("problem", `It has no IPv4 address on ${facts.defaultRoute}`, advice));
   }
   // A leftover K3s may still hold these ports, but it is removed first.
@@ -133,7 +133,7 @@ function networkFindings(facts: HostFacts, { role }: Intention): NodeFinding[] {
 function memoryFindings({ memoryBytes }: HostFacts, { role }: Intention): NodeFinding[] {
   const { least, enough } = MEMORY[role];
   if (memoryBytes >= enough) return [];
-  const message = `${formatMemory(memoryBytes)} of memory is not much for ${role === "server" ? "a server" : "an agent"}`;
+  const message = `${formatMemory(memoryBytes)} of memory is low for ${role === "server" ? "a server" : "an agent"}`;
   if (memoryBytes >= least) return [finding("warning", `${message}: only a few pods will fit`)];
   const advice =
     role === "server"
@@ -151,7 +151,7 @@ function diskFindings({ disk }: HostFacts, { datastore, role }: Intention): Node
     found.push(finding("warning", `Only ${free}: container images will soon fill it`));
   }
   if (role === "server" && disk.syncMs !== null && disk.syncMs > SLOW_SYNC_MS) {
-    const message = `Its disk needs ${Math.round(disk.syncMs)} ms for a small write: Kubernetes will be slow`;
+    const message = `Its disk takes ${Math.round(disk.syncMs)} ms for a small write: Kubernetes will be slow`;
     found.push(finding("warning", message, "Use an SSD or NVMe disk for servers."));
   }
   if (role === "server" && datastore === "etcd") found.push(...wearFindings(disk));
@@ -166,7 +166,7 @@ function wearFindings({ totalBytes, type }: HostFacts["disk"]): NodeFinding[] {
   const message =
     `etcd writes up to ${formatDiskBytes(ETCD_DAILY_BYTES)} a day, even in an idle cluster: its ${diskNames[type]} of ` +
     `${formatDiskBytes(totalBytes)} may wear out within ${months} months`;
-  return [finding("warning", message, "Use an SSD or NVMe disk for servers, or have one server only.")];
+  return [finding("warning", message, "Use an SSD or NVMe disk for servers, or use a single server.")];
 }
 
 /** The address at which other nodes reach the machine: the first IPv4 address on the interface of its default route. */

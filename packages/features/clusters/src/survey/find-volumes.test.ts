@@ -14,19 +14,19 @@ function askFailingNode(code: ErrorCode, action: PlannedVolume["action"]): Promi
   return findVolumes(components, { id: "home", nodes: ["node-a-0000"], action }, {} as CallContext);
 }
 
-it("refuses to plan with an older peer, which would delete volumes that are to be kept", async () => {
+it("refuses to plan if an older peer would delete volumes that should be kept", async () => {
   await expect(askFailingNode("UNIMPLEMENTED", "keep")).rejects.toMatchObject({
     code: "FAILED_PRECONDITION",
     message: expect.stringContaining("pi-a runs an older version"),
   });
 });
 
-it("lets an older peer delete its volumes when the user has asked for that", async () => {
+it("lets an older peer delete its volumes if the user requested that", async () => {
   expect(remarksOnVolumes(await askFailingNode("UNIMPLEMENTED", "delete"))).toEqual([
-    "The volumes on pi-a (size unknown) are deleted, and no backup has them.",
+    "The volumes on pi-a (size unknown) are deleted, and are not in any backup.",
   ]);
 });
 
-it("does not take a node that fails to answer for one without volumes", async () => {
+it("does not treat a node that fails to respond as having no volumes", async () => {
   await expect(askFailingNode("UNAVAILABLE", "delete")).rejects.toMatchObject({ code: "UNAVAILABLE" });
 });

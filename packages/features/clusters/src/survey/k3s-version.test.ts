@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { checkNewClusterVersion, checkUpgrade, compareVersions, isSameMinor } from "./k3s-version.ts";
 
-describe("versions of K3s", () => {
-  it("are ordered by their numbers, candidates before the release", () => {
+describe("K3s versions", () => {
+  it("sort numerically, with release candidates before the release", () => {
     const inOrder = [
       "v1.9.9+k3s1",
       "v1.36.10+k3s2",
@@ -16,12 +16,12 @@ describe("versions of K3s", () => {
     expect(isSameMinor("v1.37.2+k3s1", "v1.37.0+k3s2")).toBe(true);
   });
 
-  it("of a new cluster are at least v1.32", () => {
+  it("must be at least v1.32 for a new cluster", () => {
     expect(() => checkNewClusterVersion("v1.32.0-rc1+k3s1")).not.toThrow();
     expect(() => checkNewClusterVersion("v1.31.14+k3s1")).toThrow("must be v1.32 or later");
   });
 
-  it("go up one minor at a time, and never back", () => {
+  it("can only be upgraded, one minor version at a time", () => {
     expect(() => checkUpgrade("v1.36.1+k3s1", "v1.37.2+k3s1")).not.toThrow();
     expect(() => checkUpgrade("v1.36.1+k3s1", "v1.36.1+k3s1")).not.toThrow();
     expect(() => checkUpgrade("v1.35.1+k3s1", "v1.37.2+k3s1")).toThrow("upgrade to v1.36 first");

@@ -25,11 +25,11 @@ function piAt(cidr: string): HostFacts {
 describe("a web server on a node", () => {
   const facts = pi({ busyPorts: [{ port: 443, program: "nginx" }] });
 
-  it.each(["create", "join", "restore"] as const)("is a problem of a plan to %s", (use) => {
+  it.each(["create", "join", "restore"] as const)("is reported as a problem in a %s plan", (use) => {
     expect(found(facts, { use })).toEqual(["problem: Traefik takes over port 443, which is used by nginx"]);
   });
 
-  it.each(["traefik", "servicelb"] as const)("is no problem without %s", (component) => {
+  it.each(["traefik", "servicelb"] as const)("is not a problem if %s is disabled", (component) => {
     expect(found(facts, { disable: [component] })).toEqual([]);
   });
 });
@@ -42,17 +42,17 @@ describe("address ranges", () => {
     ["10.0.0.20/8", {}, "172.31.0.0/16", "172.30.0.0/16"],
     ["10.43.0.20/24", { podCidr: "10.44.0.0/16" }, "10.44.0.0/16", "10.45.0.0/16"],
     ["10.42.0.20/24", { serviceCidr: "10.44.128.0/20" }, "10.45.0.0/16", "10.44.128.0/20"],
-  ])("are chosen to be free of %s and %j", (lan, wanted, podCidr, serviceCidr) => {
+  ])("are chosen to avoid %s and %j", (lan, wanted, podCidr, serviceCidr) => {
     expect(chooseRanges(wanted, [pi(), piAt(lan)])).toEqual({ podCidr, serviceCidr });
   });
 
-  it("are mentioned in the plan only when a default had to move", () => {
+  it("are mentioned in the plan only if a default had to change", () => {
     const chosen = { podCidr: "10.44.0.0/16", serviceCidr: "10.43.0.0/16" };
     expect(remarksOnRanges({}, chosen)).toEqual([expect.stringContaining("pod range is 10.44.0.0/16")]);
     expect(remarksOnRanges({ podCidr: chosen.podCidr }, chosen)).toEqual([]);
   });
 
-  it.each(["create", "join"] as const)("that overlap the LAN are a problem of a plan to %s", (use) => {
+  it.each(["create", "join"] as const)("are a problem in a %s plan if they overlap the LAN", (use) => {
     expect(found(piAt("10.43.0.20/24"), { use })).toEqual([
       "problem: The service range 10.43.0.0/16 overlaps its network 10.43.0.20/24 on eth0",
     ]);
@@ -60,7 +60,7 @@ describe("address ranges", () => {
     expect(found(piAt("10.41.255.254/16"), { use })).toEqual([]);
   });
 
-  it("that overlap each other are a problem", () => {
+  it("are a problem if they overlap each other", () => {
     expect(found(pi(), { network: { ...options.network, podCidr: "10.40.0.0/13" } })).toEqual([
       "problem: The pod range 10.40.0.0/13 overlaps the service range 10.43.0.0/16",
     ]);
@@ -70,23 +70,23 @@ describe("address ranges", () => {
     [{ podCidr: "10.50.0.0/30" }, "The pod range 10.50.0.0/30 is smaller than the /24 that each node needs"],
     [{ podCidr: "127.0.0.0/16" }, "The pod range 127.0.0.0/16 contains reserved addresses"],
     [{ serviceCidr: "169.254.8.0/24" }, "The service range 169.254.8.0/24 contains reserved addresses"],
-  ])("such as %j are a problem", (range, message) => {
+  ])("are a problem if set to %j", (range, message) => {
     expect(found(pi(), { network: { ...options.network, ...range } })).toEqual([`problem: ${message}`]);
   });
 
-  it("stop a restore only if they hold the node's own address", () => {
+  it("block a restore only if they contain the node's own address", () => {
     expect(found(piAt("10.42.0.20/24"), { use: "restore" })).toEqual([expect.stringMatching(/^problem/)]);
     expect(found(piAt("10.0.0.20/8"), { use: "restore" }).join()).toMatch(/^warning.*,warning/);
   });
 
-  it("are compared with the address alone for an older peer", () => {
+  it("are checked against the address alone if an older peer reports no subnet", () => {
     const facts = pi({ addresses: [{ interface: "eth0", address: "10.42.0.20" }] });
     expect(found(facts)).toEqual([expect.stringContaining("10.42.0.20/32")]);
   });
 });
 
-describe("names in Kubernetes", () => {
-  it("differ where two machines are called the same", () => {
+describe("Kubernetes node names", () => {
+  it("are distinct for two machines with the same name", () => {
     const twins = candidates("ab", () => pi()).map((it) => ({ ...it, name: "raspberrypi" }));
     const { roles } = chooseRoles(twins);
     const planned = planNodes(twins, roles, options);
@@ -100,8 +100,8 @@ describe("names in Kubernetes", () => {
   });
 });
 
-describe("the time", () => {
-  it("is what most clocks say, and none that lies before the build", () => {
+describe("medianTime", () => {
+  it("returns the median of the clocks, ignoring those earlier than the build", () => {
     const built = NOW_MS - 86_400_000;
     expect(medianTime([0, NOW_MS, NOW_MS + 10], built)).toBe(NOW_MS);
     expect(medianTime([NOW_MS, NOW_MS + 5, NOW_MS + 9e9], built)).toBe(NOW_MS + 5);

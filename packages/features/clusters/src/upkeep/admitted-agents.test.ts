@@ -28,18 +28,18 @@ function askForToken({ isAdmitted, isListed, ownRole }: Situation): Promise<unkn
   return answer.promise;
 }
 
-describe("a request for an agent's token", () => {
+describe("a request for an agent token", () => {
   const valid: Situation = { isAdmitted: true, isListed: true, ownRole: "server" };
 
   it.each([
     ["from a node that only claims to be a member", { isAdmitted: false }],
     ["from a node that was removed", { isListed: false }],
-    ["at a node that is no longer a server", { ownRole: "agent" }],
+    ["by a node that is no longer a server", { ownRole: "agent" }],
   ])("is refused %s", async (_what, change) => {
     await expect(askForToken({ ...valid, ...change })).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
-  it("is otherwise checked against Kubernetes", async () => {
+  it("is checked against Kubernetes once the other checks pass", async () => {
     await expect(askForToken(valid)).rejects.toThrow("Kubernetes was asked");
   });
 });

@@ -65,7 +65,7 @@ export function serveAgentTokens(components: UpkeepComponents): Unsubscribe {
     ) {
       throw new MeshError(
         "PERMISSION_DENIED",
-        "This node is not a server that knows the caller as its agent",
+        "This node is not a server, or the caller is not an agent of its cluster",
       );
     }
     const known = await withKube(host, (kube) => findKubeNode(kube, agent.kubeName));

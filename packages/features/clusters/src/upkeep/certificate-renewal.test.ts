@@ -37,7 +37,7 @@ async function restarts(daysLeft: number, state: K3sState["state"] = "running") 
   return found;
 }
 
-describe("renewing K3s' certificates", () => {
+describe("renewing K3s certificates", () => {
   it.each([59, -1])("restarts each node once, ten minutes or more apart, with %i days left", async (days) => {
     const found = await restarts(days);
     expect(found.map(({ node }) => node).sort()).toEqual(NODES.toSorted());
@@ -45,7 +45,7 @@ describe("renewing K3s' certificates", () => {
     expect(Math.min(...gapsMs)).toBeGreaterThanOrEqual(10 * MINUTE_MS);
   });
 
-  it("restarts nothing while they last for more than 60 days", async () => {
+  it("restarts nothing while more than 60 days are left", async () => {
     expect(await restarts(61)).toEqual([]);
   });
 

@@ -1,6 +1,6 @@
-import type { Directory } from "../directory.ts";
+import type { ClusterDirectory } from "../cluster-directory.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
 
 export interface UpkeepComponents extends NodeComponents {
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
 }

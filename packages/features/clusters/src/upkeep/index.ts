@@ -62,6 +62,6 @@ export function startUpkeep(
   }
 
   function warn(error: unknown): void {
-    if (!stopping.signal.aborted) logger.warn({ error }, "The upkeep of K3s failed, and will be tried again");
+    if (!stopping.signal.aborted) logger.warn({ error }, "K3s maintenance failed and will be retried");
   }
 }

@@ -53,14 +53,14 @@ function stuckAgent(tokens: Readonly<Record<string, string>>): (minutes: number)
 }
 
 describe("an agent that does not finish starting", () => {
-  it("is restarted with a new token after 15 minutes, and then gets as long again", async () => {
+  it("is restarted with a new token every 15 minutes", async () => {
     const after = stuckAgent({ a: tokenOf(AUTHORITY) });
     expect(await after(15)).toEqual([]);
     expect(await after(15)).toEqual([tokenOf(AUTHORITY)]);
     expect(await after(1)).toHaveLength(2);
   });
 
-  it("takes no token of another cluster, and asks the next server", async () => {
+  it("ignores a token for another cluster and asks the next server", async () => {
     const after = stuckAgent({ impostor: tokenOf("another authority"), a: tokenOf(AUTHORITY) });
     expect(await after(20)).toEqual([tokenOf(AUTHORITY)]);
   });

@@ -65,9 +65,9 @@ async function askForToken(
       const payload = await network.request(record.node, AGENT_TOKEN_METHOD, new Uint8Array(), options);
       const answer = readPayload(agentTokenSchema, payload);
       if (answer?.token.startsWith(prefix)) return answer;
-      logger.warn({ node: record.node }, "A server answered with a token that is not for this cluster");
+      logger.warn({ node: record.node }, "A server sent a token for a different cluster");
     } catch (error) {
-      logger.info({ error, node: record.node }, "A server gave this agent no new token");
+      logger.info({ error, node: record.node }, "Failed to get a new agent token from a server");
     }
   }
   return undefined;

@@ -38,7 +38,7 @@ export async function leaveCluster(
   await documents.own.collection(kubeHealthCollection).delete(record.node);
   logger.warn(
     { cluster: record.cluster.id },
-    "This node was removed from its cluster while offline: K3s is stopped and disabled, and its data is kept",
+    "This node was removed from its cluster while it was down: K3s was stopped and disabled, and its data was kept",
   );
 }
 

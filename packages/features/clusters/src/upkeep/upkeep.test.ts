@@ -32,13 +32,13 @@ async function obeys(changes: Partial<RemovalNotice>, caughtUp = Promise.resolve
 }
 
 describe("a removal notice", () => {
-  it("is obeyed when a user has signed it", async () => expect(await obeys({})).toBe(true));
+  it("is applied if a user signed it", async () => expect(await obeys({})).toBe(true));
 
-  it("is not obeyed before the node has caught up with the mesh", async () =>
+  it("is not applied until the node has caught up with the mesh", async () =>
     expect(await obeys({}, new Promise(() => {}))).toBe(false));
 
   it.each([
-    ["nobody has signed it", { signature: "forged" }],
+    ["it is unsigned", { signature: "forged" }],
     ["the node has been added again since", { addedBy: "earlier" }],
   ])("is ignored when %s", async (_what, changes) => expect(await obeys(changes)).toBe(false));
 });

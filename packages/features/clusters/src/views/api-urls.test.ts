@@ -15,10 +15,10 @@ const server = (name: string, address: string): KubeNodeRecord => ({
   tlsNames: [name, `${name}.local`, `${name}.lan`, address],
 });
 
-describe("the address of a cluster's API", () => {
+describe("a cluster's API URL", () => {
   const servers = [server("pi-a", "192.168.1.20"), server("pi-b", "10.0.0.7")];
 
-  it("is listed by names that are announced, then by addresses", () => {
+  it("is listed by mDNS name first, then by IP address", () => {
     expect(apiUrls(servers)).toEqual([
       "https://pi-a.local:6443",
       "https://pi-b.local:6443",
@@ -28,17 +28,17 @@ describe("the address of a cluster's API", () => {
   });
 
   it.each([
-    ["the host by which somebody came, when it is a server", "PI-B.lan", "https://pi-b.lan:6443"],
-    ["a server named in the same way", "pi-agent.lan", "https://pi-a.lan:6443"],
-    ["the address that is nearest", "10.0.0.99", "https://10.0.0.7:6443"],
-    ["an address, where names tell nothing", "localhost", "https://192.168.1.20:6443"],
-    ["an address, behind a proxy's name", "pis.example.org", "https://192.168.1.20:6443"],
-    ["an address, when nothing is known", undefined, "https://192.168.1.20:6443"],
-  ])("is %s", (_, via, expected) => {
+    ["the host that the client used, if that is a server", "PI-B.lan", "https://pi-b.lan:6443"],
+    ["a server's name in the same domain", "pi-agent.lan", "https://pi-a.lan:6443"],
+    ["the nearest address", "10.0.0.99", "https://10.0.0.7:6443"],
+    ["an address if the client used localhost", "localhost", "https://192.168.1.20:6443"],
+    ["an address if the client used a proxy's name", "pis.example.org", "https://192.168.1.20:6443"],
+    ["an address if the client's host is unknown", undefined, "https://192.168.1.20:6443"],
+  ])("uses %s", (_, via, expected) => {
     expect(reachableUrl(servers, via)).toBe(expected);
   });
 
-  it("is none without a server", () => {
+  it("is absent if the cluster has no server", () => {
     expect(reachableUrl([], "pi-a.local")).toBeUndefined();
   });
 });

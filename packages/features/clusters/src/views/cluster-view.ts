@@ -57,7 +57,7 @@ function nodeView(
   }
   if (seenNodes !== undefined && seen === undefined && record.state === "member" && operation === undefined) {
     drift.push(
-      "Kubernetes no longer knows this node: if it does not join again within 20 minutes, remove it from the cluster and add it again",
+      "This node is no longer registered with Kubernetes: if it does not rejoin within 20 minutes, remove it from the cluster and add it again",
     );
   }
   return {

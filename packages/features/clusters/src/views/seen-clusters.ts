@@ -1,13 +1,13 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
-import type { Directory } from "../directory.ts";
+import type { ClusterDirectory } from "../cluster-directory.ts";
 import { readKubeNodes } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
 import type { SeenCluster } from "./cluster-view.ts";
 
 interface SeenClustersComponents extends Pick<ClustersComponents, "calls" | "clock" | "logger"> {
-  readonly directory: Directory;
+  readonly directory: ClusterDirectory;
 }
 
 /**
@@ -59,7 +59,7 @@ export function seenClusters({ calls, clock, directory, logger }: SeenClustersCo
     });
     const nodes = await Promise.any(answers).catch((error: unknown) => {
       if (servers.length > 0)
-        logger.debug({ error, cluster: id }, "No server reports the state of its cluster");
+        logger.debug({ error, cluster: id }, "No server reported the state of the cluster");
       return undefined;
     });
     return { nodes, askedAtMs: answeredAtMs.get(uid) ?? null };

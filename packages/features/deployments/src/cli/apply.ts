@@ -83,7 +83,8 @@ export async function undo(
   formatOf(values.output);
   const timeoutMs = waitingTime(values);
   const [id] = words;
-  if (id === undefined) throw new UsageError("Name the deployment, as in: pictl deployments undo hello");
+  if (id === undefined)
+    throw new UsageError("Specify a deployment, for example: pictl deployments undo hello");
   if (values.revision !== undefined && !/^[1-9]\d{0,8}$/.test(values.revision))
     throw new UsageError("--revision must be a number from pictl deployments history");
   const revision = values.revision === undefined ? undefined : Number(values.revision);
@@ -92,7 +93,7 @@ export async function undo(
   const goBack = async (client: Caller): Promise<number> => {
     const applied = await client.call(undoDeployment, { id, revision, overruledId, dryRun }, PLANNING);
     const plan = await appliedDeploymentText(applied, dryRun, terminal.columns);
-    const text = lines(`Going back to the settings of revision ${applied.restores}`) + plan;
+    const text = lines(`Reverting to the settings of revision ${applied.restores}`) + plan;
     await printAs(values.output, { data: applied, text }, terminal);
     return finish({ client, terminal }, [applied], timeoutMs);
   };
@@ -149,7 +150,7 @@ async function finish(
         timeoutMs,
       );
     },
-    () => terminal.note("Stopped waiting. The rollout goes on: see pictl deployments list\n"),
+    () => terminal.note("Stopped waiting. The rollout continues: see pictl deployments list\n"),
   );
 }
 
@@ -165,7 +166,7 @@ function sourceOfFlags(options: ApplyOptions, paths: readonly (string | undefine
   const flag = Object.keys(requestFlags).find((name) => name in options);
   if (flag === undefined) return undefined;
   if (paths.some((path) => path !== undefined))
-    throw new UsageError(`--${flag} cannot be used with a file: put it into the file`);
+    throw new UsageError(`--${flag} cannot be used with a file: set it in the file instead`);
   if (options.package === undefined) throw new UsageError(`--${flag} needs --package`);
   const [name, version] = options.package.split("@");
   const { availability, throughput } = options;
@@ -185,7 +186,7 @@ function sourceOfFlags(options: ApplyOptions, paths: readonly (string | undefine
 async function readSource(paths: readonly (string | undefined)[], terminal: Terminal): Promise<string> {
   const [path, other] = paths.filter((each) => each !== undefined);
   if (path === undefined || other !== undefined)
-    throw new UsageError("Name one YAML file, or - for standard input");
+    throw new UsageError("Specify one YAML file, or - for standard input");
   const source = path === "-" ? decodeTyped(await terminal.readInput()) : await readTextFile(path);
   if (source.trim() === "") throw new UsageError(`${path} is empty`);
   if (source.length > MAX_SOURCE_LENGTH)

@@ -44,7 +44,7 @@ describe("pictl call", () => {
     );
   });
 
-  it("sends standard input, as JSON if it is that", async () => {
+  it("sends standard input, as JSON if it is valid JSON", async () => {
     const { environment, sent } = environmentOf("", 200, { readInput: async () => Buffer.from("[1]") });
     await callFunction(["shop", "web", "-d", "@-", "-H", "X-App-Id: 7"], environment);
     expect(sent).toMatchObject([
@@ -77,7 +77,7 @@ describe("pictl objects", () => {
     expect(sent[2]?.line).toBe("GET /api/class/shop/0/objects?prefix=x%3A&cursor=2&limit=1000");
   });
 
-  it("shows an object, or prints one entry exactly", async () => {
+  it("shows an object, or prints one entry raw", async () => {
     const { environment, printed } = environmentOf('{"entries":{"k":{"data":"w6k9"},"b":{"data":"//8="}}}');
     await getObject(["shop", "a"], environment);
     await getObject(["shop", "a", "k"], environment);
@@ -87,11 +87,11 @@ describe("pictl objects", () => {
 });
 
 it.each([
-  ["Name a class and a function", callFunction, "shop"],
+  ["Specify a class and a function", callFunction, "shop"],
   ["--partition must be a number", callFunction, "shop web --partition one"],
   ["--header must be NAME:VALUE", callFunction, "shop web -H nonsense"],
   ["must be KEY=VALUE", putObject, "shop a tea"],
-  ["is given twice", putObject, "shop a k=1 k=2"],
+  ["Duplicate key", putObject, "shop a k=1 k=2"],
   ["at least one entry", putObject, "shop a"],
   ["must not be empty, . or ..", deleteObject, "shop .."],
 ])("sends nothing for bad arguments: %s", async (message, command, args) => {

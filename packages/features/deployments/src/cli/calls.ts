@@ -27,7 +27,7 @@ export async function callFunction(
   const { values, words } = readArguments(args, callFlags, 3);
   const [name, functionName, path] = words;
   if (name === undefined || functionName === undefined) {
-    throw new UsageError("Name a class and a function, as in: pictl call record echo");
+    throw new UsageError("Specify a class and a function, for example: pictl call record echo");
   }
   const body = values.data === undefined ? undefined : await readValue(values.data, terminal);
   const method = values.method ?? (path !== undefined && body === undefined ? "GET" : "POST");
@@ -50,7 +50,7 @@ export async function callFunction(
   await printBytes(response.body, terminal);
   if (response.ok) return exitCodes.done;
   const location = response.headers.get("location");
-  const target = location === null ? "" : `, which leads to ${plainText(location)}`;
+  const target = location === null ? "" : `, redirecting to ${plainText(location)}`;
   terminal.note(`The function responded with status ${response.status}${target}.\n`);
   return exitCodes.failed;
 }
@@ -60,7 +60,7 @@ export async function listObjects(args: readonly string[], environment: CommandE
   const { values, words } = readArguments(args, readObjectFlags, 2);
   formatOf(values.output);
   const [name, prefix] = words;
-  if (name === undefined) throw new UsageError("Name a class, as in: pictl objects list record");
+  if (name === undefined) throw new UsageError("Specify a class, for example: pictl objects list record");
   const query = { class: name, partition: parsePartition(values.partition), prefix, limit: PAGE_SIZE };
   const ids = new Set<string>();
   await withCalls(environment, values.context, async ({ objects }) => {
@@ -83,7 +83,7 @@ export async function getObject(args: readonly string[], environment: CommandEnv
   const object = objectOf(words, values.partition);
   const key = words[2];
   if (key !== undefined && values.output !== undefined)
-    throw new UsageError("An entry is printed as it is: leave out -o");
+    throw new UsageError("-o cannot be used with a key, because an entry is printed raw");
   const entries = new Map(
     Object.entries(await withCalls(environment, values.context, ({ objects }) => objects.get(object))),
   );
@@ -113,10 +113,10 @@ export async function putObject(args: readonly string[], environment: CommandEnv
   for (const word of words.slice(2)) {
     const at = word.indexOf("=");
     if (at < 1) throw new UsageError(`An entry must be KEY=VALUE, not “${word}”`);
-    if (entries.has(word.slice(0, at))) throw new UsageError(`The key “${word.slice(0, at)}” is given twice`);
+    if (entries.has(word.slice(0, at))) throw new UsageError(`Duplicate key “${word.slice(0, at)}”`);
     entries.set(word.slice(0, at), await readValue(word.slice(at + 1), environment.terminal));
   }
-  if (entries.size === 0) throw new UsageError("Give at least one entry as KEY=VALUE");
+  if (entries.size === 0) throw new UsageError("Specify at least one entry as KEY=VALUE");
   await withCalls(environment, values.context, ({ objects }) =>
     objects.put(object, Object.fromEntries(entries)),
   );
@@ -141,7 +141,7 @@ function withCalls<T>(
 
 function objectOf([name, id]: readonly string[], partition: string | undefined): ObjectReference {
   if (name === undefined || id === undefined)
-    throw new UsageError("Name a class and an object's id, as in: record order-7");
+    throw new UsageError("Specify a class and an object id, for example: record order-7");
   return { class: name, partition: parsePartition(partition), id };
 }
 

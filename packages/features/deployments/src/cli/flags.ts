@@ -10,7 +10,7 @@ const fileFlag = { value: "FILE", short: "f", help: "The same as the argument" }
 
 const waitFlags = {
   "no-wait": { help: "Do not wait for the rollout" },
-  timeout: { value: "DURATION", help: "Stop waiting after this time; the rollout goes on (default: 15m)" },
+  timeout: { value: "DURATION", help: "Stop waiting after this time; the rollout continues (default: 15m)" },
 } as const;
 
 /** They describe a deployment of a stored package, instead of a file. */
@@ -36,7 +36,7 @@ export const applyFlags = {
 
 export const undoFlags = {
   revision: { value: "NUMBER", help: "The revision to go back to (default: the last one that worked)" },
-  "overruled-id": { value: "ID", help: "Bring back a revision that a concurrent change has overruled" },
+  "overruled-id": { value: "ID", help: "Restore a revision that was overruled by a concurrent change" },
   ...waitFlags,
   ...commonFlags,
 } as const;

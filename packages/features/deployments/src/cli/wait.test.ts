@@ -41,13 +41,13 @@ it("reports each change once, and succeeds when the revision is available", asyn
 it.each([
   ["is rolled back", view(2, { ...available, rollout: "rolled-back" }), "hello: Summary."],
   ["is replaced", view(3, available), "bob replaced hello with revision 3"],
-  ["never arrives", view(1, available), "Stopped waiting for hello, but the rollout goes on. Summary."],
+  ["never arrives", view(1, available), "Stopped waiting for hello, but the rollout continues. Summary."],
 ])("fails if the revision %s", async (_name, last, note) => {
   const { code, notes } = await wait(last);
   expect([code, notes.at(-1)]).toEqual([1, note]);
 });
 
-it("names the command that shows the log of a crashing pod", async () => {
+it("suggests the command that shows a crashing pod's log", async () => {
   const cause = { reason: "CrashLoopBackOff", message: "Pod web-x2k8p: the container keeps exiting" };
   const unit = { cluster: "edge", state: "Degraded", revision: 2, store: null, ...cause } as const;
   const units = [{ ...unit, functions: [] }];

@@ -58,7 +58,7 @@ async function waitForRollout(
       return outcome.isSuccess;
     }
     if (clock.monotonic() >= untilMs) {
-      terminal.note(lines(`Stopped waiting for ${id}, but the rollout goes on. ${view.status.summary}`));
+      terminal.note(lines(`Stopped waiting for ${id}, but the rollout continues. ${view.status.summary}`));
       return false;
     }
     await sleep(POLL_INTERVAL_MS);

@@ -160,7 +160,7 @@ export const applyDeployments = procedure({
   idempotency: "none",
   isUntimed: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  meanings: { FAILED_PRECONDITION: "A plan has obstacles; a dry run returns them with the arithmetic" },
+  meanings: { FAILED_PRECONDITION: "A plan has obstacles; a dry run returns them with the calculations" },
   http: { method: "POST", path },
 });
 
@@ -214,7 +214,7 @@ export const deleteDeployment = procedure({
     "the deployment has been deleted.",
   input: z.strictObject({
     id,
-    deleteObjects: z.boolean().default(false).describe("Also delete its stored objects, for good"),
+    deleteObjects: z.boolean().default(false).describe("Also delete its stored objects permanently"),
   }),
   output: deploymentSummarySchema,
   returns: "The deployment, which its clusters are still removing",

@@ -70,7 +70,7 @@ describe("a forwarded call", () => {
     await expect(call(undefined, mona)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
-  it("goes on to the next node if one is unreachable or too old", async () => {
+  it("moves on to the next node if one is down or too old", async () => {
     const { asked, call, failures } = await startGateway();
     failures.set("home-1", new MeshError("UNAVAILABLE", "No connection to home-1: refused"));
     failures.set("home-2", new MeshError("UNIMPLEMENTED", "No such method"));
@@ -78,7 +78,7 @@ describe("a forwarded call", () => {
     expect(asked).toEqual(["home-1", "home-2", "home-3"]);
   });
 
-  it("fails with the first reason if no node can deliver it", async () => {
+  it("fails with the first error if no node can deliver it", async () => {
     const { asked, call } = await startGateway((_call, node) =>
       Promise.reject(new NotDelivered(`Not ${node}`)),
     );
@@ -86,7 +86,7 @@ describe("a forwarded call", () => {
     expect(asked).toHaveLength(3);
   });
 
-  it("is never repeated if it may have run", async () => {
+  it("is never retried if it may have run", async () => {
     const { asked, call } = await startGateway(() => Promise.reject(new MeshError("UNAVAILABLE", "Lost")));
     await expect(call()).rejects.toThrow("Lost");
     expect(asked).toHaveLength(1);
@@ -116,7 +116,7 @@ describe("a call from another node", () => {
     expect(asked).toEqual([]);
   });
 
-  it("names the sending node as the one that vouches for a pod", async () => {
+  it("records the sending node as the verifier of a pod's token", async () => {
     const pod = { deployment: "cart", functionKey: "web" };
     const requesters: Requester[] = [];
     const { receive } = await startGateway(async ({ requester }) => {
@@ -127,7 +127,7 @@ describe("a call from another node", () => {
     expect(requesters).toStrictEqual([new PodRequester(pod, "edge-1")]);
   });
 
-  it("is turned away while the large calls of other nodes fill the memory", async () => {
+  it("is rejected while large calls from other nodes fill the memory limit", async () => {
     const slow = Promise.withResolvers<RelayResponse>();
     const { receive } = await startGateway(() => slow.promise);
     const large = incoming(encodeMessage(head, new Uint8Array(MAX_RELAYED_BYTES)));
@@ -141,12 +141,12 @@ describe("a call from another node", () => {
   it.each<[string, () => Uint8Array]>([
     ["nothing", () => new Uint8Array()],
     ["a truncated head", () => encodeMessage(head).subarray(0, 20)],
-    ["too large a body", () => encodeMessage(head, new Uint8Array(MAX_RELAYED_BYTES + 1))],
+    ["an oversized body", () => encodeMessage(head, new Uint8Array(MAX_RELAYED_BYTES + 1))],
     ["a framing header", () => encodeMessage({ ...head, headers: { "transfer-encoding": "chunked" } })],
     ["a line break in a header", () => encodeMessage({ ...head, headers: { accept: "a\r\nb: c" } })],
     ["a space in the path", () => encodeMessage({ ...head, subPath: "/a b" })],
     ["the method CONNECT", () => encodeMessage({ ...head, method: "CONNECT" })],
-    ["too long a timeout", () => encodeMessage({ ...head, timeoutMs: 60_000 })],
+    ["an excessive timeout", () => encodeMessage({ ...head, timeoutMs: 60_000 })],
   ])("is refused if it has %s", async (_name, payload) => {
     const { receive } = await startGateway();
     await expect(receive(incoming(payload()))).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });

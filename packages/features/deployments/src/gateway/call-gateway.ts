@@ -5,7 +5,7 @@ import type { RelayContext, RelayRequest, RelayResponse } from "@pi-controller/p
 import { type Service, startAll, stopAll } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DeploymentsComponents } from "../ports.ts";
-import { StatusBoard, type StatusBoardComponents } from "../rollout/status-board.ts";
+import { StatusReader, type StatusReaderComponents } from "../rollout/status-reader.ts";
 import { CALL_TIMEOUT_MS, type Call, type CallTarget, NotDelivered, PodRequester } from "./call.ts";
 import { CallMeter } from "./call-meter.ts";
 import type { ClusterDelivery, ClusterDeliveryComponents } from "./delivery/cluster-delivery.ts";
@@ -16,8 +16,8 @@ import { checkAccess, hopsFor, type Site, sitesFor } from "./routing.ts";
 
 export type CallGatewayComponents = Pick<DeploymentsComponents, "nodes"> &
   MeshCallsComponents &
-  StatusBoardComponents &
-  Omit<RouteTableComponents, "board"> &
+  StatusReaderComponents &
+  Omit<RouteTableComponents, "statusReader"> &
   Omit<ClusterDeliveryComponents, "meter">;
 
 /**
@@ -35,7 +35,7 @@ export class CallGateway implements Service {
 
   constructor(components: CallGatewayComponents) {
     this.#components = components;
-    this.#routes = new RouteTable({ ...components, board: new StatusBoard(components) });
+    this.#routes = new RouteTable({ ...components, statusReader: new StatusReader(components) });
     this.#mesh = new MeshCalls(components);
     this.#delivery = new LazyService("call delivery", async () => {
       const { ClusterDelivery } = await import("./delivery/cluster-delivery.ts");
@@ -80,9 +80,7 @@ export class CallGateway implements Service {
       }
     }
     const clusters = sites.map(({ cluster }) => cluster.id).join(" or ");
-    throw (
-      failure ?? new NotDelivered(`No node of cluster ${clusters} that could deliver the call is reachable`)
-    );
+    throw failure ?? new NotDelivered(`No node of cluster ${clusters} is available to deliver the call`);
   }
 
   /** Answers `deployments.call`. A call that has been forwarded is never forwarded again. */
@@ -98,7 +96,7 @@ export class CallGateway implements Service {
   async identifyPod(presented: PresentedToken): Promise<Requester> {
     const { nodes, ownNode } = this.#components;
     if (ownNode.get() === undefined) {
-      throw new MeshError("UNAUTHENTICATED", "A pod's token is valid only at the nodes of its own cluster");
+      throw new MeshError("UNAUTHENTICATED", "A pod's token is valid only on the nodes of its own cluster");
     }
     return new PodRequester(await (await this.#delivery.load()).verifyPod(presented), nodes.self);
   }

@@ -11,7 +11,7 @@ function record(meter: CallMeter, count: number, latencyMs = 4, isError = false)
     meter.record({ deployment: "hello", function: "web", latencyMs, isError });
 }
 
-it("sums the calls that all nodes delivered since the last sample, through restarts and outages", async () => {
+it("sums all nodes' calls since the last sample, across restarts and outages", async () => {
   const clock = new VirtualClock();
   const own = new CallMeter();
   let other: { bootEpoch: number; meter: CallMeter } | undefined = { bootEpoch: 1, meter: new CallMeter() };

@@ -40,7 +40,7 @@ export class PodRequester implements Requester {
   refusal({ resource }: Access): string | undefined {
     return resource === "calls" || resource === "objects"
       ? undefined
-      : "A function may only use calls and objects";
+      : "A function may only access calls and objects";
   }
 }
 

@@ -165,7 +165,7 @@ function subPath(path: string): string {
 
 function parsed<T>(schema: z.ZodType<T>, body: Uint8Array): T {
   const { data } = schema.safeParse(parseJson(new TextDecoder().decode(body)));
-  if (data === undefined) throw new MeshError("INTERNAL", "The peer's response is not valid");
+  if (data === undefined) throw new MeshError("INTERNAL", "The node sent an invalid response");
   return data;
 }
 

@@ -1,4 +1,4 @@
-import { type IncomingRequest, InFlight, isNotConnected } from "@pi-controller/mesh";
+import { ConcurrencyLimiter, type IncomingRequest, isNotConnected } from "@pi-controller/mesh";
 import { demand, forwardedError, invalidResponse, whileAlive } from "@pi-controller/procedures";
 import type { RelayContext, RelayResponse } from "@pi-controller/procedures/relay";
 import { RateLimiter } from "@pi-controller/runtime";
@@ -22,8 +22,8 @@ const RATE = { perSecond: 4_000, burst: 8_000, maxSenders: 1_024 };
 /** Carries calls between nodes. The receiving node verifies the caller and their rights again. */
 export class MeshCalls {
   readonly #components: MeshCallsComponents;
-  readonly #sending = new InFlight({ ...IN_FLIGHT, refusal: overloaded });
-  readonly #receiving = new InFlight({ ...IN_FLIGHT, refusal: overloaded });
+  readonly #sending = new ConcurrencyLimiter({ ...IN_FLIGHT, refusal: overloaded });
+  readonly #receiving = new ConcurrencyLimiter({ ...IN_FLIGHT, refusal: overloaded });
   readonly #rate = new RateLimiter(RATE);
   #receivedBytes = 0;
 
@@ -46,10 +46,10 @@ export class MeshCalls {
       .run(node, () => whileAlive(membership, node, ask, call.signal))
       .catch((error: unknown) => {
         if (isNotConnected(error, node))
-          throw new NotDelivered(`${membership.nameOf(node)} is unreachable`, error);
+          throw new NotDelivered(`Could not connect to ${membership.nameOf(node)}`, error);
         if (error instanceof MeshError && error.code === "UNIMPLEMENTED") {
           throw new NotDelivered(
-            `${membership.nameOf(node)} is restarting, or too old to deliver calls`,
+            `${membership.nameOf(node)} is restarting, or its version is too old to deliver calls`,
             error,
           );
         }
@@ -107,5 +107,5 @@ export class MeshCalls {
 }
 
 function overloaded(): NotDelivered {
-  return new NotDelivered("Too many calls are under way between two nodes");
+  return new NotDelivered("Too many calls are in progress between two nodes");
 }

@@ -1,12 +1,12 @@
 import { RecentMap, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { DeploymentsComponents } from "../ports.ts";
 import { findRevision, unitIn } from "../rollout/revision-facts.ts";
-import type { StatusBoard } from "../rollout/status-board.ts";
+import type { StatusReader } from "../rollout/status-reader.ts";
 import { resolveClass, type Site } from "./routing.ts";
 
 export interface RouteTableComponents
   extends Pick<DeploymentsComponents, "clock" | "deployments" | "findCluster"> {
-  readonly board: Pick<StatusBoard, "observe" | "report">;
+  readonly statusReader: Pick<StatusReader, "observe" | "report">;
 }
 
 /** Changes to a cluster's nodes are not announced, so entries expire. */
@@ -28,14 +28,14 @@ export class RouteTable implements Service {
   }
 
   async start(): Promise<void> {
-    const { board, deployments } = this.#components;
+    const { statusReader, deployments } = this.#components;
     const clear = (): void => {
       this.#names.clear();
       this.#sites.clear();
     };
     this.#subscriptions.add(
       deployments.observe(clear),
-      board.observe(() => this.#sites.clear()),
+      statusReader.observe(() => this.#sites.clear()),
     );
   }
 
@@ -60,7 +60,7 @@ export class RouteTable implements Service {
   }
 
   #read(name: string): Site[] {
-    const { board, deployments, findCluster } = this.#components;
+    const { statusReader, deployments, findCluster } = this.#components;
     const stored = deployments.get(name);
     const latest = stored?.revisions.at(-1);
     if (stored === undefined || latest === undefined) return [];
@@ -68,7 +68,7 @@ export class RouteTable implements Service {
       stored.revisions.flatMap(({ plan }) => plan.units.map(({ cluster }) => cluster)),
     );
     return [...clusterIds].flatMap((id) => {
-      const health = board.report(name, id)?.status;
+      const health = statusReader.report(name, id)?.status;
       const revision = findRevision(stored, health?.revision) ?? latest;
       const cluster = findCluster(id);
       const unit = unitIn(revision, id);

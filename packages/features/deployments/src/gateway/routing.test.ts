@@ -20,11 +20,11 @@ describe("resolveClass", () => {
     ({ name, revisions: [{ request: sampleRequest({ name, key }) }] }) as unknown as StoredDeployment;
   const deleted: StoredDeployment = { name: "old", revisions: [], deletion: undefined, overruled: [] };
 
-  it.each(["record", "Record", "hello.hello"])("finds a deployment as %s", (spelled) => {
+  it.each(["record", "Record", "hello.hello"])("resolves the name %s to its deployment", (spelled) => {
     expect(resolveClass([deleted, stored("record", "Record")], spelled)).toBe("record");
   });
 
-  it("does not find a deleted deployment, or guess among several", () => {
+  it("rejects a deleted deployment or an ambiguous class", () => {
     expect(() => resolveClass([deleted], "old")).toThrow("No class old is deployed");
     expect(() => resolveClass([stored("a", "a"), stored("b", "b")], "hello.hello")).toThrow("one of a, b");
   });
@@ -39,7 +39,7 @@ describe("sitesFor", () => {
     expect(sitesFor([home, edge], invokeWeb)).toEqual([home, edge]);
   });
 
-  it("sends whatever uses objects to the cluster with the partition", () => {
+  it("routes calls that use objects to the cluster that holds the partition", () => {
     expect(sitesFor([home, edge], { ...getObject, partition: 1 })).toEqual([edge]);
     expect(sitesFor([home, edge], { ...invokeWeb, objectId: "a" })).toEqual([home]);
     const stateful = sampleSite("home", { consistency: "none", partitions: [0] });
@@ -55,9 +55,9 @@ describe("sitesFor", () => {
     ["does not run in any cluster yet", [], invokeWeb],
     ["has no function other; it has web", [home], { ...invokeWeb, binding: "other" }],
     ["has no object store", [sampleSite("home")], getObject],
-    ["has no partition 2; its last is 1", [home, edge], { ...getObject, partition: 2 }],
-    ["The cluster with partition 0 of hello does not run it", [edge], getObject],
-  ])("explains: %s", (message, sites, target) => {
+    ["has no partition 2; the highest is 1", [home, edge], { ...getObject, partition: 2 }],
+    ["hello is not running in the cluster that holds partition 0", [edge], getObject],
+  ])("fails with: %s", (message, sites, target) => {
     expect(() => sitesFor(sites, target)).toThrow(message);
   });
 });
@@ -91,7 +91,7 @@ describe("checkAccess", () => {
     ["a function that names it in may_call", pod("friend"), ["public", "internal"]],
     ["another function", pod("stranger"), []],
     ["a function that is not deployed", pod("gone"), []],
-    ["a function that a node of another cluster vouches for", pod("friend", "home-1"), []],
+    ["a function verified by a node of another cluster", pod("friend", "home-1"), []],
   ])("applies access modifiers to %s", (_name, requester, expected) => {
     const modifiers = ["public", "internal", "private"] as const;
     expect(modifiers.filter((access) => isAllowed(requester, access))).toEqual(expected);
@@ -118,18 +118,18 @@ describe("hopsFor", () => {
     return hopsFor(sites, target, { self, stateOf, turn }).map(({ node }) => node);
   }
 
-  it("starts with this node, unless its cluster has no ready replica", () => {
+  it("tries this node first, unless its cluster has no ready replica", () => {
     for (let turn = 0; turn < 6; turn++)
       expect(nodes([home, edge], { self: "edge-2", turn })[0]).toBe("edge-2");
     expect(nodes([sampleSite("edge", { ready: 0 }), home], { self: "edge-2" })[0]).toBe("home-1");
   });
 
-  it("spreads the calls of a node outside the clusters over all their nodes", () => {
+  it("spreads calls from a node outside the clusters over all their nodes", () => {
     const firsts = Array.from({ length: 6 }, (_, turn) => nodes([home, edge], { turn })[0]);
     expect(new Set(firsts).size).toBe(6);
   });
 
-  it("leaves out dead nodes, and tries suspect ones last", () => {
+  it("skips nodes that are down and tries unresponsive ones last", () => {
     const states = { "home-1": "dead", "home-2": "suspect", "edge-1": "left" } as const;
     expect(nodes([home, edge], { states })).toEqual(["home-3", "edge-2", "edge-3", "home-2"]);
   });
@@ -138,7 +138,7 @@ describe("hopsFor", () => {
     expect(nodes([home], { self: "home-2", target: getObject })).toEqual(["home-1"]);
   });
 
-  it("has all nodes choose the same one for a function with max_concurrency", () => {
+  it("picks the same node everywhere for a function with max_concurrency", () => {
     const limited = sampleSite("home", { web: { maxConcurrency: 1 } });
     const firsts = ["home-1", "home-2", "laptop"].map((self, turn) => nodes([limited], { self, turn })[0]);
     expect(new Set(firsts).size).toBe(1);

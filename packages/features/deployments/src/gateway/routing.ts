@@ -91,10 +91,10 @@ export function sitesFor(sites: readonly Site[], target: CallTarget): readonly S
   if (target.partition > last) {
     throw new MeshError(
       "NOT_FOUND",
-      `${target.class} has no partition ${target.partition}; its last is ${last}`,
+      `${target.class} has no partition ${target.partition}; the highest is ${last}`,
     );
   }
-  const message = `The cluster with partition ${target.partition} of ${target.class} does not run it`;
+  const message = `${target.class} is not running in the cluster that holds partition ${target.partition}`;
   throw new MeshError("UNAVAILABLE", message, { retryAfterMs: 1_000 });
 }
 
@@ -135,7 +135,7 @@ export function checkAccess(
   );
   const caller = home?.request.functions.find(({ key }) => key === pod.functionKey);
   if (caller === undefined)
-    throw deny(`${requester.userName} is not deployed in the cluster that it calls from`);
+    throw deny(`${requester.userName} is not deployed in the cluster that the call came from`);
   if (pod.deployment === site.request.name) return;
   if (!caller.mayCall.includes(site.request.name)) {
     throw deny(`${requester.userName} may not call ${site.request.name}: add that to its may_call`);

@@ -15,7 +15,7 @@ it.each([
   });
 });
 
-it.each([0, 401, 409, 429])("does not blame the child for status %i", (status) => {
+it.each([0, 401, 409, 429])("does not attribute status %i to the child", (status) => {
   const error = new KubeError(status, "try again");
   expect(() => refusalHealth("Service web", error)).toThrow(error);
 });

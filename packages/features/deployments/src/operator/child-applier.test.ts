@@ -9,7 +9,7 @@ import { ChildApplier, type ChildApplierComponents } from "./child-applier.ts";
 import { childManifest } from "./child-manifest.ts";
 
 // How Kubernetes answers is tested in test/kubernetes/class-runtimes.test.ts. These need races that cannot be caused there.
-it("does not take the retries of one correction for a fight", async () => {
+it("does not mistake retries of one correction for a conflict with another client", async () => {
   const runtime = classRuntime();
   const child: Child = { kind: "Deployment", name: "web", body: { spec: { replicas: 1 } } };
   const live = { metadata: { ...metadataOf("web"), ...childManifest(runtime, child).metadata } };
@@ -80,7 +80,7 @@ describe("a missing child", () => {
     return { applier, apply, get };
   }
 
-  it("is created, with a further request only if it would leave data behind", async () => {
+  it("is created, with an extra owner check only if it could leave data behind", async () => {
     const { applier, apply, get } = setUp({ cached: runtime, stored: runtime });
     for (const child of [secret, statefulSet, service]) await applier.apply(runtime, child);
     expect(apply).toHaveBeenCalledTimes(3);
@@ -91,7 +91,7 @@ describe("a missing child", () => {
     ["its owner has left the cache", service, {}],
     ["it is retained, and only the cache still has its owner", secret, { cached: runtime }],
     ["it claims volumes, and only the cache still has its owner", statefulSet, { cached: runtime }],
-    ["a namesake has replaced its owner", secret, { cached: runtime, stored: namesake }],
+    ["its owner was recreated under the same name", secret, { cached: runtime, stored: namesake }],
     ["it was rendered without its content", { ...secret, body: {} }, { cached: runtime, stored: runtime }],
   ])("is not created if %s", async (_case, child, owner) => {
     const { applier, apply } = setUp(owner);

@@ -142,7 +142,7 @@ export class ChildApplier {
       return conflict(`Another manager owns fields of ${what}: ${describeConflicts(declared)}`);
     if (conflicts.length > 0) {
       if (isSameManifest && !this.#mayCorrect(uid)) {
-        return conflict(`Something keeps changing ${what}: ${describeConflicts(conflicts)}`);
+        return conflict(`Another client keeps changing ${what}: ${describeConflicts(conflicts)}`);
       }
       await this.#send(target, version, { force: true });
     }

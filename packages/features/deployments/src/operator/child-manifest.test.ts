@@ -11,7 +11,7 @@ function applied(owner = runtime, child = secret): LiveChild {
   return { metadata: { ...metadataOf(child.name), ...childManifest(owner, child).metadata } };
 }
 
-it("tells a ClassRuntime's own children from other objects", () => {
+it("distinguishes a ClassRuntime's own children from other objects", () => {
   expect(ownership(runtime, applied())).toBe("owned");
   expect(ownership(runtimeWith({ generation: 2 }), applied())).toBe("owned");
   expect(ownership(runtime, applied(runtimeWith({ generation: 2 })))).toBe("ahead");
@@ -21,14 +21,14 @@ it("tells a ClassRuntime's own children from other objects", () => {
   expect(ownership(runtime, { metadata: metadataOf("store") })).toBe("foreign");
 });
 
-it("publishes no hash of a generated password", () => {
+it("does not publish a hash of a generated password", () => {
   expect(applied().metadata.annotations?.[HASH_ANNOTATION]).toBeDefined();
   expect(
     applied(runtime, { ...secret, isCreatedOnce: true }).metadata.annotations?.[HASH_ANNOTATION],
   ).toBeUndefined();
 });
 
-it("restarts no pods for a new generation or replica count", () => {
+it("does not restart pods for a new generation or replica count", () => {
   const templateOf = (generation: number, replicas: number) => {
     const body = { spec: { replicas, template: { spec: { containers: [] } } } };
     const { spec } = childManifest(runtimeWith({ generation }), { kind: "Deployment", name: "web", body });

@@ -69,7 +69,7 @@ async function replace(kube: KubeApi, known: ClassRuntime, wanted: WantedRuntime
     current.metadata.uid !== known.metadata.uid ||
     current.metadata.generation !== known.metadata.generation
   ) {
-    throw new KubeError(409, `ClassRuntime ${wanted.name} has changed meanwhile`);
+    throw new KubeError(409, `ClassRuntime ${wanted.name} was modified concurrently`);
   }
   return over(current);
 }

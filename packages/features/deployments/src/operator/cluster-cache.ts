@@ -47,7 +47,7 @@ class Groups<T> {
 
 /** The leader's one set of watches: ClassRuntimes, their children and pods, warnings, and the APIs that the cluster serves. */
 export class ClusterCache implements Service {
-  readonly name = "watches of class runtimes";
+  readonly name = "ClassRuntime watches";
   readonly runtimeChanges: Emitter<{ readonly runtime: ClassRuntime; readonly isGone: boolean }>;
   /** Also emits for every ClassRuntime when `features` changes. */
   readonly childChanges: Emitter<RuntimeName>;
@@ -66,8 +66,7 @@ export class ClusterCache implements Service {
 
   constructor(components: KubeWatchComponents) {
     this.#components = components;
-    const onError = (error: unknown) =>
-      components.logger.error({ error }, "A listener of class runtimes failed");
+    const onError = (error: unknown) => components.logger.error({ error }, "A ClassRuntime listener failed");
     this.runtimeChanges = new Emitter(onError);
     this.childChanges = new Emitter(onError);
   }

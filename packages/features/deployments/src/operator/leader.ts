@@ -1,4 +1,4 @@
-import { DefinitionKeeper, ensurePriorityClasses, KubeConnection } from "@pi-controller/kube";
+import { DefinitionReconciler, ensurePriorityClasses, KubeConnection } from "@pi-controller/kube";
 import {
   abortable,
   type Clock,
@@ -32,7 +32,7 @@ export interface LeaderOptions {
 
 /** One term of a cluster's leader: keeps the CRD installed, and runs the operator and the tasks on one set of watches. */
 export class Leader implements Service {
-  readonly name = "leader of deployments";
+  readonly name = "deployments leader";
   readonly #components: LeaderComponents;
   readonly #options: LeaderOptions;
   readonly #kube: KubeConnection;
@@ -59,7 +59,9 @@ export class Leader implements Service {
     const onProblem = (problem: string | undefined) => {
       if (problem !== undefined) logger.warn({ problem }, "The cluster cannot run deployments");
     };
-    await run(new DefinitionKeeper({ ...components, onInstalled, onProblem }, { buildDateMs, definitions }));
+    await run(
+      new DefinitionReconciler({ ...components, onInstalled, onProblem }, { buildDateMs, definitions }),
+    );
     await abortable(installed.promise, signal);
 
     const cache = new ClusterCache(components);

@@ -208,7 +208,7 @@ export class Operator implements Service {
       { apiVersion: API_VERSION, kind: "ClassRuntime", metadata },
       details,
       clock.now(),
-    ).catch((error: unknown) => logger.info({ error }, "Could not record an event of a class runtime"));
+    ).catch((error: unknown) => logger.info({ error }, "Could not record a ClassRuntime event"));
   }
 }
 

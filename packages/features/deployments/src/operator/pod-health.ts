@@ -71,7 +71,7 @@ export function unreadyPodHealth(pod: Pod, circumstances: PodCircumstances): Hea
 function schedulingObstacle({ status }: Pod): Cause | undefined {
   const scheduled = status?.conditions?.find(({ type }) => type === "PodScheduled");
   if (scheduled?.status !== "False") return undefined;
-  return { reason: scheduled.reason ?? "Unschedulable", message: scheduled.message ?? "no node fits" };
+  return { reason: scheduled.reason ?? "Unschedulable", message: scheduled.message ?? "no suitable node" };
 }
 
 function containerObstacle(container: ContainerStatus): Cause | undefined {

@@ -11,7 +11,7 @@ function statusOf(findings: Partial<Findings>, previous?: ClassRuntimeStatus): C
   return runtimeStatus(view, { workloads: [], store, problems: [], ...findings });
 }
 
-it("has the state and reason of the worst part", () => {
+it("takes its state and reason from the least healthy part", () => {
   expect(statusOf({})).toMatchObject({ state: "Available", ready: "3/3", conditions: [{ status: "True" }] });
   expect(
     statusOf({
@@ -32,13 +32,13 @@ it("shortens a long message without splitting a character", () => {
   expect(message.isWellFormed()).toBe(true);
 });
 
-it("does not change with time, nor with the scaler's decisions", () => {
+it("does not change over time or with the scaler's decisions", () => {
   const scaling = { web: { replicas: 2, reason: "load", decidedAt: CREATED_AT } };
   const written = { ...statusOf({}), scaling };
   expect(statusChange(written, statusOf({}, written))).toBe("none");
 });
 
-it("counts a new explanation of the same wait as a minor change", () => {
+it("treats a new message for the same wait as a minor change", () => {
   const written: ClassRuntimeStatus = { state: "Progressing", reason: "Starting", ready: "0/2" };
   expect(statusChange(written, { ...written, reason: "Unschedulable" })).toBe("minor");
   expect(statusChange(written, { ...written, ready: "1/2" })).toBe("major");

@@ -50,7 +50,7 @@ function healthAt(seconds: number, existing: Existing, workload: Partial<Workloa
   return workloadHealth(view, { kind: "Deployment", name: "web", minReplicas: 1, ...workload });
 }
 
-describe("a workload that works", () => {
+describe("a healthy workload", () => {
   it("goes from Applying through Progressing to Available", () => {
     expect(healthAt(0, { children: {} })).toMatchObject({ state: "Applying", reason: "Creating" });
     expect(healthAt(1, { pods: [waitingPod("ContainerCreating")] })).toMatchObject({
@@ -70,12 +70,12 @@ describe("a workload that works", () => {
     expect(healthAt(0, { pods: [readyPod("old"), readyPod()] }).reason).toBe("RollingUpdate");
   });
 
-  it("is not blamed for the failures of the pods that it replaces", () => {
+  it("ignores failures of the pods that it replaces", () => {
     const old = podWith({ state: { waiting: { reason: "CrashLoopBackOff" } } }, "old");
     expect(healthAt(100, { pods: [old, waitingPod("ContainerCreating")] }).state).toBe("Progressing");
   });
 
-  it("is not blamed for a condition of the previous spec", () => {
+  it("ignores a condition left from the previous spec", () => {
     const stale = controller(
       [{ type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" }],
       0,
@@ -83,7 +83,7 @@ describe("a workload that works", () => {
     expect(healthAt(100, { children: { Deployment: stale } }).state).toBe("Progressing");
   });
 
-  it("is not blamed for a mount that the kubelet tried too early", () => {
+  it("ignores a mount that the kubelet attempted too early", () => {
     const warnings = [
       warningAbout("new-pod", "FailedMount", "error processing PVC apps/data: PVC is not bound"),
     ];
@@ -103,13 +103,13 @@ describe("a workload that works", () => {
     });
   });
 
-  it("does not take restarts after long runs for a crash loop", () => {
+  it("does not mistake restarts after long runs for a crash loop", () => {
     const lastState = { terminated: { exitCode: 255, startedAt: at(0), finishedAt: at(1_000) } };
     const rebooted = podWith({ restartCount: 4, lastState, state: { running: { startedAt: at(1_010) } } });
     expect(healthAt(1_011, { pods: [rebooted] }).state).toBe("Progressing");
   });
 
-  it("may wait for the pin of a pod that is shutting down, but not for ever", () => {
+  it("may wait a limited time for the pin of a terminating pod", () => {
     const old = readyPod("old");
     const pods = [{ ...old, metadata: { ...old.metadata, deletionTimestamp: at(40) } }, unschedulablePod];
     expect(healthAt(50, { pods }).state).toBe("Progressing");
@@ -117,7 +117,7 @@ describe("a workload that works", () => {
   });
 });
 
-describe("a workload that cannot work", () => {
+describe("a failing workload", () => {
   const refused = {
     type: "ReplicaFailure",
     status: "True",
@@ -154,14 +154,14 @@ describe("a workload that cannot work", () => {
   it.each([
     ["Error", "requirepass hunter2", "Error"],
     ["StartError", "no such file", "no such file"],
-  ])("shows the message of an exit with %s only if the runtime wrote it", (reason, message, shown) => {
+  ])("shows the message for exit reason %s only if the runtime wrote it", (reason, message, shown) => {
     const state = { terminated: { ...crash.terminated, reason, message } };
     expect(healthAt(30, { pods: [podWith({ restartCount: 1, state })] }).message).toBe(
       `Pod new-pod: the container keeps exiting with code 3 (${shown})`,
     );
   });
 
-  it("is Degraded with the probe's error within a minute, even if its container was slow to start", () => {
+  it("is Degraded with the probe's error within a minute, even after a slow start", () => {
     const existing = {
       pods: [podWith({ state: { running: { startedAt: at(20) } } })],
       warnings: [warningAbout("new-pod", "Unhealthy", "connection refused")],
@@ -175,13 +175,13 @@ describe("a workload that cannot work", () => {
     expect(healthAt(50, existing, { startupSeconds: 120 }).state).toBe("Progressing");
   });
 
-  it("has ten minutes to pull its image", () => {
+  it("is Degraded if its image is not pulled within ten minutes", () => {
     const existing = { pods: [waitingPod("ContainerCreating")] };
     expect(healthAt(599, existing).state).toBe("Progressing");
     expect(healthAt(600, existing)).toMatchObject({ state: "Degraded", reason: "ContainerCreating" });
   });
 
-  it("takes a StatefulSet's failure from its events", () => {
+  it("reads a StatefulSet's failure from its events", () => {
     const existing = {
       children: { StatefulSet: controller() },
       warnings: [warningAbout("web", "FailedCreate", quotaMessage)],

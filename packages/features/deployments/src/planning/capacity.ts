@@ -33,7 +33,8 @@ const RESOURCES: readonly Resource[] = [
 /** How many replicas fit on an eligible node that runs nothing else, and what limits them. */
 export function roomOn(spec: FunctionSpec, { board }: PlanNode): { replicas: number; reason: string } {
   if (board === undefined) return { replicas: 0, reason: "hardware not reported yet" };
-  if (claimsDevices(spec.placement)) return { replicas: 1, reason: "a replica needs the pins to itself" };
+  if (claimsDevices(spec.placement))
+    return { replicas: 1, reason: "a replica needs exclusive use of the pins" };
   return RESOURCES.map(({ request, supply, text }) => ({
     replicas: Math.floor(supply(board) / request(spec)),
     reason: `${text(supply(board))}, at ${text(request(spec))} per replica`,
@@ -65,7 +66,7 @@ export function overcommitment(
     if (sum(needs) <= available || Math.max(...needs) > available) return [];
     return [
       `Together the functions need ${text(sum(needs))} in ${id}, but its nodes have room for ${text(available)}. ` +
-        "Add nodes, or ask for less.",
+        "Add nodes, or request fewer resources.",
     ];
   });
 }

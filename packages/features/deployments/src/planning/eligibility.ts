@@ -6,7 +6,7 @@ import { listed, mebibytes } from "./wording.ts";
 
 /** A Pi 4 can attach an SSD only by USB, where it cannot be told from a flash drive. */
 const DISK_TYPES = { ssd: ["nvme", "ssd", "usb"], card: ["sd-card", "emmc"] };
-const DISK_NAMES = { ssd: "an SSD", card: "a card" };
+const DISK_NAMES = { ssd: "an SSD", card: "an SD card" };
 
 export interface Eligibility {
   /** Least reliable first. */

@@ -131,7 +131,7 @@ function placementObstacle(spec: FunctionSpec, { cluster, excluded, pool }: Site
     return `No node of ${cluster.id} can run function ${spec.key}: ${excluded.join("; ") || "none is ready"}.`;
   }
   if (pool.replicas <= pool.limit) return undefined;
-  return `Function ${spec.key} asks for ${counted(pool.replicas, "replica")}, but ${cluster.id} has room for ${pool.limit}. ${roomSentence(spec, pool.nodes)}`;
+  return `Function ${spec.key} requests ${counted(pool.replicas, "replica")}, but ${cluster.id} has room for ${pool.limit}. ${roomSentence(spec, pool.nodes)}`;
 }
 
 function throughputSentence(spec: FunctionSpec, rps: number): string {
@@ -192,6 +192,6 @@ function throughputShortfall(spec: FunctionSpec, serving: readonly Site[], rps: 
   const help = isCapped ? "Allow more replicas" : `${roomSentence(spec, nodes)} Add nodes`;
   return [
     `Function ${spec.key} needs ${counted(needed, "replica")} for ${rps} requests a second, but can have only ${most} in ` +
-      `${namesOf(serving)}. ${help}, lower the throughput, or state a higher replica_throughput_rps.`,
+      `${namesOf(serving)}. ${help}, lower the throughput, or set a higher replica_throughput_rps.`,
   ];
 }

@@ -29,8 +29,8 @@ function replicas({ units }: Plan): Record<string, number | undefined> {
   return Object.fromEntries(units.map(({ cluster, functions }) => [cluster, functions[0]?.replicas]));
 }
 
-describe("the replicas of a function", () => {
-  it("shows the arithmetic for availability and throughput", () => {
+describe("planning a function's replicas", () => {
+  it("shows the calculations for availability and throughput", () => {
     const result = plan([home], { requirements: { ...threeNines, minThroughputRps: 200 } });
     expect(result.obstacles).toEqual([]);
     expect(result.calculations[0]?.explanation).toEqual([
@@ -41,7 +41,7 @@ describe("the replicas of a function", () => {
     ]);
   });
 
-  it("counts a survivor in any cluster, and puts one replica in each", () => {
+  it("counts replicas in all clusters towards availability, with one in each", () => {
     const result = plan([home, edge], { targetClusters: ["edge", "home"], requirements: threeNines });
     expect(Object.entries(replicas(result))).toEqual([
       ["edge", 1],
@@ -58,7 +58,7 @@ describe("the replicas of a function", () => {
     expect(replicas(plan([home, edge], request))).toEqual({ home: 3, edge: 1 });
   });
 
-  it("refuses a target that is out of reach, and says what would help", () => {
+  it("refuses an unattainable target and suggests a fix", () => {
     expect(plan([edge], { requirements: { availability: 0.99999 } }).obstacles).toEqual([
       "Function web cannot reach 99.999% in edge: the best is 99%. Add 2 nodes that can run it, or lower the target.",
     ]);
@@ -71,7 +71,7 @@ describe("the replicas of a function", () => {
     expect(plan([home], { requirements: { availability: 1 } }).obstacles[0]).toContain("No number of nodes");
   });
 
-  it("refuses a throughput for which there is no room", () => {
+  it("refuses a throughput that exceeds the capacity", () => {
     const web = { resources: { cpuRequestMillis: 2_000 } };
     expect(plan([edge], { requirements: { minThroughputRps: 300 }, web }).obstacles[0]).toContain(
       "needs 3 replicas for 300 requests a second, but can have only 2 in edge. " +
@@ -79,7 +79,7 @@ describe("the replicas of a function", () => {
     );
   });
 
-  it("refuses more pods than the nodes run, even if they request nothing", () => {
+  it("refuses more pods than the nodes allow, even without resource requests", () => {
     expect(plan([home], { requirements: { minThroughputRps: 100_000 } }).obstacles[0]).toContain(
       "needs 1000 replicas for 100000 requests a second, but can have only 330 in home. " +
         "Room on each node: 110 on home-1, home-2 and home-3 (110 pods, at 1 pod per replica).",
@@ -87,7 +87,7 @@ describe("the replicas of a function", () => {
     expect(plan([edge], { web: { minReplicas: 111 } }).obstacles[0]).toContain("has room for 110");
   });
 
-  it("refuses functions that fit one by one, but not together", () => {
+  it("refuses functions that fit individually but not together", () => {
     const resources = { memoryRequestBytes: 3 * GIBIBYTE };
     const functions = ["a", "b"].map((name) => sampleFunction({ key: name, name, resources }));
     expect(plan([edge], { functions }).obstacles).toEqual([
@@ -95,7 +95,7 @@ describe("the replicas of a function", () => {
     ]);
   });
 
-  it("rules out an unreliable node when it may not add replicas", () => {
+  it("excludes an unreliable node if no more replicas are allowed", () => {
     const result = plan([sampleCluster("a", [0.5, 0.9995])], {
       requirements: threeNines,
       web: { maxReplicas: 1 },
@@ -110,7 +110,7 @@ describe("the replicas of a function", () => {
     });
   });
 
-  it("lets an undo through with a warning", () => {
+  it("allows an undo that misses the target, with a warning", () => {
     const result = plan([edge], { requirements: threeNines }, { isUndo: true });
     expect(result.obstacles).toEqual([]);
     expect(result.warnings.join()).toContain("cannot reach 99.9%");
@@ -141,18 +141,18 @@ describe("placement", () => {
     ["1024 MiB of memory, but 2048 MiB are needed", { placement: { ...none, minMemoryBytes: 2 * GIBIBYTE } }],
     ["1024 MiB of memory, but 3072 MiB are needed", { resources: { memoryLimitBytes: 3 * GIBIBYTE } }],
     ["system disk is not an SSD", { placement: { ...none, disk: "ssd" } }],
-  ])("avoids a node: %s", (reason, web = {}) => {
+  ])("excludes a node: %s", (reason, web = {}) => {
     const result = plan([mixed], { web });
     expect(result.units[0]?.functions[0]?.nodes).toEqual(["a-1"]);
     expect(result.calculations[0]?.explanation).toContain(`Not on a-2 (${reason}).`);
   });
 
-  it("leaves the nodes open if all of them will do", () => {
+  it("does not restrict the nodes if all of them are eligible", () => {
     expect(plan([mixed], {}).units[0]?.functions[0]?.nodes).toBeNull();
   });
 
   it.each([{ disk: "ssd" as const }, { minMemoryBytes: GIBIBYTE }])(
-    "keeps nodes that join later out, given %o",
+    "excludes nodes that join later, given %o",
     (condition) => {
       const web = { placement: { ...none, ...condition } };
       expect(plan([edge], { web }).units[0]?.functions[0]?.nodes).toEqual(["edge-1"]);
@@ -165,7 +165,7 @@ describe("placement", () => {
     expect(plan([mixed], { web: { placement, minReplicas: 2 } }).obstacles[0]).toContain("has room for 1");
   });
 
-  it("pins an uploaded image, and finds a missing architecture", () => {
+  it("pins an uploaded image and detects a missing architecture", () => {
     const image = {
       pinnedReference: "hello@sha256:1",
       digest: "sha256:1",
@@ -183,10 +183,10 @@ describe("placement", () => {
   });
 });
 
-describe("the object store", () => {
+describe("planning the object store", () => {
   const stateful = { consistency: "none", requirements: threeNines } as const;
 
-  it("needs a majority in one cluster, and enough of the function there", () => {
+  it("places a quorum and enough function replicas in one cluster", () => {
     const result = plan([home, edge], { ...stateful, targetClusters: ["edge", "home"] });
     expect(
       result.units.map(({ store }) => store && [store.engine, store.replicas, store.partitions]),
@@ -195,18 +195,18 @@ describe("the object store", () => {
     expect(result.calculations[1]?.explanation[1]).toContain("0.029403 (2 up) + 0.970299 (3 up) = 99.9702%");
   });
 
-  it("says how many nodes are missing", () => {
+  it("reports how many more nodes are needed", () => {
     expect(plan([sampleCluster("a", [0.99, 0.99])], stateful).obstacles).toEqual([
       "The store cannot reach 99.9% in a: the best is 99%, with 1 replica. Add 1 node that can run it, or lower the target.",
     ]);
   });
 
-  it("rules out a node that would spoil the majority", () => {
+  it("excludes a node that would make the quorum too unreliable", () => {
     const result = plan([sampleCluster("a", [0.99, 0.5, 0.99, 0.99])], stateful);
     expect(result.units[0]?.store).toMatchObject({ replicas: 3, nodes: ["a-1", "a-3", "a-4"] });
   });
 
-  it("replicates etcd by default, and keeps it off SD cards", () => {
+  it("replicates etcd by default and keeps it off SD cards", () => {
     expect(plan([home], { consistency: "strong" }).units[0]?.store).toMatchObject({
       engine: "etcd",
       replicas: 3,
@@ -218,7 +218,7 @@ describe("the object store", () => {
     expect(plan([cards], { consistency: "none" }).warnings.join()).toContain("SD card of a-1");
   });
 
-  it("keeps partitions where they are, and deals new ones out", () => {
+  it("keeps existing partitions in place and distributes new ones", () => {
     const before = after([home, edge], { consistency: "none", targetClusters: ["edge"] });
     const request = {
       consistency: "none",
@@ -233,9 +233,9 @@ describe("the object store", () => {
 
   it.each<[string, RequestChanges]>([
     ["holds objects, which cannot move", { targetClusters: ["edge"] }],
-    ["cannot do with fewer", { store: { partitions: 1 } }],
-    ["cannot become etcd", { consistency: "strong" }],
-    ["cannot become valkey with 3 replicas", { store: { partitions: 2, replicas: 3 } }],
+    ["cannot be reduced", { store: { partitions: 1 } }],
+    ["cannot be changed to etcd", { consistency: "strong" }],
+    ["cannot be changed to valkey with 3 replicas", { store: { partitions: 2, replicas: 3 } }],
     ["but not 2", { store: { partitions: 2, replicas: 2 } }],
     ["An existing store cannot grow", { requirements: threeNines }],
   ])("refuses a change that would lose objects: %s", (obstacle, change) => {
@@ -249,36 +249,36 @@ describe("the object store", () => {
     ).toContain(obstacle);
   });
 
-  it("keeps its nodes, and only warns, when they become less reliable", () => {
+  it("keeps its nodes and only warns when they become less reliable", () => {
     const result = plan([sampleCluster("home", [0.5, 0.99, 0.99, 0.99])], stateful, after([home], stateful));
     expect(result.obstacles).toEqual([]);
     expect(result.units[0]?.store).toMatchObject({ replicas: 3, nodes: null });
     expect(result.warnings.join()).toContain("The store cannot reach 99.9%");
   });
 
-  it("builds on the last revision with a store, if a later one dropped it", () => {
+  it("uses the last revision with a store as its base if a later one dropped it", () => {
     const [withStore, without] = [sampleRequest({ consistency: "none" }), sampleRequest()];
     const history = [{ request: withStore }, { request: without }];
     expect([baseRevision(history, withStore), baseRevision(history, without)]).toEqual(history);
   });
 
-  it("starts empty elsewhere once its cluster is deleted", () => {
+  it("starts empty in another cluster once its cluster is deleted", () => {
     const result = plan([home], { consistency: "none" }, after([edge], { consistency: "none" }));
     expect(result.units[0]?.store?.partitions).toEqual([0]);
     expect(result.warnings[0]).toContain("edge no longer exists");
   });
 });
 
-describe("the choice of clusters", () => {
+describe("choosing clusters", () => {
   const other = sampleCluster("other", [0.99]);
 
-  it("takes the strongest cluster, or as few as reach the target", () => {
+  it("picks the best cluster, or the fewest that reach the target", () => {
     expect(replicas(plan([edge, home], { requirements: threeNines }))).toEqual({ home: 2 });
     expect(replicas(plan([edge, other], { requirements: threeNines }))).toEqual({ edge: 1, other: 1 });
     expect(replicas(plan([edge, home], { candidateClusters: ["edge"] }))).toEqual({ edge: 1 });
   });
 
-  it("stays where it is for as long as that will do", () => {
+  it("keeps the current clusters while they meet the requirements", () => {
     const before = after([edge], {});
     expect(plan([edge, home], {}, before).summary).toBe("Stays in edge.");
     expect(replicas(plan([edge, home], { requirements: threeNines }, before))).toEqual({ edge: 1, home: 1 });

@@ -35,7 +35,7 @@ export function planPartitions(
     return kept?.cluster ?? capable[number % capable.length] ?? "";
   });
   const lost = new Set(before.map(({ cluster }) => cluster).filter((cluster) => !existing.includes(cluster)));
-  const fewer = `The deployment has ${counted(before.length, "partition")}, and cannot do with fewer: their objects would be out of reach.`;
+  const fewer = `The deployment has ${counted(before.length, "partition")}, and the number cannot be reduced: objects would become inaccessible.`;
   return {
     holders,
     warnings: [...lost].map(

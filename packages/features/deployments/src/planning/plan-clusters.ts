@@ -112,8 +112,8 @@ function generalWarnings(
       (image) =>
         `Image ${image} was not uploaded. Nodes will pull it, and its architectures were not checked.`,
     ),
-    ...(down.length > 0 ? [`The plan counts on nodes that are down now: ${listed(down)}.`] : []),
-    ...(onUsb.length > 0 ? [`The USB disk of ${listed(onUsb)} is taken to be an SSD.`] : []),
+    ...(down.length > 0 ? [`The plan relies on nodes that are currently down: ${listed(down)}.`] : []),
+    ...(onUsb.length > 0 ? [`The USB disk of ${listed(onUsb)} is assumed to be an SSD.`] : []),
   ];
 }
 

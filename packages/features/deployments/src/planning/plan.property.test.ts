@@ -35,7 +35,7 @@ function placements(
   return subsets(allowed).filter(({ length }) => length === Math.min(replicas, allowed.length));
 }
 
-describe("the arithmetic of plans", () => {
+describe("availability calculation", () => {
   it("agrees with an enumeration of all outcomes", () => {
     fc.assert(
       fc.property(fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 7 }), (uptimes) => {
@@ -45,7 +45,7 @@ describe("the arithmetic of plans", () => {
     );
   });
 
-  it("keeps a function's promise on any nodes, and refuses only what no nodes could keep", () => {
+  it("meets a function's target on any placement, and refuses only impossible targets", () => {
     fc.assert(
       fc.property(
         nodes,
@@ -80,7 +80,7 @@ describe("the arithmetic of plans", () => {
     );
   });
 
-  it("gives a store the fewest replicas that keep the promise on any nodes", () => {
+  it("gives a store the fewest replicas that meet the target on any placement", () => {
     fc.assert(
       fc.property(nodes, target, (uptimes, availability) => {
         const cluster = sampleCluster("a", uptimes);

@@ -91,7 +91,7 @@ export class Planner {
       );
       return { free, i2cBuses, spiDevices };
     } catch (error) {
-      logger.info({ error, node }, "Planning without this node's pins");
+      logger.info({ error, node }, "Failed to read a node's pins; planning without them");
       return undefined;
     }
   }

@@ -192,7 +192,9 @@ function warningsOf(
       ? [`The store in ${cluster.id} has one replica, so its objects are lost if that node's disk fails.`]
       : []),
     ...(cards.length > 0
-      ? [`The store may run on the SD card of ${listed(cards)}, which frequent writes to ${engine} wear out.`]
+      ? [
+          `The store may run on the SD card of ${listed(cards)}, which ${engine} can wear out with frequent writes.`,
+        ]
       : []),
   ];
 }
@@ -210,7 +212,7 @@ function adviceFor(
     return meets(sizeStore(uptimes, { counts: allowed, mayDrop: true, target })?.availability ?? 0, target);
   };
   if (fixed !== undefined && isEnough(0, STORE_REPLICA_COUNTS))
-    return "Leave the number of store replicas to the planner.";
+    return "Let the planner choose the number of store replicas.";
   const mostReplicas = Math.max(...counts);
   const more = Array.from({ length: mostReplicas }, (_, index) => index + 1).find((count) =>
     isEnough(count, counts),

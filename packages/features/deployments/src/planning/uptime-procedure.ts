@@ -5,7 +5,7 @@ import * as z from "zod";
 /** It has no route, so only the planner can call it. */
 export const reportUptime = procedure({
   name: "deployments.report-uptime",
-  summary: "Report how long this node has seen each node be down",
+  summary: "Report the downtime that this node has observed for each node",
   input: z.strictObject({ node: nodeIdSchema }),
   output: z.object({
     items: z.array(z.object({ node: nodeIdSchema, observedMs: z.int().min(0), downMs: z.int().min(0) })),

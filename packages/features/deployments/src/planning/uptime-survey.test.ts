@@ -23,11 +23,11 @@ async function uptimeOfC(seen: Readonly<Record<string, Observation>>): Promise<n
   return uptimeOf("c").uptime;
 }
 
-it("assumes an uptime if no peer answers", async () => {
+it("assumes a default uptime if no peer responds", async () => {
   expect(await uptimeOfC({})).toBe(0.99);
 });
 
-it("ignores a peer that claims to have watched for longer than is possible", async () => {
+it("ignores a peer that reports an impossibly long observation time", async () => {
   const a = { observedMs: 10 * DAY_MS, downMs: DAY_MS };
   expect(await uptimeOfC({ a, b: { observedMs: 1_000 * DAY_MS, downMs: 0 } })).toBe(0.9);
 });

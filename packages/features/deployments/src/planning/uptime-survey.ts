@@ -56,7 +56,7 @@ export class UptimeSurvey {
       const { items } = await calls.call(reportUptime, { node }, { ...call, timeoutMs: ANSWER_WITHIN_MS });
       return new Map(items.filter(isPlausible).map((item) => [item.node, item]));
     } catch (error) {
-      logger.info({ error, node }, "Planning without this node's record of uptime");
+      logger.info({ error, node }, "Failed to read a node's uptime records; planning without them");
       return new Map();
     }
   }

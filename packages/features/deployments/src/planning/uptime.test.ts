@@ -42,7 +42,7 @@ describe("reading uptime from the event log", () => {
     expect(seen("pi", [[90, "pi", "failed", "suspect"]], 100, "dead")).toEqual([100, 10]);
   });
 
-  it("leaves out the time in which the observer was stopped", () => {
+  it("excludes the time during which the observer was stopped", () => {
     const restart: Entry[] = [
       [0, "pi", "alive", "unknown"],
       [10, "me", "stopping"],
@@ -53,13 +53,13 @@ describe("reading uptime from the event log", () => {
     expect(seen("pi", restart, 100, "unknown")).toEqual([60, 50]);
   });
 
-  it("does not blame a node for the observer's crash", () => {
+  it("does not count the observer's crash as another node's downtime", () => {
     const first: Entry = [0, "pi", "alive", "unknown"];
     expect(seen("pi", [first, [50, "me", "started"], [50, "pi", "alive", "unknown"]])).toEqual([100, 0]);
     expect(seen("pi", [first, [50, "pi", "alive", "unknown"], [50, "me", "started"]])).toEqual([100, 0]);
   });
 
-  it("charges the observer for its own shutdowns, and two minutes for a crash", () => {
+  it("counts the observer's own shutdowns as downtime, and two minutes per crash", () => {
     expect(
       seen("me", [
         [0, "me", "started"],
@@ -88,7 +88,7 @@ describe("reading uptime from the event log", () => {
     ).toEqual([720, 10]);
   });
 
-  it("stays within bounds for any events, in any order of time", () => {
+  it("stays within bounds for any events in any order", () => {
     const types = UPTIME_EVENTS.map((type) => type.replace("cluster.node.", ""));
     const node = fc.constantFrom("me" as const, "pi" as const);
     const entry = fc.tuple(
@@ -118,7 +118,7 @@ describe("estimating uptime", () => {
     expect(estimateUptime(undefined, [hoursOf(observed, down)])).toMatchObject({ uptime, basis });
   });
 
-  it("believes the observer that lost the node least, unless it is new", () => {
+  it("uses the observer that saw the least downtime, unless it is new", () => {
     expect(estimateUptime(undefined, [hoursOf(100, 30), hoursOf(100, 2), hoursOf(1, 0)]).uptime).toBe(0.98);
   });
 

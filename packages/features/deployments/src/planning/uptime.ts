@@ -45,7 +45,7 @@ export interface ObservedNode {
 }
 
 /** Adds up the stretches of a timeline. Time never runs backwards here, even if the clock did. */
-class Tally {
+class UptimeAccumulator {
   readonly #endMs: number;
   #atMs: number;
   #observedMs = 0;
@@ -71,13 +71,16 @@ class Tally {
 
 /** Measures how long a node was down in the last 30 days, as far as one peer's log tells. */
 export function observe(log: LivenessLog, node: ObservedNode): Observation {
-  const tally = new Tally(Math.max(log.fromMs, log.nowMs - UPTIME_WINDOW_MS, node.joinedAtMs), log.nowMs);
+  const tally = new UptimeAccumulator(
+    Math.max(log.fromMs, log.nowMs - UPTIME_WINDOW_MS, node.joinedAtMs),
+    log.nowMs,
+  );
   if (node.id === log.observer) tallyOwnRuns(tally, log);
   else tallyOther(tally, log, node);
   return tally.total;
 }
 
-function tallyOwnRuns(tally: Tally, { events, nowMs, observer }: LivenessLog): void {
+function tallyOwnRuns(tally: UptimeAccumulator, { events, nowMs, observer }: LivenessLog): void {
   let isStopped = false;
   for (const { node, timestamp, type } of events) {
     if (node !== observer || (type !== STARTED && type !== STOPPING)) continue;
@@ -91,7 +94,7 @@ function tallyOwnRuns(tally: Tally, { events, nowMs, observer }: LivenessLog): v
 
 /** Each stretch is judged by the event that ends it, because a node that is already down when the observer starts causes none. */
 function tallyOther(
-  tally: Tally,
+  tally: UptimeAccumulator,
   { events, nowMs, observer }: LivenessLog,
   { id, state }: ObservedNode,
 ): void {

@@ -17,7 +17,7 @@ interface Apis {
 }
 
 /** Saves packages and the latest request of each deployment. A restored deployment is planned again, since nodes may have changed. */
-export class Backup {
+export class RegistryBackup {
   readonly #components: Components;
   readonly #apis: Apis;
 

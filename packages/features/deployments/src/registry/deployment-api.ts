@@ -24,7 +24,7 @@ import {
   statusesOf,
   undoTarget,
 } from "../rollout/revision-facts.ts";
-import type { StatusBoard } from "../rollout/status-board.ts";
+import type { StatusReader } from "../rollout/status-reader.ts";
 import type { DeploymentStore, NewRevision } from "./deployment-store.ts";
 import { exportFile } from "./format/export.ts";
 import { parseFile } from "./format/file.ts";
@@ -41,7 +41,7 @@ import { deploymentSummary, deploymentView, hasFailed, historyView, overruledVie
 export interface DeploymentApiComponents extends PackageApiComponents {
   readonly deployments: DeploymentStore;
   readonly planner: Pick<Planner, "plan">;
-  readonly board: Pick<StatusBoard, "reports">;
+  readonly statusReader: Pick<StatusReader, "reports">;
   readonly now: DeploymentsContext["now"];
   readonly events: Pick<DeploymentsContext["events"], "emit">;
   readonly nodes: Pick<DeploymentsContext["nodes"], "self">;
@@ -85,7 +85,7 @@ export class DeploymentApi {
   /** A deleted deployment has a history only if its deletion has overruled a revision. */
   history(id: string): History {
     const deployment = this.#find(id);
-    const items = historyView(deployment, this.#components.board.reports(deployment.name));
+    const items = historyView(deployment, this.#components.statusReader.reports(deployment.name));
     const overruled = overruledView(deployment);
     if (items.length + overruled.length === 0) throw notFound(id);
     return { items, overruled };
@@ -170,18 +170,18 @@ export class DeploymentApi {
     call: CallContext,
     { force, restores }: ProposalOptions,
   ): Promise<Proposal> {
-    const { board, deployments, planner } = this.#components;
+    const { statusReader, deployments, planner } = this.#components;
     const id = request.name;
     const history = deployments.get(id)?.revisions ?? [];
     const previous = history.at(-1);
-    const inUse = revisionsInUse(board.reports(id));
+    const inUse = revisionsInUse(statusReader.reports(id));
     const plan = await planner.plan({ request, history, inUse, restores }, call);
     // Applying a revision that was rolled back tries it again.
     const isUnchanged =
       !force &&
       previous !== undefined &&
       canonicalJson([previous.request, previous.plan.units]) === canonicalJson([request, plan.units]) &&
-      failureOf(previous, statusesOf(board.reports(id))) === undefined;
+      failureOf(previous, statusesOf(statusReader.reports(id))) === undefined;
     const outcome: AppliedDeployment = isUnchanged
       ? { id, change: "unchanged", revision: previous.number, plan }
       : { id, change: previous ? "updated" : "created", revision: deployments.nextNumber(id), plan };
@@ -203,10 +203,10 @@ export class DeploymentApi {
   }
 
   async #commit({ outcome, request, restores }: Proposal, call: CallContext): Promise<void> {
-    const { board, deployments, events, nodes, now } = this.#components;
+    const { statusReader, deployments, events, nodes, now } = this.#components;
     const { change, id, plan } = outcome;
     if (change === "unchanged") return;
-    const reports = board.reports(id);
+    const reports = statusReader.reports(id);
     const inUse = revisionsInUse(reports);
     const previous = deployments.get(id)?.revisions.at(-1);
     const fallback = nextFallback(previous, reports, now());
@@ -225,7 +225,7 @@ export class DeploymentApi {
     if (unverified === undefined) return;
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `This node cannot verify revision ${unverified} of ${request.name}. Apply it at another node, or replace it by force`,
+      `This node cannot verify revision ${unverified} of ${request.name}. Apply it on another node, or use --force to replace it`,
     );
   }
 
@@ -246,7 +246,7 @@ export class DeploymentApi {
   }
 
   #statusOf(deployment: StoredDeployment): DeploymentStatus {
-    return deploymentStatus(deployment, this.#components.board.reports(deployment.name));
+    return deploymentStatus(deployment, this.#components.statusReader.reports(deployment.name));
   }
 
   /** @param id a deployment's name or key */
@@ -271,7 +271,7 @@ function numbered({ name, revisions }: StoredDeployment, number: number): Revisi
   const chosen = revisions.find((revision) => revision.number === number);
   if (chosen !== undefined) return chosen;
   const kept = revisions.map((revision) => revision.number).join(", ");
-  throw new MeshError("NOT_FOUND", `${name} has no revision ${number}. Its history has: ${kept}`);
+  throw new MeshError("NOT_FOUND", `${name} has no revision ${number}. Available revisions: ${kept}`);
 }
 
 function revisionToRestore(deployment: StoredDeployment): Revision {
@@ -287,7 +287,7 @@ function requireSameClass(request: DeploymentRequest, stored: StoredDeployment |
   throw new MeshError(
     "ALREADY_EXISTS",
     `The deployment ${request.name} runs the class ${current.class.key} of the package ${current.package.name}. ` +
-      "Choose another key, or replace it by force",
+      "Choose another key, or use --force to replace it",
   );
 }
 

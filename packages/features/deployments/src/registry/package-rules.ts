@@ -37,7 +37,10 @@ export function findPackage<T extends Version>(packages: readonly T[], name: str
   if (found !== undefined) return found;
   if (versions.length === 0) throw new MeshError("NOT_FOUND", `There is no package called ${name}`);
   const known = versions.map((each) => each.version).join(", ");
-  throw new MeshError("NOT_FOUND", `The package ${name} has no version ${version}. It has: ${known}`);
+  throw new MeshError(
+    "NOT_FOUND",
+    `The package ${name} has no version ${version}. Available versions: ${known}`,
+  );
 }
 
 export function dependencyText({ name, version }: Dependency): string {
@@ -53,7 +56,7 @@ export function requireDependencies(added: Dependent, packages: readonly Depende
       for (const each of dependencies) needed.add(each.name);
   }
   if (needed.has(added.name))
-    throw new MeshError("FAILED_PRECONDITION", `The dependencies of ${added.name} lead back to it`);
+    throw new MeshError("FAILED_PRECONDITION", `${added.name} has a circular dependency`);
   const missing = added.dependencies.filter((dependency) => !isMet(dependency, packages));
   if (missing.length > 0) {
     const names = missing.map(dependencyText).join(", ");

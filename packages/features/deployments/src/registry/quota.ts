@@ -26,7 +26,7 @@ export function requireRoom(
     // The record holds the JSON text as a string, which escapes it once more.
     const { length } = JSON.stringify(JSON.stringify(value));
     if (length > MAX_DEFINITION_LENGTH) {
-      const problem = `it takes ${length} characters, and the limit is ${MAX_DEFINITION_LENGTH}`;
+      const problem = `it has ${length} characters, and the limit is ${MAX_DEFINITION_LENGTH}`;
       throw new MeshError("INVALID_ARGUMENT", `${name} is too large to store: ${problem}`);
     }
     total += length;

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { historyRows } from "../contract/deployments.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { ClusterReport } from "../rollout/unit-status.ts";
-import { Backup } from "./backup.ts";
+import { RegistryBackup } from "./backup.ts";
 import { restorePackage, savedSchema } from "./backup-format.ts";
 import { DeploymentApi } from "./deployment-api.ts";
 import { DeploymentStore } from "./deployment-store.ts";
@@ -87,7 +87,7 @@ async function startNode(collections = new Map<string, Collection<object>>(), la
     packageStore: new PackageStore(context),
     changes: new SerialQueue(),
     planner: { plan: async ({ request }: { request: DeploymentRequest }) => planOf(request) },
-    board: { reports: () => reports },
+    statusReader: { reports: () => reports },
     events: { emit: vi.fn() },
     nodes: { self: "node-a-0000" },
   };
@@ -98,7 +98,7 @@ async function startNode(collections = new Map<string, Collection<object>>(), la
     context,
     reports,
     store,
-    backup: new Backup(components, apis),
+    backup: new RegistryBackup(components, apis),
     records: collection<SignedRecord>,
     upload: (source: string) => apis.packages.apply({ source, dryRun: false }, admin),
     apply: (source: string, options = {}, user = admin) =>
@@ -120,17 +120,17 @@ describe("packages", () => {
     await expect(packages.get({ id: "hello" })).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it("need their dependencies, which then cannot be deleted or depend on them", async () => {
+  it("require their dependencies, and reject cycles and deleting a dependency", async () => {
     const { packages, upload } = await startNode();
     const shop = "name: shop\nimage: shop\ndependencies: [hello]";
     await expect(upload(shop)).rejects.toThrow("not stored yet: hello");
     for (const source of [app(1), app(2), shop]) await upload(source);
-    await expect(upload(app(3, "dependencies: [shop]"))).rejects.toThrow("lead back to it");
+    await expect(upload(app(3, "dependencies: [shop]"))).rejects.toThrow("has a circular dependency");
     await packages.delete({ id: "hello", version: "1" });
     await expect(packages.delete({ id: "hello", version: "2" })).rejects.toThrow("depend on it: shop@latest");
   });
 
-  it("cannot be deleted while deployed, and change no deployment when replaced", async () => {
+  it("cannot be deleted while deployed, and replacing one leaves deployments unchanged", async () => {
     const { apply, deployments, packages, upload } = await startNode();
     await apply(app(1));
     await expect(packages.delete({ id: "hello" })).rejects.toThrow(
@@ -150,7 +150,7 @@ describe("packages", () => {
 });
 
 describe("deployments", () => {
-  it("get a revision only when something changes, or by force", async () => {
+  it("get a new revision only on a change or when forced", async () => {
     const { apply } = await startNode();
     const outcomes = [];
     for (const options of [{}, {}, { clusters: ["edge"] }, { clusters: ["edge"], force: true }])
@@ -163,7 +163,7 @@ describe("deployments", () => {
     ]);
   });
 
-  it("store nothing in a dry run, with an obstacle, or without the right to the package", async () => {
+  it("store nothing on a dry run, an obstacle or a missing package right", async () => {
     const { apply, deployments, packages } = await startNode();
     const impossible = app(1, "availability: 100%");
     expect((await apply(impossible, { dryRun: true })).deployments[0]?.plan.obstacles).toHaveLength(1);
@@ -172,7 +172,7 @@ describe("deployments", () => {
     expect([await packages.list(), deployments.list()]).toEqual([[], []]);
   });
 
-  it("do not take over the name of another class by accident", async () => {
+  it("do not accidentally take over the name of another class", async () => {
     const { apply, upload } = await startNode();
     await apply(app(1));
     await upload("name: shop\nimage: shop");
@@ -181,7 +181,7 @@ describe("deployments", () => {
     expect((await apply(source, { force: true })).deployments).toMatchObject([{ change: "updated" }]);
   });
 
-  it("keep five revisions and those in use, and undo with a new one", async () => {
+  it("keep the last five revisions, and record an undo as a new one", async () => {
     const { apply, deployments, store } = await startNode();
     for (let version = 1; version <= 6; version++) await apply(app(version));
     await deployments.undo({ id: "Hello", dryRun: false }, admin);
@@ -194,7 +194,7 @@ describe("deployments", () => {
     );
   });
 
-  it("show in their history which revision runs, and remember which failed", async () => {
+  it("show the running revision and the failed ones in their history", async () => {
     const { apply, deployments, reports, store } = await startNode();
     for (const version of [1, 2, 3]) await apply(app(version));
     const [, second, third] = (store.get("hello")?.revisions ?? []) as [Revision, Revision, Revision];
@@ -210,7 +210,7 @@ describe("deployments", () => {
     expect(states()).toEqual(["waiting", "failed", "running home", "replaced"]);
   });
 
-  it("are exported as a file that changes nothing", async () => {
+  it("export to a file that can be reapplied without changes", async () => {
     const { apply, deployments } = await startNode();
     for (const version of [1, 2]) await apply(app(version), { clusters: ["edge"] });
     expect(await apply((await deployments.export({ id: "hello" })).source)).toMatchObject({
@@ -220,7 +220,7 @@ describe("deployments", () => {
     expect((await deployments.export({ id: "hello", revision: 1 })).source).toContain("hello:1");
   });
 
-  it("keep the last revision that worked, however many unfinished ones follow it", async () => {
+  it("keep the last working revision, however many unfinished ones follow", async () => {
     const { apply, deployments, reports, store } = await startNode();
     await apply(app(1, "clusters: [home]"));
     reports.push({ cluster: "home", isReachable: false, status: undefined });
@@ -229,7 +229,7 @@ describe("deployments", () => {
     expect(await deployments.undo({ id: "hello", dryRun: false }, admin)).toMatchObject({ restores: 1 });
   });
 
-  it("keep their objects until asked, and continue their numbers after a deletion", async () => {
+  it("keep their objects and revision numbering after a deletion", async () => {
     const { apply, deployments, store } = await startNode();
     const remove = (deleteObjects: boolean) => deployments.delete({ id: "hello", deleteObjects }, admin);
     await apply(app(1));
@@ -246,8 +246,8 @@ describe("deployments", () => {
   });
 });
 
-describe("records that a member writes by itself", () => {
-  it("count for nothing if altered, or signed for something else", async () => {
+describe("records that a member tampers with", () => {
+  it("are ignored if altered or signed for something else", async () => {
     const { apply, collections, records } = await startNode();
     await apply(app(1));
     const [record] = records(revisionsCollection).all() as [SignedRecord];
@@ -270,7 +270,7 @@ describe("records that a member writes by itself", () => {
     ]);
   });
 
-  it("are only replaced by force, with a higher number, in case other nodes have accepted them", async () => {
+  it("are replaced only when forced, and with a higher revision number", async () => {
     const { apply, records } = await startNode();
     await records(revisionsCollection).put("hello/7/0", {
       text: '{"name":"hello","number":7}',
@@ -282,7 +282,7 @@ describe("records that a member writes by itself", () => {
     expect((await apply(app(1), { force: true })).deployments).toMatchObject([{ revision: 8 }]);
   });
 
-  it("take nothing back when they are removed or replayed", async () => {
+  it("do not revert a deployment when removed or replayed", async () => {
     const { apply, deployments, records, store } = await startNode();
     for (const source of [app(1), app(2)]) await apply(source);
     const [first] = records(revisionsCollection).all() as [SignedRecord];
@@ -329,7 +329,7 @@ describe("concurrent changes", () => {
     );
   const remove = ({ deployments }: Node) => deployments.delete({ id: "hello", deleteObjects: true }, admin);
 
-  it("show the loser as overruled on both sides, and report it once", async () => {
+  it("show the losing change as overruled on both sides, and report it once", async () => {
     const [left, right] = await partitioned();
     await left.apply(app(20));
     await right.apply(app(21));
@@ -343,18 +343,15 @@ describe("concurrent changes", () => {
     expect((await startNode(left.collections)).context.onOverruled).not.toHaveBeenCalled();
   });
 
-  it.each([2, 10])(
-    "overrule the side with fewer changes despite its higher id, against %i",
-    async (count) => {
-      const [left, right] = await partitioned();
-      for (let index = 0; index < count; index++) await left.apply(app(20 + index));
-      await right.apply(app(99));
-      await heal(left, right);
-      expect(lines(right).filter((line) => line.endsWith("overruled"))).toEqual(["2 99 overruled"]);
-    },
-  );
+  it.each([2, 10])("overrule a single change with a higher id if the other side made %i", async (count) => {
+    const [left, right] = await partitioned();
+    for (let index = 0; index < count; index++) await left.apply(app(20 + index));
+    await right.apply(app(99));
+    await heal(left, right);
+    expect(lines(right).filter((line) => line.endsWith("overruled"))).toEqual(["2 99 overruled"]);
+  });
 
-  it("are decided by their ids if an earlier release made them", async () => {
+  it("are resolved by id if an earlier release made them", async () => {
     const [left, right] = await partitioned();
     await left.apply(app(20));
     await right.apply(app(21));
@@ -366,7 +363,7 @@ describe("concurrent changes", () => {
     expect(lines(left)).toEqual(["2 21 waiting", "2 20 overruled", "1 1 replaced"]);
   });
 
-  it("keep a revision that a deletion has overruled, which can be exported and brought back", async () => {
+  it("keep a revision overruled by a deletion, so that it can be exported or restored", async () => {
     const [left, right] = await partitioned();
     await left.apply(app(2));
     await remove(right);
@@ -382,7 +379,7 @@ describe("concurrent changes", () => {
     expect(left.deployments.get("hello").revision).toMatchObject({ number: 3, version: "2" });
   });
 
-  it("never let an overruled deletion count, however many revisions follow", async () => {
+  it("never apply an overruled deletion, however many revisions follow", async () => {
     const [left, right] = await partitioned();
     for (const version of [2, 3]) await left.apply(app(version));
     await remove(right);
@@ -402,7 +399,7 @@ describe("concurrent changes", () => {
   });
 });
 
-it("tells observers only about the deployments that changed", async () => {
+it("notifies observers only of the deployments that changed", async () => {
   const { apply, store } = await startNode();
   await apply("name: other\nimage: other");
   const other = store.get("other");
@@ -413,7 +410,7 @@ it("tells observers only about the deployments that changed", async () => {
   expect(store.get("other")).toBe(other);
 });
 
-it("loads a cluster's services only once a deployment has used that cluster, and the node has caught up", async () => {
+it("loads cluster services only once a deployment uses the cluster and the node has synced", async () => {
   const { apply, context } = await startNode();
   const loadsIn = async (id: string, caughtUp = Promise.resolve()): Promise<boolean> => {
     const onClusterUsed = vi.fn(async () => {});
@@ -456,7 +453,7 @@ it("restores a backup into an empty mesh, dependencies first", async () => {
   expect((await backup.compare(saved, request)).differences).toEqual([]);
 });
 
-it("orders versions as people expect", () => {
+it("sorts versions in natural order", () => {
   const versions = ["1.2", "v1.9", "1.10-beta.2", "1.10-beta.10", "1.10", "1.10.1", "2", "latest"];
   expect(versions.toReversed().sort(compareVersions)).toEqual(versions);
 });

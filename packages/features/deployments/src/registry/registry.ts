@@ -2,8 +2,8 @@ import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Planner } from "../planning/planner.ts";
 import type { DeploymentsComponents } from "../ports.ts";
-import { StatusBoard } from "../rollout/status-board.ts";
-import { Backup } from "./backup.ts";
+import { StatusReader } from "../rollout/status-reader.ts";
+import { RegistryBackup } from "./backup.ts";
 import { DeploymentApi } from "./deployment-api.ts";
 import type { DeploymentStore } from "./deployment-store.ts";
 import { PackageApi } from "./package-api.ts";
@@ -15,7 +15,7 @@ const MAX_WAITING_CHANGES = 256;
 export interface Registry {
   readonly packages: PackageApi;
   readonly deployments: DeploymentApi;
-  readonly backup: Backup;
+  readonly backup: RegistryBackup;
 }
 
 export function createRegistry(
@@ -25,13 +25,13 @@ export function createRegistry(
     ...shared,
     packageStore: new PackageStore(shared),
     planner: new Planner(shared),
-    board: new StatusBoard(shared),
+    statusReader: new StatusReader(shared),
     changes: new SerialQueue({
       maxWaiting: MAX_WAITING_CHANGES,
-      refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes are waiting. Try again shortly"),
+      refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes are queued. Try again shortly"),
     }),
   };
   const packages = new PackageApi(components);
   const deployments = new DeploymentApi(components);
-  return { packages, deployments, backup: new Backup(components, { packages, deployments }) };
+  return { packages, deployments, backup: new RegistryBackup(components, { packages, deployments }) };
 }

@@ -93,13 +93,19 @@ export class SignedRecords<T> {
     const { collection, schema } = this.#options;
     try {
       if (!(await isSigned(signatures, collection, record)))
-        throw new MeshError("PERMISSION_DENIED", "No user with the necessary right has signed it");
+        throw new MeshError(
+          "PERMISSION_DENIED",
+          "The record is not signed by a user with the required right",
+        );
       const value = parseInput(schema, parseJson(record.text), "record");
       this.#verified.set(record, value);
       return value;
     } catch (error) {
       if (!this.#reported.has(record))
-        logger.warn({ collection: collection.name, reason: errorMessage(error) }, "Ignoring a record");
+        logger.warn(
+          { collection: collection.name, reason: errorMessage(error) },
+          "Ignoring an invalid record",
+        );
       this.#reported.add(record);
       return undefined;
     }

@@ -6,7 +6,7 @@ import { type ClusterReport, type Failure, isSameRevision } from "./unit-status.
 /**
  * Sums up a deployment from its revisions and its clusters' statuses.
  *
- * @param reports from `StatusBoard.reports`
+ * @param reports from `StatusReader.reports`
  */
 export function deploymentStatus(
   deployment: StoredDeployment,

@@ -15,7 +15,7 @@ import type { RuntimeState } from "../runtime/status.ts";
 import { deploymentStatus } from "./deployment-status.ts";
 import { nextFallback } from "./revision-facts.ts";
 import { Rollout, type RolloutComponents } from "./rollout.ts";
-import { StatusBoard } from "./status-board.ts";
+import { StatusReader } from "./status-reader.ts";
 import type { ClusterReport } from "./unit-status.ts";
 
 export const NAME = "hello";
@@ -202,7 +202,7 @@ export class TestMesh {
   }
 
   #reports(): ClusterReport[] {
-    return new StatusBoard(this.#components("observer")).reports(NAME);
+    return new StatusReader(this.#components("observer")).reports(NAME);
   }
 
   #nextEntry(): Omit<Deletion, "deletesObjects" | "kind"> {

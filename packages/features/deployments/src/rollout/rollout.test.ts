@@ -15,7 +15,7 @@ async function running(ids = ["a", "b"], targetClusters = ids): Promise<TestMesh
 }
 
 describe("a first deployment", () => {
-  it("starts in all clusters at once, with one write each, and then rests", async () => {
+  it("starts in all clusters at once, with exactly one write each", async () => {
     const mesh = await running();
     const { documentWrites } = mesh;
     await mesh.run(600);
@@ -26,7 +26,7 @@ describe("a first deployment", () => {
     );
   });
 
-  it("stays degraded, because there is nothing to go back to", async () => {
+  it("stays degraded on failure, because there is nothing to roll back to", async () => {
     const mesh = await TestMesh.start(["a"]);
     mesh.deploy("bad");
     await mesh.run(1_000);
@@ -34,7 +34,7 @@ describe("a first deployment", () => {
     expect(mesh.status.summary).toContain("Cluster a: web crashes.");
   });
 
-  it("leaves somebody else's ClassRuntime alone", async () => {
+  it("does not touch a ClassRuntime that it did not create", async () => {
     const mesh = await TestMesh.start(["a"]);
     mesh.cluster("a").put({
       namespace: "apps",
@@ -85,7 +85,7 @@ describe("an update", () => {
     ]);
   });
 
-  it("is rolled back everywhere if a later cluster fails, even after that cluster is deleted", async () => {
+  it("is rolled back everywhere if a later cluster fails, even once that one is deleted", async () => {
     const mesh = await running();
     mesh.deploy("bad-in-b");
     await mesh.run(60);
@@ -97,7 +97,7 @@ describe("an update", () => {
     expect(mesh.status.units[1]).toMatchObject({ state: "Unknown", reason: "ClusterDeleted" });
   });
 
-  it("stays rolled back when only the ClassRuntime remembers", async () => {
+  it("stays rolled back when only the ClassRuntime records the failure", async () => {
     const mesh = await running(["a"]);
     mesh.deploy("bad");
     await mesh.run(30);
@@ -108,7 +108,7 @@ describe("an update", () => {
     expect([mesh.cluster("a").writes, mesh.status.rollout]).toEqual([[1, 2, 1], "rolled-back"]);
   });
 
-  it("survives a short failure, but not one after it was available for a moment", async () => {
+  it("tolerates a short failure, but not a lasting one after being briefly available", async () => {
     const mesh = await running(["a"]);
     mesh.deploy("bad");
     await mesh.run(10);
@@ -122,7 +122,7 @@ describe("an update", () => {
     expect(mesh.revisions).toEqual([2]);
   });
 
-  it("gives a pod a minute to be scheduled, since it may be waiting for its predecessor's pin", async () => {
+  it("gives a pod a minute to be scheduled, in case it waits for the old pod's pin", async () => {
     const mesh = await running(["a"]);
     mesh.deploy("slow");
     await mesh.run(5);
@@ -133,7 +133,7 @@ describe("an update", () => {
     expect(mesh.revisions).toEqual([1]);
   });
 
-  it("is not rolled back for trouble that comes later", async () => {
+  it("is not rolled back for failures after it has completed", async () => {
     const mesh = await running();
     mesh.deploy("better");
     await mesh.run(60);
@@ -165,7 +165,7 @@ describe("an update", () => {
     expect(mesh.status).toMatchObject({ state: "Available", rollout: "complete" });
   });
 
-  it("goes back past an unfinished update, which may not work in the cluster that it added", async () => {
+  it("rolls back past an unfinished update that added a cluster", async () => {
     const mesh = await running(["a", "b"], ["a"]);
     mesh.deploy("bad-in-b");
     await mesh.run(15);
@@ -175,7 +175,7 @@ describe("an update", () => {
     expect([mesh.revisions, mesh.status.state]).toEqual([[1, 0], "Available"]);
   });
 
-  it("goes back to an update that only a long absent cluster has missed", async () => {
+  it("rolls back to an update that only a long-unreachable cluster missed", async () => {
     const mesh = await running();
     await mesh.kill("b-1");
     mesh.deploy("better");
@@ -187,7 +187,7 @@ describe("an update", () => {
     expect([mesh.revisions, mesh.status.state]).toEqual([[2, 2], "Available"]);
   });
 
-  it("waits for a cluster that vanished during its turn", async () => {
+  it("waits for a cluster that becomes unreachable during its turn", async () => {
     const mesh = await running();
     mesh.deploy("fatal");
     await mesh.run(2);
@@ -197,7 +197,7 @@ describe("an update", () => {
     expect(mesh.status.units[0]?.reason).toBe("ClusterUnreachable");
   });
 
-  it("leaves a cluster only when the new one has taken over", async () => {
+  it("is removed from the old cluster only once the new one has taken over", async () => {
     const mesh = await running(["a", "b"], ["a"]);
     mesh.deploy("bad", { targetClusters: ["b"] });
     await mesh.run(60);
@@ -218,7 +218,7 @@ describe("an update", () => {
   });
 });
 
-describe("interference", () => {
+describe("a rollout under interference", () => {
   it("restores a ClassRuntime that was edited or deleted", async () => {
     const mesh = await running(["a"]);
     const cluster = mesh.cluster("a");
@@ -248,7 +248,7 @@ describe("interference", () => {
     }
   });
 
-  it("ends the same if two servers believe that they lead", async () => {
+  it("reaches the same result if two servers act as leader at once", async () => {
     const mesh = await running();
     await mesh.lead("a-2");
     mesh.deploy("bad-in-b");
@@ -261,7 +261,7 @@ describe("interference", () => {
 });
 
 describe("a deletion", () => {
-  it("keeps the objects until the user asks", async () => {
+  it("keeps the objects unless the user asks to delete them", async () => {
     const mesh = await running();
     mesh.delete(false);
     expect(mesh.status.state).toBe("Deleting");
@@ -276,7 +276,7 @@ describe("a deletion", () => {
     expect(mesh.cluster("a").objectDeletions).toBe(1);
   });
 
-  it("cannot be replayed against the objects that a later deployment left", async () => {
+  it("cannot be replayed to delete the objects of a later deployment", async () => {
     const mesh = await running(["a"]);
     for (const act of [() => mesh.delete(true), () => mesh.deploy("good"), () => mesh.delete(false)]) {
       act();
@@ -296,7 +296,7 @@ describe("a deletion", () => {
     expect(mesh.cluster("a").objectDeletions).toBe(2);
   });
 
-  it("reaches a cluster that was away until the name was used again", async () => {
+  it("reaches a cluster that was unreachable until after the name was reused", async () => {
     const mesh = await running(["a"]);
     await mesh.kill("a-1");
     mesh.delete(true);
@@ -319,7 +319,7 @@ describe("any history of updates and crashes", () => {
     fc.record({ remove: cluster }),
   );
 
-  it("settles on one revision that works, and a good update then reaches exactly its clusters", async () => {
+  it("converges on one working revision, and a good update then reaches its clusters", async () => {
     const property = fc.asyncProperty(
       fc.array(fc.tuple(action, fc.nat(40)), { maxLength: 8 }),
       async (steps) => {

@@ -5,14 +5,14 @@ import type { Deletion, StoredDeployment } from "../registry/revisions.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
 import type { ClassRuntimes, LeaderTerm, RuntimeName } from "../runtime/leader-term.ts";
 import { NAMESPACE } from "../runtime/names.ts";
-import { Absences, RECHECK_MS } from "./absences.ts";
+import { ClusterOutageTracker, RECHECK_MS } from "./cluster-outage-tracker.ts";
 import { judge, recordHealth, type Trial } from "./health-gate.ts";
 import { isWaiting, NO_PROGRESS, nextStep, type RemoveStep, type RunStep } from "./next-step.ts";
 import { isRetainedAfter, retainObjects, type SecretApi } from "./retained-objects.ts";
 import { healthOf, isAsWanted, progressOf, shortened, wantedRuntime } from "./runtime-record.ts";
-import { StatusBoard, type StatusBoardComponents } from "./status-board.ts";
 import { emitChanges, type StatusEventsComponents } from "./status-events.ts";
 import { StatusPublisher, type StatusPublisherComponents } from "./status-publisher.ts";
+import { StatusReader, type StatusReaderComponents } from "./status-reader.ts";
 import { type Health, isSameRevision, keyOf, type Progress } from "./unit-status.ts";
 
 /** Kubernetes finds the object invalid, or forbids it. Other errors say nothing about the revision. */
@@ -20,9 +20,9 @@ const REFUSALS: ReadonlySet<number> = new Set([400, 403, 413, 422]);
 const NO_HEALTH: Health = { state: "Pending", reason: "", message: "", functions: [], store: null };
 
 export interface RolloutComponents
-  extends StatusBoardComponents,
+  extends StatusReaderComponents,
     StatusEventsComponents,
-    Omit<StatusPublisherComponents, "board">,
+    Omit<StatusPublisherComponents, "statusReader">,
     Pick<DeploymentsComponents, "deployments" | "random"> {
   readonly documents: Pick<DeploymentsComponents["documents"], "node" | "own">;
   readonly runtimes: Pick<ClassRuntimes, "delete" | "get" | "observe" | "put">;
@@ -36,10 +36,10 @@ export class Rollout implements Service {
   readonly name = "rollout";
   readonly #components: RolloutComponents;
   readonly #cluster: string;
-  readonly #board: StatusBoard;
+  readonly #statusReader: StatusReader;
   readonly #statuses: StatusPublisher;
   readonly #queue: WorkQueue;
-  readonly #absences = new Absences();
+  readonly #outages = new ClusterOutageTracker();
   readonly #trials = new Map<string, Trial>();
   /** By id. Each leader deletes a deletion's objects once, since no status says that it was done. */
   readonly #handledDeletions = new Set<string>();
@@ -48,8 +48,8 @@ export class Rollout implements Service {
   constructor(components: RolloutComponents, cluster: LeaderTerm["cluster"]) {
     this.#components = components;
     this.#cluster = cluster.id;
-    this.#board = new StatusBoard(components);
-    this.#statuses = new StatusPublisher({ ...components, board: this.#board }, cluster);
+    this.#statusReader = new StatusReader(components);
+    this.#statuses = new StatusPublisher({ ...components, statusReader: this.#statusReader }, cluster);
     this.#queue = new WorkQueue({ ...components, work: (name) => this.#reconcile(name) });
   }
 
@@ -66,7 +66,7 @@ export class Rollout implements Service {
     this.#subscriptions.add(
       deployments.observe(add),
       runtimes.observe(({ metadata }) => add(metadata.namespace === NAMESPACE ? [metadata.name] : [])),
-      this.#board.observe((names) => {
+      this.#statusReader.observe((names) => {
         if (names === undefined) this.#statuses.reclaim();
         add(names ?? everyName());
       }),
@@ -88,8 +88,8 @@ export class Rollout implements Service {
     const deployment = deployments.get(name) ?? { name, revisions: [], deletion: undefined, overruled: [] };
     const runtime = runtimes.get({ namespace: NAMESPACE, name });
     const progress = progressOf(runtime, this.#statuses.get(name));
-    const others = this.#board.reports(name).filter((report) => report.cluster !== cluster);
-    const absent = this.#absences.update(others, clock.monotonic());
+    const others = this.#statusReader.reports(name).filter((report) => report.cluster !== cluster);
+    const absent = this.#outages.update(others, clock.monotonic());
     const situation = { deployment, cluster, progress, others, absent };
     const step = nextStep(situation);
     const isForeign = runtime !== undefined && progress.revision === null;
@@ -182,7 +182,7 @@ export class Rollout implements Service {
     const { deleteObjects, kube, logger } = this.#components;
     if (this.#handledDeletions.has(id)) return;
     if (await isRetainedAfter(kube, name, createdAtMs))
-      logger.warn({ deployment: name }, "Keeping objects that are newer than the request to delete them");
+      logger.warn({ deployment: name }, "Keeping objects that are newer than the deletion request");
     else await deleteObjects({ namespace: NAMESPACE, name });
     this.#handledDeletions.add(id);
   }
@@ -202,6 +202,6 @@ export class Rollout implements Service {
 }
 
 function nameTaken(name: string): Health {
-  const message = `The ClassRuntime ${NAMESPACE}/${name} was not made by this deployment. Delete it, or use another name.`;
+  const message = `The ClassRuntime ${NAMESPACE}/${name} was not created by this deployment. Delete it, or use another name.`;
   return { ...NO_HEALTH, state: "Degraded", reason: "NameTaken", message };
 }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Reconciler, SingleTimer } from "@pi-controller/runtime";
 import type { DeploymentsComponents } from "../ports.ts";
 import type { LeaderTerm } from "../runtime/leader-term.ts";
-import type { Publisher, StatusBoard } from "./status-board.ts";
+import type { Publisher, StatusReader } from "./status-reader.ts";
 import { TERM_ID, termsCollection, type UnitStatus, unitStatusesCollection } from "./unit-status.ts";
 
 /** Changes that come together share one write to the disk. */
@@ -14,7 +14,7 @@ export interface StatusPublisherComponents
   extends Pick<DeploymentsComponents, "clock" | "findCluster" | "logger"> {
   readonly documents: Pick<DeploymentsComponents["documents"], "own">;
   readonly nodes: Pick<DeploymentsComponents["nodes"], "self">;
-  readonly board: StatusBoard;
+  readonly statusReader: StatusReader;
 }
 
 /** Holds a cluster's statuses for one term of its leader, and writes those that change into this node's document. */
@@ -35,7 +35,7 @@ export class StatusPublisher {
   /** Takes over the previous leader's statuses, so that readers see no gap. */
   start(): void {
     const previous = this.#publisher();
-    for (const status of previous ? this.#components.board.statusesFrom(previous) : []) {
+    for (const status of previous ? this.#components.statusReader.statusesFrom(previous) : []) {
       this.#statuses.set(status.deployment, status);
     }
     this.#timer.ensure(BATCH_MS);
@@ -70,9 +70,9 @@ export class StatusPublisher {
   }
 
   #publisher(): Publisher | undefined {
-    const { board, findCluster } = this.#components;
+    const { statusReader, findCluster } = this.#components;
     const cluster = findCluster(this.#cluster.id);
-    return cluster && board.publisherOf(cluster);
+    return cluster && statusReader.publisherOf(cluster);
   }
 
   #isPublisher(): boolean {
@@ -110,5 +110,7 @@ export async function endStaleTerm({
   if (term?.isLeading !== true) return;
   await terms
     .put(TERM_ID, { ...term, isLeading: false })
-    .catch((error: unknown) => logger.warn({ error }, "Could not record that this node no longer leads"));
+    .catch((error: unknown) =>
+      logger.warn({ error }, "Could not record that this node is no longer the leader"),
+    );
 }

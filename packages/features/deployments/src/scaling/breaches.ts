@@ -67,7 +67,7 @@ function availability(
     cause: "availability",
     severity: errors / requests / Math.max(1 - target, 1e-9),
     replicas: replicas + 1,
-    text: `${percent(errors / requests)} of calls failed, more than the ${percent(1 - target)} that the availability allows`,
+    text: `${percent(errors / requests)} of calls failed, more than the ${percent(1 - target)} that the availability target allows`,
   };
 }
 

@@ -78,7 +78,7 @@ function queueing(offeredRps: number, replicaRps: number): (replicas: number) =>
 }
 
 describe("scaling up", () => {
-  it("waits for a whole window, at most doubles the replicas, and gives its numbers", () => {
+  it("waits a full window, at most doubles the replicas, and reports its measurements", () => {
     const app = new ScaledFunction(LATENCY);
     expect(app.run(20, SLOW)).toEqual([]);
     expect(app.run(10, SLOW)).toEqual(["up 2>4"]);
@@ -112,18 +112,18 @@ describe("scaling up", () => {
     expect([...app.run(60, FAST), ...app.run(10, SLOW), ...app.run(60, FAST)]).toEqual([]);
   });
 
-  it("reports the maximum once", () => {
+  it("reports reaching the maximum only once", () => {
     const app = new ScaledFunction(LATENCY, { min: 2, max: 3 });
     expect(app.run(600, queueing(500, 20))).toEqual(["up 2>3", "limit 3>3"]);
   });
 
-  it("takes back replicas that did not help, and tries again when the load grows", () => {
+  it("removes replicas that did not help, and retries when the load grows", () => {
     const app = new ScaledFunction(LATENCY);
     expect(app.run(1_800, SLOW)).toEqual(["up 2>4", "up 4>8", "pause 8>8", "down 8>2"]);
     expect(app.run(30, { ...SLOW, rps: 100 })).toEqual(["up 2>4"]);
   });
 
-  it("raises the minimum above what an autoscaler already runs", () => {
+  it("scales from the replica count that an autoscaler already runs", () => {
     const app = new ScaledFunction(LATENCY);
     expect(app.run(30, { ...SLOW, replicas: 4, readyReplicas: 4 })).toEqual(["up 2>8"]);
   });
@@ -149,11 +149,11 @@ describe("scaling down", () => {
     expect(app.run(10, IDLE)).toEqual(["down 4>2"]);
   });
 
-  it("follows a deployment's own window", () => {
+  it("uses a deployment's custom window", () => {
     expect(scaledUp({ ...LATENCY, scaleDownSeconds: 20 }).run(20, IDLE)).toEqual(["down 4>2"]);
   });
 
-  it("keeps headroom below the rate at which the requirement broke", () => {
+  it("keeps headroom below the rate at which the requirement was breached", () => {
     expect(scaledUp().run(1_800, { rps: 40, latencyMs: 75 })).toEqual(["down 4>3"]);
   });
 
@@ -162,7 +162,7 @@ describe("scaling down", () => {
   });
 });
 
-describe("for any load", () => {
+describe("scaling under any load", () => {
   const limits = fc
     .tuple(fc.integer({ min: 1, max: 4 }), fc.nat(12))
     .map(([min, extra]) => ({ min, max: min + extra }));
@@ -184,7 +184,7 @@ describe("for any load", () => {
     cpu: fc.constantFrom(undefined, 0, 0.6, 5),
   });
 
-  it("stays within the limits, keeps its windows, and returns to the minimum", () => {
+  it("stays within the limits, respects its windows, and returns to the minimum", () => {
     fc.assert(
       fc.property(limits, goals, fc.array(phase, { maxLength: 6 }), ({ max, min }, wanted, phases) => {
         const app = new ScaledFunction(wanted, { min, max });
@@ -209,7 +209,7 @@ describe("for any load", () => {
     );
   });
 
-  it("meets the latency under a steady load, and then stops changing", () => {
+  it("meets the latency target under a steady load, then stabilizes", () => {
     const [offered, capacity] = [fc.integer({ min: 1, max: 300 }), fc.integer({ min: 25, max: 100 })];
     fc.assert(
       fc.property(offered, offered, capacity, (earlierRps, offeredRps, replicaRps) => {

@@ -82,7 +82,7 @@ function scaleUp(situation: Situation): ScalingStep | undefined {
     ...step,
     action: "limit",
     to: current,
-    reason: `${evidence} The maximum of ${limits.max} is reached.`,
+    reason: `${evidence} The maximum of ${limits.max} has been reached.`,
   };
 }
 

@@ -22,7 +22,7 @@ function vector(result: readonly object[]): string {
 }
 
 describe("querying Prometheus", () => {
-  it("turns rates into the calls of an interval", async () => {
+  it("converts rates into call counts for the interval", async () => {
     // Prometheus 3 writes the bound 1 as "1.0".
     const buckets = LATENCY_BOUNDS_MS.map((ms) => series(ms < 1_000 ? "0" : "4", (ms / 1_000).toFixed(4)));
     const [figures] = await query(({ url = "" }, response) => {
@@ -39,7 +39,7 @@ describe("querying Prometheus", () => {
     expect(latencyQuantileMs(figures?.buckets ?? [], 0.5)).toBe(875);
   });
 
-  it("asks below the URL's path for this cluster only, with the URL's credentials", async () => {
+  it("queries only this cluster, using the URL's path and credentials", async () => {
     const requests: string[] = [];
     await query(({ headers, url = "" }, response) => {
       requests.push(`${headers.authorization} ${decodeURIComponent(url)}`);
@@ -52,7 +52,7 @@ describe("querying Prometheus", () => {
     }
   });
 
-  it("counts a rate that is not a number as zero", async () => {
+  it("treats a NaN rate as zero", async () => {
     const figures = await query((_request, response) => response.end(vector([series("NaN", "+Inf")])));
     expect(figures).toMatchObject([{ requests: 0, errors: 0, latencySumMs: 0 }]);
   });
@@ -65,8 +65,8 @@ describe("querying Prometheus", () => {
     ],
     ["its response is not a query result", (_request, response) => response.end("<html>")],
     ["its response is too large", (_request, response) => response.end(Buffer.alloc(9 * 1024 * 1024))],
-    ["it does not respond", (request) => request.socket.destroy()],
-  ])("fails without naming the URL if %s", async (reason, listener) => {
+    ["it did not respond", (request) => request.socket.destroy()],
+  ])("fails without revealing the URL if %s", async (reason, listener) => {
     const message = `Could not query Prometheus: ${reason}`;
     await expect(query(listener, "pi:secret@")).rejects.toMatchObject({ code: "UNAVAILABLE", message });
   });

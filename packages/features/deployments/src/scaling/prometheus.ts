@@ -87,7 +87,7 @@ async function get(expression: string, { signal, url: base }: PrometheusQuery): 
     }
     if (!response.ok) throw unavailable(`it responded with status ${response.status}`);
   } catch (error) {
-    throw error instanceof MeshError ? error : unavailable("it does not respond");
+    throw error instanceof MeshError ? error : unavailable("it did not respond");
   }
   return Buffer.concat(chunks);
 }

@@ -117,7 +117,7 @@ class Cluster {
 }
 
 describe("the scaler", () => {
-  it("scales up and down on other nodes' calls, with an event for each decision", async () => {
+  it("scales on calls delivered by other nodes, with an event for each decision", async () => {
     const cluster = new Cluster(QUICK);
     await cluster.startScaler();
     await cluster.run(30, SLOW);
@@ -134,14 +134,14 @@ describe("the scaler", () => {
     });
   });
 
-  it("only recommends, if the deployment asks for that", async () => {
+  it("only makes recommendations in recommend-only mode", async () => {
     const cluster = new Cluster({ ...QUICK, recommendOnly: true });
     await cluster.startScaler();
     await cluster.run(30, SLOW);
     expect(cluster.eventTypes).toEqual(["deployments.scaling.recommended"]);
   });
 
-  it("has no timer if there is no requirement", async () => {
+  it("sets no timer if there are no requirements", async () => {
     const cluster = new Cluster({});
     await cluster.startScaler();
     expect(cluster.clock.pendingTimers).toBe(0);
@@ -161,7 +161,7 @@ describe("the scaler", () => {
     expect(cluster.setScaling).not.toHaveBeenCalled();
   });
 
-  it("reports a decision only once it is stored, and decides again after a conflict", async () => {
+  it("reports a decision only once it is stored, and retries after a conflict", async () => {
     const cluster = new Cluster(QUICK);
     cluster.setScaling.mockRejectedValueOnce(new KubeError(409, "The object has been modified"));
     await cluster.startScaler();
@@ -171,7 +171,7 @@ describe("the scaler", () => {
     expect(cluster.warn).not.toHaveBeenCalled();
   });
 
-  it("continues from the previous leader's decision, but not while a node's calls are unknown", async () => {
+  it("resumes from the previous leader's decision once all nodes' calls are known", async () => {
     const cluster = new Cluster(QUICK);
     const previous = await cluster.startScaler();
     await cluster.run(8, SLOW);
@@ -198,7 +198,7 @@ describe("the scaler with Prometheus", () => {
     vi.mocked(queryCalls).mockImplementation(async ({ durationMs }) => [callsOf(traffic, durationMs)]);
   }
 
-  it("ignores a spike that stays in the rates for a minute, but not a lasting breach", async () => {
+  it("ignores a spike that lingers in the rates, but not a lasting breach", async () => {
     const cluster = await start();
     report(IDLE);
     await cluster.run(130, IDLE);

@@ -5,14 +5,14 @@ import type { ClassRuntimes, LeaderTerm } from "../runtime/leader-term.ts";
 import { MAX_SCALING_STEPS, type ScalingStep } from "../runtime/status.ts";
 import { decide, lookbackMs, windowsOf } from "./decide.ts";
 import { type Sample, windowOf } from "./load.ts";
-import { type Measurement, Meter, type MeterComponents } from "./meter.ts";
+import { LoadMeter, type LoadMeterComponents, type Measurement } from "./load-meter.ts";
 import { type Target, targetsOf } from "./targets.ts";
 
 const MIN_INTERVAL_MS = 1_000;
 const MAX_INTERVAL_MS = 10_000;
 const SAMPLES_PER_WINDOW = 4;
 
-export interface ScalerComponents extends MeterComponents, Pick<DeploymentsComponents, "now"> {
+export interface ScalerComponents extends LoadMeterComponents, Pick<DeploymentsComponents, "now"> {
   readonly clock: DeploymentsComponents["clock"];
   readonly events: Pick<DeploymentsComponents["events"], "emit">;
 }
@@ -38,7 +38,7 @@ export class Scaler implements Service {
   readonly #timer: SingleTimer;
   readonly #subscriptions = new Subscriptions();
   readonly #stopping = new AbortController();
-  #meter: Meter | undefined;
+  #meter: LoadMeter | undefined;
   /** By `Target.id`. */
   #series = new Map<string, Series>();
 
@@ -80,7 +80,8 @@ export class Scaler implements Service {
   async #pass(): Promise<void> {
     const targets = this.#targets();
     // After a pause, the first measurement would span all of it.
-    this.#meter = targets.length === 0 ? undefined : (this.#meter ?? new Meter(this.#components, this.#term));
+    this.#meter =
+      targets.length === 0 ? undefined : (this.#meter ?? new LoadMeter(this.#components, this.#term));
     const measurements = (await this.#meter?.measure(targets, this.#stopping.signal)) ?? [];
     this.#series = new Map(
       measurements.map((each) => [each.target.id, extend(this.#series.get(each.target.id), each)]),

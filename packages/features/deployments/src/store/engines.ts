@@ -47,7 +47,7 @@ export function refuseStoreChange(existing: StoreLayout, wanted: StoreLayout): s
   const [from, to] = [describeLayout(existing), describeLayout(wanted)];
   if (from === to) return undefined;
   return (
-    `The object store exists as ${from}, and cannot become ${to} without losing its objects. ` +
+    `The object store already exists as ${from}, and cannot be changed to ${to} without losing its objects. ` +
     "Keep its settings, use another deployment name, or delete the deployment with --delete-objects first"
   );
 }

@@ -38,7 +38,7 @@ function retained(live: Live): Live {
 const kinds = (children: readonly Child[]) => children.map(({ kind }) => kind);
 
 describe("the store's children", () => {
-  it("are named the same in every version, because volumes are found by that name", () => {
+  it("keep the same names across versions, because volumes are found by name", () => {
     expect(NAME).toBe("shop-object-store-633279");
   });
 
@@ -49,7 +49,7 @@ describe("the store's children", () => {
     expect(storeExtension.storeStatus(stateless)).toBeUndefined();
   });
 
-  it("are three for a single Valkey", () => {
+  it("are a Secret, a Service and a StatefulSet for a single Valkey", () => {
     const single = { ...VALKEY, replicas: 1 };
     expect(kinds(storeExtension.children(view(single, settle(single))))).toEqual([
       "Secret",
@@ -58,7 +58,7 @@ describe("the store's children", () => {
     ]);
   });
 
-  it("include no pods while the Services are those of a deleted namesake", () => {
+  it("omit the StatefulSet while the Services belong to a deleted ClassRuntime", () => {
     const live = settle(VALKEY);
     const ownerReferences = [{ kind: "ClassRuntime", name: "shop", uid: "earlier" }];
     live.set(`Service/${NAME}-1`, {
@@ -69,7 +69,7 @@ describe("the store's children", () => {
   });
 
   it.each([VALKEY, ETCD])(
-    "of $engine are the same for every leader, and only the Secrets hold credentials",
+    "are identical under every leader for $engine, with credentials only in Secrets",
     (store) => {
       const live = settle(store);
       const render = () => [
@@ -93,11 +93,11 @@ describe("the store's children", () => {
   ])("are refused if %o does not match the retained volumes", (change) => {
     const live = retained(settle(VALKEY));
     expect(() => storeExtension.children(view({ ...VALKEY, ...change }, live))).toThrow(
-      "The object store exists as valkey with 3 replicas of 1024 MiB",
+      "The object store already exists as valkey with 3 replicas of 1024 MiB",
     );
   });
 
-  it("are not refused for another image, or another spelling of the size", () => {
+  it("are accepted with a different image or an equivalent size", () => {
     const live = settle({ ...VALKEY, image: "valkey:10", size: "1073741824" }, retained(settle(VALKEY)));
     expect(live.has(`StatefulSet/${NAME}`)).toBe(true);
   });
@@ -117,7 +117,7 @@ describe("the store's children", () => {
 });
 
 describe("the status of a replicated Valkey", () => {
-  it("is Available only once its Service leads to the primary", () => {
+  it("is Available only once its Service points to the primary", () => {
     const live = settle(VALKEY);
     const conditions = [{ type: "Ready", status: "True" }];
     const pods = [0, 1, 2].map((ordinal) => ({

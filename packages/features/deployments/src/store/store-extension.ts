@@ -69,7 +69,7 @@ export const storeExtension: Required<RuntimeExtension> = {
     const status = { ...health, address: `${urlHost(ip)}:${PORTS[spec.engine].clientPort}` };
     if (health.state !== "Available" || !needsRouting(spec) || routedPrimary(view) !== undefined)
       return status;
-    const message = `Service ${name} does not lead to the primary yet`;
+    const message = `Service ${name} does not point to the primary yet`;
     return { ...status, state: "Progressing", reason: "FindingPrimary", message };
   },
 };

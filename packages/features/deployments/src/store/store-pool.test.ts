@@ -26,7 +26,7 @@ function setUp() {
 }
 
 describe("StorePool", () => {
-  it("looks a store up once, and again after it was idle", async () => {
+  it("caches a store lookup until the store has been idle", async () => {
     const { api, clock, open } = setUp();
     const [store] = await Promise.all([open(), open()]);
     expect(api.lookups).toBe(1);
@@ -35,7 +35,7 @@ describe("StorePool", () => {
     expect(await open()).not.toBe(store);
   });
 
-  it("does not remember that a store was missing", async () => {
+  it("does not cache a missing store", async () => {
     const { api, open } = setUp();
     api.ips = [];
     await expect(open()).rejects.toThrow("it has not been created yet");
@@ -43,7 +43,7 @@ describe("StorePool", () => {
     await expect(open()).resolves.toBeDefined();
   });
 
-  it("repeats a failed request only if the store has moved, and keeps the store while the API is down", async () => {
+  it("retries a failed request only if the store has moved", async () => {
     const { api, clock, open, use } = setUp();
     const old = await open();
     const request = async () => {
@@ -58,7 +58,7 @@ describe("StorePool", () => {
     expect(await request()).toBe("answered");
   });
 
-  it("limits the requests that wait for one store", async () => {
+  it("limits the number of requests queued for one store", async () => {
     const { open, use } = setUp();
     const { promise, resolve } = Promise.withResolvers<void>();
     const waiting = Array.from({ length: MAX_CONCURRENT_REQUESTS }, () => use(() => promise));

@@ -73,15 +73,15 @@ export function functionWorkload(
 /** Knative's webhook refuses these unless an administrator enables them, which we cannot rely on. */
 function knativeObstacle({ key, placement = {}, port }: FunctionSpec, { hasKnative }: ClusterFeatures) {
   if (!hasKnative) {
-    const message = `Function ${key} asks for the knative template, but Knative Serving is not installed`;
+    const message = `Function ${key} requests the knative template, but Knative Serving is not installed`;
     return { reason: "KnativeNotInstalled", message };
   }
   const normal = priorityClassName("normal");
   const refused = [
     (placement.claims ?? []).length > 0 && "pins or buses",
     (placement.nodes !== undefined || Object.keys(placement.nodeSelector ?? {}).length > 0) &&
-      "a choice of nodes",
-    (placement.priorityClassName ?? normal) !== normal && "a priority",
+      "node selection",
+    (placement.priorityClassName ?? normal) !== normal && "a priority class",
     KNATIVE_PORTS.has(port) && `port ${port}`,
   ].filter((what) => what !== false);
   if (refused.length === 0) return undefined;

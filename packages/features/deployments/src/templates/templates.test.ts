@@ -90,7 +90,7 @@ describe("a Deployment", () => {
     expect(HorizontalPodAutoscaler).toMatchObject({ spec: { minReplicas: 2, maxReplicas: 5 } });
   });
 
-  it("has a disruption budget only if another replica can take over", () => {
+  it("has a disruption budget only if it has more than one replica to fall back on", () => {
     expect(bodiesIn({})).toHaveProperty("PodDisruptionBudget");
     expect(bodiesIn({ web: { replicas: { min: 1, max: 5 } } })).not.toHaveProperty("PodDisruptionBudget");
   });
@@ -101,7 +101,7 @@ describe("a Deployment", () => {
   });
 });
 
-describe("the environment", () => {
+describe("a function's environment", () => {
   const additions: PodAdditions = {
     env: [
       { name: "NODE_IP", valueFrom: { fieldRef: { fieldPath: "status.hostIP" } } },
@@ -110,7 +110,7 @@ describe("the environment", () => {
     ],
   };
 
-  it("keeps values as typed, and lets them override additions", () => {
+  it("preserves values as written, and lets them override added variables", () => {
     const env = functionEnv(functionSpec({ env: { STORE: "mine", PRICE: "$$ $(PORT)" } }), additions);
     expect(env.slice(3)).toEqual([
       { name: "STORE", value: "mine" },
@@ -118,7 +118,7 @@ describe("the environment", () => {
     ]);
   });
 
-  it("leaves out what Knative refuses, and what refers to that", () => {
+  it("omits variables that Knative rejects, and escapes references to them", () => {
     const workload = workloadIn({ cluster: knative, web: { env: { TEXT: "$(NODE_IP)" } } });
     const [service] = knativeChildren(classRuntime(), workload, additions);
     expect(service?.body).toHaveProperty("spec.template.spec.containers.0.env", [
@@ -128,7 +128,7 @@ describe("the environment", () => {
   });
 });
 
-it("keeps a Knative Service inside the cluster", () => {
+it("does not expose a Knative Service outside the cluster", () => {
   const [service] = knativeChildren(classRuntime(), workloadIn({ cluster: knative }), {});
   expect(service?.labels?.["networking.knative.dev/visibility"]).toBe("cluster-local");
 });

@@ -30,7 +30,7 @@ export class DeviceFeed {
 
   constructor(components: DeviceFeedComponents) {
     this.#components = components;
-    this.#changed = new Emitter((error) => components.logger.error({ error }, "Waking a watcher failed"));
+    this.#changed = new Emitter((error) => components.logger.error({ error }, "Failed to notify a watcher"));
     this.#idle = new SingleTimer(components.clock, () => this.stop());
   }
 

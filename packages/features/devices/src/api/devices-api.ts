@@ -171,7 +171,7 @@ export class DevicesApi implements Service {
       );
       return (name) => states.get(name);
     } catch (error) {
-      logger.debug({ error, node }, "No device states from a node");
+      logger.debug({ error, node }, "Failed to fetch device states from a node");
       return () => unreachableState(this.#components, node);
     }
   }

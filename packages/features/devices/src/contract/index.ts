@@ -107,7 +107,7 @@ export const deleteDevice = procedure({
     force: z
       .boolean()
       .optional()
-      .describe("Delete it even if its node is down; the node follows when it is back"),
+      .describe("Delete it even if its node is down; the node removes it when it is back"),
   }),
   output: z.null(),
   right: { verb: "delete", resource: "devices", name: "name" },

@@ -46,7 +46,7 @@ export function checkInterlockAmong(
   const partners = others.filter(({ settings }) => settings.interlock === interlock);
   const rival = partners.find(({ settings }) => settings.afterRestart === "on");
   if (afterRestart === "on" && rival !== undefined) {
-    const message = `only one output of an interlock can go on after a restart, and ${rival.name} does`;
+    const message = `only one output of an interlock can switch on after a restart, and ${rival.name} already does`;
     throw fieldError("Invalid device", "afterRestart", message);
   }
   const remote = elsewhere.find(({ settings }) => settings.interlock === interlock);

@@ -83,7 +83,9 @@ export class Definitions {
     } catch (error) {
       const code = errorCode(error) === "ENOSPC" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
       const reason = errorCode(error) ?? errorMessage(error);
-      throw new MeshError(code, `Cannot save the devices on their node's disk: ${reason}`, { cause: error });
+      throw new MeshError(code, `Could not save the devices to their node's disk: ${reason}`, {
+        cause: error,
+      });
     }
     this.#records = records;
     this.#missing = stillMissing;

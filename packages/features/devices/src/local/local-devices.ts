@@ -49,8 +49,7 @@ export class LocalDevices implements Service {
   readonly #running = new Map<string, RunningDevice>();
   readonly #changes = new SerialQueue({
     maxWaiting: MAX_DEVICES_PER_NODE,
-    refusal: () =>
-      new MeshError("RESOURCE_EXHAUSTED", "Too many changes of devices are waiting on this node"),
+    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many device changes are queued on this node"),
   });
   readonly #interlocks = new Interlocks();
   readonly #stopping = new AbortController();
@@ -81,7 +80,7 @@ export class LocalDevices implements Service {
     this.#publisher = new Publisher({
       ...components,
       records: () => this.listed(),
-      remove: ({ name }) => this.delete(name, "a user, while it was down"),
+      remove: ({ name }) => this.delete(name, "a user, while the node was down"),
     });
   }
 
@@ -98,7 +97,7 @@ export class LocalDevices implements Service {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is stopping"));
+    this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is shutting down"));
     this.#publisher.stop();
     const stopDevices = () => Promise.all(Array.from(this.#running.values(), (device) => device.stop()));
     await stopDevices();

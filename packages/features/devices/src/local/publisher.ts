@@ -49,7 +49,7 @@ export class Publisher {
     const { clock, logger } = this.#components;
     const reconciler: Reconciler = new Reconciler(clock, () =>
       pass().catch((error: unknown) => {
-        if (!reconciler.isStopped) logger.warn({ error }, `Could not ${what}; trying again`);
+        if (!reconciler.isStopped) logger.warn({ error }, `Could not ${what}; retrying`);
         reconciler.retryLater();
       }),
     );
@@ -78,7 +78,11 @@ export class Publisher {
       const record = records().find(({ id }) => id === deletion.id);
       if (record !== undefined) {
         if (await isAuthorized(this.#components, deletion, record.name)) await remove(record);
-        else logger.warn({ device: record.name }, "Keeping a device: its deletion has no valid signature");
+        else
+          logger.warn(
+            { device: record.name },
+            "Ignoring a request to delete a device: it has no valid signature",
+          );
       }
       await deletions.delete(deletion.id);
     }

@@ -26,7 +26,7 @@ export class Reliability {
     this.#outagesMs = this.#outagesMs.filter((atMs) => nowMs - atMs < this.#windowMs).slice(-MANY_OUTAGES);
     if (this.#outagesMs.length <= FEW_OUTAGES) this.#warning = undefined;
     else if (this.#outagesMs.length === MANY_OUTAGES && problem !== undefined)
-      this.#warning ??= `It keeps failing for short times: ${problem}`.slice(0, 500);
+      this.#warning ??= `It is failing intermittently: ${problem}`.slice(0, 500);
     return this.#warning;
   }
 }

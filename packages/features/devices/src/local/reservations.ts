@@ -50,7 +50,7 @@ export class Reservations {
     this.#components = components;
     this.#lossCheck = new Reconciler(components.clock, () =>
       this.#findLost().catch((error: unknown) =>
-        components.logger.debug({ error }, "Cannot list the pins now"),
+        components.logger.debug({ error }, "Failed to list the pins"),
       ),
     );
   }
@@ -117,7 +117,7 @@ export class Reservations {
       async isActive() {
         const [observed] = await owner.read([id], origin);
         if (observed?.fault === null && observed.level !== null) return observed.level === "high";
-        throw new MeshError("UNAVAILABLE", observed?.fault ?? "The pin cannot be read");
+        throw new MeshError("UNAVAILABLE", observed?.fault ?? "Could not read the pin");
       },
       listen: (listener) => {
         this.#listeners.set(id, listener);

@@ -74,7 +74,7 @@ export class SavedStates {
   async load(ids: readonly string[]): Promise<void> {
     const { logger, statesFile } = this.#components;
     const stored = fileSchema.safeParse(parseJson((await statesFile.read()) ?? "{}")).data;
-    if (stored === undefined) logger.warn({}, "The saved states of devices are damaged: they start afresh");
+    if (stored === undefined) logger.warn({}, "The saved device states are damaged, and were reset");
     this.#states = new Map(Object.entries(stored ?? {}).filter(([id]) => ids.includes(id)));
     this.#stored = new Map(this.#states);
   }
@@ -104,7 +104,7 @@ export class SavedStates {
   /** Like `saveNow`. @throws MeshError UNAVAILABLE if the disk has refused */
   async flush(): Promise<void> {
     await this.saveNow();
-    if (this.#isDirty) throw new MeshError("UNAVAILABLE", "Cannot save the states of devices");
+    if (this.#isDirty) throw new MeshError("UNAVAILABLE", "Could not save the device states");
   }
 
   /** Like `saveNow`, but on a busy node it puts off changes whose loss cannot leave the output on for too long. */
@@ -144,7 +144,7 @@ export class SavedStates {
     try {
       await this.#components.statesFile.write(JSON.stringify(Object.fromEntries(this.#stored)));
     } catch (error) {
-      this.#components.logger.warn({ error }, "Could not save the states of devices");
+      this.#components.logger.warn({ error }, "Failed to save the device states");
       this.#isDirty = true;
       this.#writer.retryLater();
     }

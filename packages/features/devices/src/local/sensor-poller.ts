@@ -26,7 +26,7 @@ export class SensorPoller implements Driver {
     this.#sensor = await sensors.open(sourceOf(record.settings));
     this.#poll(this.#sensor).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted)
-        logger.error({ error, device: record.name }, "Polling a sensor failed");
+        logger.error({ error, device: record.name }, "Failed to poll a sensor");
     });
   }
 
@@ -77,7 +77,7 @@ export class SensorPoller implements Driver {
     const values = channels.map(({ name }): [string, number] => {
       const { offset = 0, scale = 1 } = settings.calibration?.[name] ?? {};
       const value = tidy((readings[name] ?? Number.NaN) * scale + offset);
-      if (!Number.isFinite(value)) throw new MeshError("UNAVAILABLE", `The sensor gave no valid ${name}`);
+      if (!Number.isFinite(value)) throw new MeshError("UNAVAILABLE", `The sensor returned no valid ${name}`);
       return [name, value];
     });
     return Object.fromEntries(values);

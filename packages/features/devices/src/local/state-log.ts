@@ -23,7 +23,7 @@ export class StateLog {
 
   constructor(components: StateLogComponents) {
     this.#components = components;
-    this.#added = new Emitter((error) => components.logger.error({ error }, "Waking a watcher failed"));
+    this.#added = new Emitter((error) => components.logger.error({ error }, "Failed to notify a watcher"));
     this.#generation = components.newId();
   }
 

@@ -58,5 +58,5 @@ export async function requestStates(
 
 /** The state of every device of a node that does not answer. */
 export function unreachableState({ membership }: Pick<DevicesContext, "membership">, node: NodeId) {
-  return { status: "unknown", values: {}, problem: `${membership.nameOf(node)} is unreachable` } as const;
+  return { status: "unknown", values: {}, problem: `${membership.nameOf(node)} is not responding` } as const;
 }

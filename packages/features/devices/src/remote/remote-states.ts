@@ -79,7 +79,7 @@ export class RemoteStates implements Service {
     const followed: Followed = { node, states: new Map(), ended, firstOutcome: Promise.withResolvers() };
     this.#followed.set(node, followed);
     this.#poll(followed).catch((error: unknown) => {
-      if (!ended.signal.aborted) this.#components.logger.error({ error, node }, "Watching devices failed");
+      if (!ended.signal.aborted) this.#components.logger.error({ error, node }, "Failed to watch devices");
     });
   }
 
@@ -93,7 +93,7 @@ export class RemoteStates implements Service {
       const answer = await requestStates(this.#components, node, { cursor, signal }).catch(
         (error: unknown) => {
           if (followed.unreachable === undefined)
-            logger.debug({ error, node }, "No device states from a node");
+            logger.debug({ error, node }, "Failed to fetch device states from a node");
           return undefined;
         },
       );

@@ -10,7 +10,9 @@ const confirmedBy = (...problems: readonly (string | null)[]) => ({
 
 it("pictl fails, and shows why, when one of several nodes has not confirmed the firewall", async () => {
   expect(options?.problems?.(confirmedBy(null, null), undefined)).toEqual([]);
-  const output = confirmedBy(null, "It is too late");
-  expect(options?.problems?.(output, undefined)).toEqual(["pi-a: It is too late"]);
-  expect(await tableText(options?.rows?.(output) ?? [], options?.columns ?? [])).toContain("It is too late");
+  const output = confirmedBy(null, "The confirmation timed out");
+  expect(options?.problems?.(output, undefined)).toEqual(["pi-a: The confirmation timed out"]);
+  expect(await tableText(options?.rows?.(output) ?? [], options?.columns ?? [])).toContain(
+    "The confirmation timed out",
+  );
 });

@@ -8,7 +8,7 @@ export const cli: FeatureCli = {
       columns: [
         { title: "Name", of: ({ name }) => name },
         { title: "Firewall", of: ({ simulated, state }) => marked(state, simulated) },
-        { title: "Further ports", of: ({ settings }) => settings?.ports.join(", ") ?? null },
+        { title: "Extra ports", of: ({ settings }) => settings?.ports.join(", ") ?? null },
         { title: "Note", of: ({ obstacle }) => obstacle },
       ],
     }),

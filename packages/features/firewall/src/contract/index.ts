@@ -5,8 +5,8 @@ import { firewallSettingsSchema, openingSchema } from "./rules.ts";
 
 const { ports, nodePorts } = firewallSettingsSchema.shape;
 const settings = {
-  ports: ports.describe("Further ports that stay open, as 443/tcp or 6000-6010/udp"),
-  nodePorts: nodePorts.describe("Let everybody reach the NodePorts of Kubernetes"),
+  ports: ports.describe("Extra ports to keep open, such as 443/tcp or 6000-6010/udp"),
+  nodePorts: nodePorts.describe("Allow access to Kubernetes NodePorts from anywhere"),
 };
 
 const nodes = z
@@ -14,7 +14,7 @@ const nodes = z
   .min(1, "must have at least one node")
   .max(256)
   .optional()
-  .describe("Ids of nodes; all that are on when left out");
+  .describe("Node ids; defaults to all running nodes");
 
 /** Whether the node's machine is simulated: its firewall filters nothing. */
 const simulated = z.boolean().default(false);
@@ -61,7 +61,7 @@ const firewall = "/api/v1/firewall";
 
 export const listFirewalls = procedure({
   name: "firewall.list",
-  summary: "Show on which nodes the firewall is on",
+  summary: "Show which nodes have the firewall on",
   input: z.strictObject({}),
   output: z.object({ items: z.array(nodeFirewallSchema) }),
   right: { verb: "list", resource: "firewall" },
@@ -70,7 +70,7 @@ export const listFirewalls = procedure({
 
 export const previewFirewall = procedure({
   name: "firewall.preview",
-  summary: "Show what the firewall of a node would let in, and change nothing",
+  summary: "Preview what a node's firewall would allow",
   input: z.strictObject({ id: nodeIdSchema, ...settings }),
   output: firewallPreviewSchema,
   right: { verb: "get", resource: "firewall", name: "id" },
@@ -80,10 +80,10 @@ export const previewFirewall = procedure({
 
 export const tryFirewall = procedure({
   name: "firewall.try",
-  summary: "Try the firewall on nodes, until you confirm it",
+  summary: "Turn the firewall on for a trial period, until you confirm it",
   description:
-    "What is not used is closed at once. Each node takes that back by itself unless the firewall is confirmed within " +
-    "`withinSeconds`, also when its peer has ended or the machine has rebooted meanwhile.",
+    "Unused ports are closed immediately. Each node rolls the change back by itself unless the firewall is confirmed within " +
+    "`withinSeconds`, even if its peer has stopped or the machine has rebooted in the meantime.",
   input: z.strictObject({
     nodes,
     ...settings,
@@ -92,7 +92,7 @@ export const tryFirewall = procedure({
       .min(15, "must be at least 15 seconds")
       .max(600, "must be at most 10 minutes")
       .default(60)
-      .describe("Time to confirm it, 60 when left out"),
+      .describe("Time allowed for the confirmation; defaults to 60"),
   }),
   output: resultsSchema,
   right: { verb: "update", resource: "firewall" },
@@ -101,10 +101,10 @@ export const tryFirewall = procedure({
 
 export const confirmFirewall = procedure({
   name: "firewall.confirm",
-  summary: "Keep the firewall that nodes are trying",
+  summary: "Confirm the firewall trial on nodes, and keep the rules",
   description:
-    "The node that you ask has to be reached over a new connection, from another machine: one that was there before would " +
-    "go on when you are locked out. While its state is still `trying`, ask again. It connects anew to the others itself.",
+    "Send this from another machine over a new connection, because an existing one would keep working even if you were " +
+    "locked out. Retry while the node's state is still `trying`. The node itself opens new connections to the others.",
   input: z.strictObject({ nodes }),
   output: resultsSchema,
   right: { verb: "update", resource: "firewall" },
@@ -113,7 +113,7 @@ export const confirmFirewall = procedure({
 
 export const removeFirewall = procedure({
   name: "firewall.remove",
-  summary: "Turn the firewall of nodes off",
+  summary: "Turn the firewall off on nodes",
   input: z.strictObject({ nodes }),
   output: resultsSchema,
   right: { verb: "delete", resource: "firewall" },

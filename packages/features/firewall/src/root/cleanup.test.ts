@@ -9,7 +9,11 @@ describe("a node that has left its mesh", () => {
   it.each([
     ["removes its firewall", { kept: rules, trying: null }, 1],
     ["removes a firewall that is on trial", { kept: null, trying: { rules } }, 1],
-    ["asks nothing of root if it has no firewall", { kept: null, trying: null }, 0],
+    [
+      "does not ask the root helper to remove a firewall that it does not have",
+      { kept: null, trying: null },
+      0,
+    ],
   ])("%s", async (_title, state, removals) => {
     const host = { firewall: async () => state, removeFirewall: vi.fn() };
     await firewallActions.cleanUp((() => host) as unknown as RootClientFactory, silentLogger);

@@ -25,7 +25,7 @@ const rulesWith = (port: string): FirewallRules => ({
 export const contractSuite: ContractSuite = (machine) => {
   const host = machine.rootClient(firewallActions);
 
-  it("tries rules of a firewall, keeps them when they are confirmed, and takes them back when not", async () => {
+  it("keeps trial firewall rules only if they are confirmed in time", async () => {
     expect(await host.firewall()).toEqual({ kept: null, trying: null });
     expect(await machine.rootClient(hostActions).listeners()).toContainEqual({
       protocol: "tcp",
@@ -47,7 +47,7 @@ export const contractSuite: ContractSuite = (machine) => {
     await host.tryFirewall(other);
     expect((await refusal(host.changeFirewall(rulesWith("80/tcp")))).code).toBe("ABORTED");
     await expect.poll(async () => (await host.firewall()).trying, { timeout: WITHIN_MS }).toBeNull();
-    expect((await refusal(host.keepFirewall("2"))).message).toContain("too late");
+    expect((await refusal(host.keepFirewall("2"))).message).toContain("confirmation timed out");
     expect((await host.firewall()).kept).toEqual(rulesWith("443/tcp"));
     await host.changeFirewall(rulesWith("80/tcp"));
     expect((await host.firewall()).kept).toEqual(rulesWith("80/tcp"));

@@ -37,7 +37,7 @@ function machine() {
   return { access: access as RootAccess, broken };
 }
 
-it("finishes a confirmation that was interrupted, and lets other rules be tried meanwhile", async () => {
+it("completes an interrupted confirmation, and allows a new trial meanwhile", async () => {
   const { access, broken } = machine();
   const kept = "/var/lib/pi-controller-firewall/rules.json";
   await tryFirewall(access, { id: "1", rules: RULES, withinMs: 60_000 });
@@ -51,7 +51,7 @@ it("finishes a confirmation that was interrupted, and lets other rules be tried 
   expect(await firewallState(access)).toEqual({ kept: RULES, trying: null });
 });
 
-it("tries nothing when there would be no way back", async () => {
+it("does not start a trial if the rollback timer cannot be started", async () => {
   const { access, broken } = machine();
   broken.add("systemctl start");
   const trial = { id: "1", rules: RULES, withinMs: 60_000 };

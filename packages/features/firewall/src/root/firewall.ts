@@ -52,7 +52,10 @@ export async function tryFirewall(access: RootAccess, { id, rules, withinMs }: F
   const { kept, trying } = await firewallState(access);
   if (trying === id) return;
   if (trying !== null && (await access.exists(TRIAL))) {
-    throw new MeshError("ABORTED", "Other rules are being tried on this machine: try again in a minute");
+    throw new MeshError(
+      "ABORTED",
+      "Another firewall trial is in progress on this machine: try again in a minute",
+    );
   }
   const text = firewallText(rules);
   await access.remove(TRIAL_FOLDER);
@@ -81,10 +84,7 @@ export async function keepFirewall(access: RootAccess, id: string): Promise<void
     const isTried = (await firewallState(access)).trying === id;
     const { exitCode } = isTried ? await access.run("mv", [TRIAL, CONFIRMED]) : { exitCode: 1 };
     if (exitCode !== 0) {
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        "It is too late to keep these rules: the machine has taken them back",
-      );
+      throw new MeshError("FAILED_PRECONDITION", "The confirmation timed out, so the rules were rolled back");
     }
   }
   const rules = await access.read(RULES);
@@ -95,8 +95,9 @@ export async function keepFirewall(access: RootAccess, id: string): Promise<void
 
 export async function changeFirewall(access: RootAccess, rules: FirewallRules): Promise<void> {
   const { kept, trying } = await firewallState(access);
-  if (kept === null) throw new MeshError("FAILED_PRECONDITION", "The firewall of this machine is off");
-  if (trying !== null) throw new MeshError("ABORTED", "Other rules are being tried on this machine");
+  if (kept === null) throw new MeshError("FAILED_PRECONDITION", "This machine's firewall is off");
+  if (trying !== null)
+    throw new MeshError("ABORTED", "Another firewall trial is in progress on this machine");
   const isSame = JSON.stringify(kept) === JSON.stringify(rules);
   // Something else may have flushed all tables, as a restart of nftables.service does.
   const isLoaded = (await access.run("nft", ["list", "table", ...TABLE.split(" ")])).exitCode === 0;
@@ -112,7 +113,7 @@ export async function removeFirewall(access: RootAccess): Promise<void> {
   await access.write(`${TRIAL_FOLDER}/none.nft`, WITHOUT_TABLE, 0o644);
   const { exitCode } = await access.run("nft", ["--file", `${TRIAL_FOLDER}/none.nft`]);
   if (exitCode !== 0 && exitCode !== NOT_FOUND_EXIT_CODE) {
-    throw new MeshError("INTERNAL", "The rules of this machine's firewall cannot be removed");
+    throw new MeshError("INTERNAL", "Could not remove this machine's firewall rules");
   }
   await access.remove(TRIAL_FOLDER);
 }
@@ -137,8 +138,8 @@ async function checkRules(access: RootAccess, path: string): Promise<void> {
   throw new MeshError(
     "FAILED_PRECONDITION",
     exitCode === NOT_FOUND_EXIT_CODE
-      ? "The firewall needs nftables, which this machine lacks: sudo apt install nftables"
-      : `This machine's kernel does not take the rules: ${stderr.trim().split("\n")[0] ?? ""}`,
+      ? "The firewall needs nftables, which is not installed: sudo apt install nftables"
+      : `This machine's kernel rejected the rules: ${stderr.trim().split("\n")[0] ?? ""}`,
   );
 }
 

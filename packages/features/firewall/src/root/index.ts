@@ -22,14 +22,14 @@ export const firewallActions = defineRootActions(
     tryFirewall: rootAction({
       effect: "write",
       input: firewallTrialSchema,
-      inputName: "trial of a firewall",
+      inputName: "firewall trial",
       run: tryFirewall,
     }),
     /** Confirms a trial, so that its rules survive reboots. @throws MeshError FAILED_PRECONDITION after the rollback */
     keepFirewall: rootAction({
       effect: "write",
       input: trialIdSchema,
-      inputName: "trial of a firewall",
+      inputName: "firewall trial",
       run: keepFirewall,
     }),
     /**
@@ -40,7 +40,7 @@ export const firewallActions = defineRootActions(
     changeFirewall: rootAction({
       effect: "write",
       input: firewallRulesSchema,
-      inputName: "rules of a firewall",
+      inputName: "firewall rules",
       run: changeFirewall,
     }),
     /** Removes our rules. Those of other programs stay. */
@@ -53,7 +53,7 @@ export const firewallActions = defineRootActions(
       const { kept, trying } = await root.firewall();
       if (kept === null && trying === null) return;
       await root.removeFirewall();
-      logger.warn({}, "This machine belongs to no mesh any more, so its firewall was removed");
+      logger.warn({}, "Removed the firewall because this machine no longer belongs to a mesh");
     },
   },
 );

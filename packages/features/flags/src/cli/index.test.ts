@@ -6,7 +6,7 @@ it.each([
   ["[1, 3", true],
   ["[1, 3]", false],
   ["eco", false],
-])("takes the string %s for broken JSON: %s", (value, isBroken) => {
+])("warns that the string %s looks like malformed JSON: %s", (value, isBroken) => {
   const note = setNote({ changedBy: "admin", name: "days", revision: 1, type: "string", value });
   expect(note.includes("not valid JSON")).toBe(isBroken);
 });

@@ -81,7 +81,7 @@ export const cli: FeatureCli = {
     command(watchFlags, { example: "--node kitchen --prefix watering." }),
     command(signFlags, {
       text: async ({ signed }) =>
-        signed.length === 0 ? "No flag needs signing.\n" : `Signed ${signed.join(", ")}.\n`,
+        signed.length === 0 ? "No flags need signing.\n" : `Signed ${signed.join(", ")}.\n`,
     }),
   ],
 };
@@ -121,7 +121,7 @@ function signatureNote({
   const notes = [
     needSigning.length > 0 && `New nodes would reject ${needSigning.join(", ")}. Run: pictl flags sign`,
     unverified.length > 0 &&
-      `This node cannot verify the last change of ${unverified.join(", ")}. On an older node, run: pictl flags sign`,
+      `This node cannot verify the last change to ${unverified.join(", ")}. On an older node, run: pictl flags sign`,
   ];
   return notes.filter((note) => note !== false).join(". ") || null;
 }

@@ -37,7 +37,7 @@ export type OverrideTarget = z.infer<z.ZodObject<typeof targetShape>>;
 
 const forNode = nodeIdSchema
   .optional()
-  .describe("The node whose values you want; by default the one you ask");
+  .describe("The node whose values you want; by default the node that receives the request");
 const valuesQuerySchema = z.strictObject({
   node: forNode,
   prefix: z.string().max(100).optional().describe("Only flags whose names start with this"),
@@ -92,7 +92,7 @@ export type FlagUpdate = Omit<z.infer<typeof setFlag.input>, "name" | "force">;
 
 export const overrideFlag = procedure({
   name: "flags.override",
-  summary: "Give a flag another value on one node, or on the nodes with some labels",
+  summary: "Override a flag's value for one node, or for nodes with certain labels",
   description:
     "An override for a node wins over those for labels. Among those, the one with the most labels wins, and then the one " +
     "that was added last.",
@@ -141,7 +141,7 @@ export const getFlagHistory = procedure({
 export const undoFlag = procedure({
   name: "flags.undo",
   summary: "Undo the last change of a flag, or go back to an earlier revision",
-  description: "The earlier state is stored as a new revision, so a second undo takes back the first.",
+  description: "The earlier state is stored as a new revision, so a second undo reverts the first.",
   input: z.strictObject({
     name,
     to: z.string().min(1).max(32).optional().describe("The number or id of the revision to go back to"),

@@ -29,7 +29,7 @@ describe("daily values", () => {
     expect(await replacement.values("meter", { since })).toEqual([...times(397, 24), 48, 48]);
   });
 
-  it("do not overwrite newer ones when the backup is older than what is kept", async () => {
+  it("do not overwrite newer ones when the backup predates the retention period", async () => {
     const [saved] = await saveDays((await meterWith(10, 1)).history, START_MS);
     const series = savedSeriesSchema.parse(saved);
     const channels = series.channels.map((channel) => ({ ...channel, firstDay: channel.firstDay - 401 }));
@@ -39,7 +39,7 @@ describe("daily values", () => {
     expect(await node.values("meter", { since, step: "1d" })).toEqual(times(10, 48));
   });
 
-  it("of nodes are left out before those of devices when a backup is full", () => {
+  it("of nodes are dropped before those of devices when a backup is full", () => {
     const all: SavedSeries[] = [
       { channels: [] },
       { device: "a", channels: [] },

@@ -13,7 +13,7 @@ import {
   takeOverDays,
 } from "./lost-days.ts";
 
-it("gives a replacement the history of its lost node, once the node that holds it answers", async () => {
+it("restores a lost node's history to its replacement once the node that stores it responds", async () => {
   const [lost, founder, replacement] = [
     new TestNode(),
     await new TestNode().start(),

@@ -43,7 +43,7 @@ export async function takeOverDays(components: LostDaysComponents, lost: NodeId)
     for (const series of await fetchDays(components, holder, lost)) await fillDays(history, series);
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    return [`History, which ${nodes.nameOf(holder)} holds: ${error.message}`];
+    return [`History stored on ${nodes.nameOf(holder)}: ${error.message}`];
   }
   await releaseDays(components, lost);
   return [];
@@ -65,7 +65,7 @@ export async function answerLostDays(
   components: LostDaysComponents,
   payload: Uint8Array,
 ): Promise<Uint8Array> {
-  const { node } = parseInput(requestSchema, decodeJson(payload), "request for history");
+  const { node } = parseInput(requestSchema, decodeJson(payload), "history request");
   return encodeJson(await heldDays(components, node));
 }
 

@@ -7,7 +7,7 @@ import { collectDays, type MeshDaysComponents } from "./mesh-days.ts";
 /** The gateway's deadline for a user's request. */
 const REQUEST_MS = 8_000;
 
-it("leaves out nodes that hang, are down or are older, in time for the user's request", async () => {
+it("skips nodes that hang, are down or run an older version, within the request's deadline", async () => {
   const series = { device: "pump", channels: [] };
   let waitedMs = 0;
   async function request(

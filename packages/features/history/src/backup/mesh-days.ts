@@ -47,7 +47,9 @@ export async function answerDays(components: MeshDaysComponents): Promise<Uint8A
 /** A backup is also the daily occasion to tidy up after a restore that other nodes have finished. */
 async function ownDays(components: MeshDaysComponents): Promise<SavedSeries[]> {
   const { history, logger, now } = components;
-  await removeUnneeded(components).catch((error: unknown) => logger.debug({ error }, "Cannot remove a file"));
+  await removeUnneeded(components).catch((error: unknown) =>
+    logger.debug({ error }, "Failed to remove a file"),
+  );
   return saveDays(history, now());
 }
 
@@ -78,7 +80,7 @@ export async function compareDays(
       const change = "Restore its daily values";
       if (node === undefined) return [{ name, change, problem: `${nodeName} is no longer in the mesh` }];
       const there = current.get(node);
-      if (there === undefined) return [{ name, change, problem: `${nodes.nameOf(node)} does not answer` }];
+      if (there === undefined) return [{ name, change, problem: `${nodes.nameOf(node)} is not responding` }];
       const present = there.find((each) => each.device === device)?.channels ?? [];
       const count = countMissing(channels, present, now());
       if (count === 0) return [];
@@ -131,7 +133,7 @@ async function daysOfNodes(
         const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
         logger[isLate ? "warn" : "info"](
           { node: nodes.nameOf(node), error },
-          "Cannot read the history of a node",
+          "Failed to read a node's history",
         );
         return [];
       }

@@ -36,7 +36,7 @@ export type SavedHistory = z.infer<typeof savedHistorySchema>;
 
 export const restoreDays = procedure({
   name: "history.restore",
-  summary: "Fill the days that a history lacks from a backup",
+  summary: "Restore missing days of history from a backup",
   input: z.strictObject({ node: nodeIdSchema, ...savedSeriesSchema.shape }),
   output: z.null(),
   right: { verb: "update", resource: "backups" },

@@ -6,7 +6,7 @@ import { recordDevices } from "./sources.ts";
 const pump: DeviceInfo = { name: "pump", displayName: "Pump", node: "here", kind: "switch", channels: [ON] };
 const tank: DeviceInfo = { ...pump, name: "tank", kind: "sensor", channels: [LEVEL], intervalSeconds: 40 };
 
-it("records this node's devices from their creation to their deletion, and a sensor only while it reports", async () => {
+it("records local devices from creation to deletion, and sensors only while they report", async () => {
   const node = await new TestNode().start();
   let list = [tank, { ...pump, name: "remote", node: "there" }];
   let changed = () => {};

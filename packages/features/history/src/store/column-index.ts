@@ -34,7 +34,7 @@ export class ColumnIndex {
     for (let group = 0; group < count; group++) {
       let slots: Slots | undefined;
       for (const page of HEADER_PAGES) slots ??= decodeHeader(await file.read(group * GROUP_PAGES + page, 1));
-      if (slots === undefined) logger.warn({ group }, "Part of the history file is damaged, and is skipped");
+      if (slots === undefined) logger.warn({ group }, "Skipping a damaged part of the history file");
       else index.#groups.set(group, slots);
     }
     index.#reindex();

@@ -49,18 +49,18 @@ describe("reading an image archive", () => {
     ]);
   });
 
-  it("keeps the architectures that nodes can have, and drops attestations", async () => {
+  it("keeps supported architectures and drops attestations", async () => {
     const [image] = await repack(ociFiles(OCI_NAME, ["arm64", "s390x", "amd64", "unknown"]));
     expect(image).toMatchObject({ names: ["ghcr.io/acme/app:1"], architectures: ["amd64", "arm64"] });
     expect(image?.tar.includes("layer for s390x")).toBe(false);
   });
 
-  it("leaves out a platform that the index lists but that was not saved", async () => {
+  it("skips a platform that the index lists but that was not saved", async () => {
     const files = without(ociFiles(OCI_NAME, ["arm64", "amd64"]), blobPath("layer for amd64"));
     expect(await repack(files)).toMatchObject([{ architectures: ["arm64"] }]);
   });
 
-  it("leaves out an unsaved platform that shares a layer with a saved one", async () => {
+  it("skips an unsaved platform that shares a layer with a saved one", async () => {
     const files = without(ociFiles(OCI_NAME, ["arm64", "amd64"], ["empty"]), blobPath("layer for amd64"));
     expect(await repack(files)).toMatchObject([{ architectures: ["arm64"] }]);
   });
@@ -80,7 +80,7 @@ describe("reading an image archive", () => {
     );
   });
 
-  it("gives the same archive whatever the compression and the name", async () => {
+  it("produces the same archive regardless of compression and name", async () => {
     const tar = await tarOf(dockerFiles(APP));
     const [plain] = await repack(tar);
     for (const other of [gzipSync(tar), zstdCompressSync(tar), plain?.tar ?? tar]) {
@@ -90,7 +90,7 @@ describe("reading an image archive", () => {
     }
   });
 
-  it("writes a tar file that GNU tar reads", async () => {
+  it("writes a tar file that GNU tar can read", async () => {
     const [image] = await repack(dockerFiles(APP));
     const input = image?.tar ?? Buffer.of();
     expect(execFileSync("tar", ["-xOf", "-", blobPath("layer")], { input }).toString()).toBe("layer");
@@ -130,17 +130,17 @@ describe("reading an image archive", () => {
     ["a bare tag", ociFiles({ "org.opencontainers.image.ref.name": "latest" }, ["arm64"]), "--name"],
     ["two images without names", dockerFiles({}, { layer: "other" }), "save them one by one"],
     ["a malformed name", dockerFiles({ names: ["--App"] }), '"--App" is not a valid image name'],
-  ])("refuses %s", async (_what, archive, message) => {
+  ])("rejects %s", async (_what, archive, message) => {
     const refusal = { code: "INVALID_ARGUMENT", message: expect.stringContaining(message) };
     await expect(repack(archive)).rejects.toMatchObject(refusal);
   });
 
-  it("refuses one name for several images", async () => {
+  it("rejects a single name for several images", async () => {
     const files = dockerFiles(APP, { names: ["db:2"], layer: "db" });
     await expect(repack(files, "docker.io/library/b:1")).rejects.toThrow("it has 2 images");
   });
 
-  it("refuses an archive that is cut off anywhere before its end marker", async () => {
+  it("rejects an archive that is truncated anywhere before its end marker", async () => {
     const tar = await tarOf(dockerFiles(APP));
     for (let length = 512; length < tar.length - 512; length += 256)
       await expect(repack(tar.subarray(0, length))).rejects.toThrow("truncated");
@@ -149,7 +149,7 @@ describe("reading an image archive", () => {
   });
 
   const seed = 32;
-  it(`answers a changed byte with a refusal, never another error (seed ${seed})`, async () => {
+  it(`fails only with a validation error when any byte is corrupted (seed ${seed})`, async () => {
     const random = seededRandom(seed);
     const tar = await tarOf(ociFiles(OCI_NAME, ["arm64"]));
     for (let round = 0; round < 60; round++) {
@@ -167,7 +167,7 @@ describe("reading an image archive", () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  it("passes on the error of an upload that breaks off", async () => {
+  it("propagates the error of an interrupted upload", async () => {
     async function* brokenOff(): AsyncGenerator<Uint8Array> {
       yield gzipSync(await tarOf(dockerFiles(APP))).subarray(0, 40);
       throw new Error("disconnected");

@@ -36,11 +36,11 @@ export async function repackImages(file: FileHandle, name?: string): Promise<rea
   if (images.length === 0) throw unsupported("it", found);
   if (name !== undefined) {
     if (images.length > 1)
-      throw invalidArchive(`it has ${images.length} images, so one name cannot be given`);
+      throw invalidArchive(`it contains ${images.length} images, so a single name cannot be applied`);
     return images.map((image) => ({ ...image, names: [name] }));
   }
   if (images.some(({ names }) => names.length === 0))
-    throw invalidArchive("it has an image without a name; give it one, such as with --name my-app:1.0");
+    throw invalidArchive("it has an image without a name; give it one, for example with --name my-app:1.0");
   return images;
 }
 
@@ -98,7 +98,7 @@ function unsupported(subject: string, images: readonly PlatformImage[]): Error {
   const platforms = [...new Set(images.map(({ platform }) => platform))].slice(0, 10).join(", ");
   return invalidArchive(
     images.length === 0
-      ? "it holds no complete image"
+      ? "it contains no complete image"
       : `${subject} is built for ${platforms}, but nodes need linux/arm64 or linux/amd64`,
   );
 }

@@ -7,8 +7,8 @@ import type { Account } from "../messages.ts";
 import type { JobSummary, SignedJob } from "../model/definition.ts";
 import { jobView } from "../model/job-view.ts";
 import { mergeRuns, type RunRecord } from "../model/runs.ts";
-import { failureOf } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
+import { failureOf } from "../scheduler-rpc.ts";
 
 const ANSWER_WITHIN_MS = 3_000;
 

@@ -6,14 +6,14 @@ import { hasJobEnded, hasRunEnded, type Job, type Unreachable } from "../contrac
 import type { JobStore } from "../history/job-store.ts";
 import { signalAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
-import type { Peers } from "../peers.ts";
+import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
 import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
 export interface ControlComponents extends GatherComponents {
   readonly admission: Pick<Admission, "authenticate" | "isSignatureValid">;
-  readonly peers: Pick<Peers, "ask">;
+  readonly peers: Pick<SchedulerRpc, "ask">;
   readonly queries: Pick<Queries, "find">;
   readonly store: JobStore;
   readonly submissions: Submissions;
@@ -23,8 +23,8 @@ interface Reached {
   readonly unreachable: Unreachable;
 }
 
-/** What users do to jobs that exist. Every method throws MeshError NOT_FOUND for an unknown one. */
-export class Controls {
+/** User actions on existing jobs. Every method throws MeshError NOT_FOUND for an unknown job. */
+export class JobControls {
   readonly #components: ControlComponents;
 
   constructor(components: ControlComponents) {
@@ -92,7 +92,7 @@ export class Controls {
   #standing(id: string): AcceptedJob {
     const job = this.#components.store.job(id);
     if (job === undefined || job.state === "deleted" || (isStanding(job) && job.state === "cancelled"))
-      throw new MeshError("NOT_FOUND", `No schedule or service is named ${id}`);
+      throw new MeshError("NOT_FOUND", `Schedule or service ${id} not found`);
     if (!isStanding(job))
       throw new MeshError("FAILED_PRECONDITION", "This is a one-off job, not a schedule or service");
     return job;
@@ -108,7 +108,7 @@ export class Controls {
         return own;
       }));
     if (job?.id !== summary.id || isStanding(job) || ![job.id, job.spec.name].includes(idOrName))
-      throw new MeshError("UNAVAILABLE", "No node that has the job has handed it over");
+      throw new MeshError("UNAVAILABLE", "Could not fetch the job from any node that has it");
     return job;
   }
 

@@ -22,7 +22,7 @@ async function transcript(mesh: TestMesh, id: string, at: string): Promise<Recor
 
 describe("following a job", () => {
   it.each(ABC.slice(0, 2))(
-    "from %s gives each node's output and then its result, without waiting for a timer",
+    "from %s returns each node's output and then its result, without delay",
     async (at) => {
       const mesh = await TestMesh.start(ABC);
       const { id } = await mesh.submit({ command: ["echo", "hi"], placement: { kind: "all" } });
@@ -37,7 +37,7 @@ describe("following a job", () => {
     },
   );
 
-  it("finds the node of an “anywhere” job, and goes on through its retries", async () => {
+  it("follows an “anywhere” job to its node and through its retries", async () => {
     const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
     mesh.node("pi-e").labels = { gpu: "" };
     mesh.behaviourOf = ({ env }) => ({
@@ -53,7 +53,7 @@ describe("following a job", () => {
     expect(mesh.clock.monotonic()).toBeLessThan(1_500);
   });
 
-  it("asks the other custodians before it believes that a job has failed", async () => {
+  it("checks with the other custodians before reporting a job as failed", async () => {
     const mesh = await TestMesh.start(ABC);
     const spec = {
       command: ["echo", "hi"],
@@ -73,7 +73,7 @@ describe("following a job", () => {
     });
   });
 
-  it("passes on output as it is printed, and repeats a response whose cursor is sent again", async () => {
+  it("streams output as it is printed, and repeats a response for a repeated cursor", async () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({
       command: ["sleep", "60"],
@@ -96,7 +96,7 @@ describe("following a job", () => {
     });
   });
 
-  it("ends when a node has died, and outlasts one that only restarts", async () => {
+  it("reports a run as lost if its node goes down, but not if the peer only restarts", async () => {
     const mesh = await TestMesh.start(ABC);
     mesh.behaviourOf = () => ({ stdout: "begun", durationMs: 30_000 });
     const { id } = await mesh.submit({ command: ["x"], placement: { kind: "all" } });
@@ -111,10 +111,10 @@ describe("following a job", () => {
   });
 });
 
-describe("history and output", () => {
+describe("job retention", () => {
   const DAY_MS = 86_400_000;
 
-  it("are there after weeks and a restart, and go after thirty days (nomad#25162)", async () => {
+  it("keeps history and output for thirty days, across restarts (nomad#25162)", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ command: ["echo", "kept"] });
     await mesh.clock.advance(29 * DAY_MS);
@@ -130,7 +130,7 @@ describe("history and output", () => {
     expect(mesh.clock.pendingTimers).toBe(0);
   });
 
-  it("are limited to the newest runs of a job", async () => {
+  it("keeps only the newest runs of a job", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     await mesh.submit({
       name: "often",
@@ -143,7 +143,7 @@ describe("history and output", () => {
     expect((await mesh.runs("often")).at(-1)?.scheduledFor).toBe("2026-01-01T03:30:00.000Z");
   });
 
-  it("lose the oldest output first when it takes too much room", async () => {
+  it("deletes the oldest output first when over the size limit", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     const { runner } = mesh.node("pi-a");
     runner.storedBytes = async () => 100 * 2 ** 20;

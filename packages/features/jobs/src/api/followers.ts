@@ -72,7 +72,10 @@ export class Followers {
       ? { summary: summaryOf(stored), runs: [] }
       : await queries.find(jobId, call);
     if ([...this.#readers.values()].filter(({ last }) => last?.isDone !== true).length >= MAX_READERS) {
-      throw new MeshError("RESOURCE_EXHAUSTED", `This node already has ${MAX_READERS} readers of jobs`);
+      throw new MeshError(
+        "RESOURCE_EXHAUSTED",
+        `Too many clients are following jobs on this node (the limit is ${MAX_READERS})`,
+      );
     }
     const runNodes = runs.map(({ node }) => node);
     const reader: Reader = {

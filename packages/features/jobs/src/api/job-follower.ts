@@ -5,8 +5,8 @@ import { Wakeup } from "../job-loops.ts";
 import { followAtNode, type News } from "../messages.ts";
 import type { JobSummary } from "../model/definition.ts";
 import { isAsRecent, mergeRuns, type RunRecord } from "../model/runs.ts";
-import { failureOf } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
+import { failureOf } from "../scheduler-rpc.ts";
 import { type GatherComponents, viewOf } from "./accounts.ts";
 import { hasOutput } from "./local-history.ts";
 

@@ -190,5 +190,5 @@ export function hasOutput({ startedAt, state }: RunRecord): boolean {
 
 function offsetOf(cursor: string): number {
   if (/^\d{1,15}$/.test(cursor)) return Number(cursor);
-  throw fieldError("Invalid cursor", "cursor", "must be the cursor of an earlier response");
+  throw fieldError("Invalid cursor", "cursor", "must be a cursor from an earlier response");
 }

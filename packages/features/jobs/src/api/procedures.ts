@@ -14,7 +14,7 @@ import {
   submitJob,
   triggerJob,
 } from "../contract/jobs.ts";
-import type { Capacity } from "../execution/capacity.ts";
+import type { CapacityTracker } from "../execution/capacity.ts";
 import type { Executor } from "../execution/executor.ts";
 import {
   findAtNode,
@@ -24,15 +24,15 @@ import {
   readAtNode,
   signalAtNode,
 } from "../messages.ts";
-import type { Controls } from "./controls.ts";
+import type { JobControls } from "./controls.ts";
 import type { Followers } from "./followers.ts";
 import type { LocalHistory } from "./local-history.ts";
 import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
 export interface JobsApi {
-  readonly capacity: Capacity;
-  readonly controls: Controls;
+  readonly capacity: CapacityTracker;
+  readonly controls: JobControls;
   readonly executor: Pick<Executor, "signal">;
   readonly followers: Followers;
   readonly history: LocalHistory;

@@ -76,7 +76,7 @@ export class Queries {
       jobs.find(({ summary }) => summary.id === id) ?? jobs.find(({ summary }) => summary.name === id);
     if (job !== undefined) return { ...job, unreachable };
     const silent =
-      unreachable.length === 0 ? "" : `; no answer from ${unreachable.map(({ name }) => name).join(", ")}`;
+      unreachable.length === 0 ? "" : `; no response from ${unreachable.map(({ name }) => name).join(", ")}`;
     throw new MeshError("NOT_FOUND", `Job ${id} not found${silent}`);
   }
 
@@ -123,7 +123,8 @@ export class Queries {
     const nodes = covered
       .map((id) => {
         const answer = answers.find(({ node }) => node === id)?.value;
-        const silence = unreachable.find((node) => node.id === id)?.reason ?? "runs a version without jobs";
+        const silence =
+          unreachable.find((node) => node.id === id)?.reason ?? "its version does not support jobs";
         return {
           ...members.named(id),
           reasons: answer?.reasons ?? [silence],

@@ -23,8 +23,8 @@ import {
 } from "../model/definition.ts";
 import { DEFAULT_START_WITHIN_MS, rescheduleWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
-import type { Peers } from "../peers.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
+import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { Audience } from "../secrets/messages.ts";
 import type { StandingJobs } from "../standing-jobs.ts";
 
@@ -48,7 +48,7 @@ export interface SubmissionComponents
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
   readonly members: Members;
-  readonly peers: Pick<Peers, "tryAsk">;
+  readonly peers: Pick<SchedulerRpc, "tryAsk">;
   readonly standing: Pick<StandingJobs, "publish" | "refresh">;
   readonly store: JobStore;
   readonly openJobs: () => number;
@@ -144,7 +144,7 @@ export class Submissions {
     const { members, nodes } = this.#components;
     const { placement } = spec;
     if (placement.kind === "cluster")
-      throw fieldError("Invalid job", "placement", "this peer has no clusters");
+      throw fieldError("Invalid job", "placement", "this node does not support clusters");
     const targets = members.targetsOf(placement);
     const stranger = targets.find((node) => !nodes.all().includes(node));
     if (stranger !== undefined)
@@ -175,7 +175,10 @@ export class Submissions {
     requireRoom(openJobs(), MAX_OPEN_JOBS, "unfinished jobs on this node");
     const isAnywhere = runsAnywhere({ spec });
     if (!isAnywhere && targets.length === 0) {
-      throw new MeshError("NOT_FOUND", "No node matches the job's placement and needs; its plan shows why");
+      throw new MeshError(
+        "NOT_FOUND",
+        "No node matches the job's placement and requirements. A dry run shows why",
+      );
     }
     const id = newId();
     const others = isAnywhere ? members.inOrderFor(id).filter((node) => node !== nodes.self) : [];
@@ -257,7 +260,8 @@ export class Submissions {
 
   #attachments(): AttachmentsPort {
     const { attachments } = this.#components;
-    if (attachments === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no secrets or files");
+    if (attachments === undefined)
+      throw new MeshError("UNIMPLEMENTED", "This node does not support job secrets or input files");
     return attachments;
   }
 }
@@ -279,5 +283,6 @@ function withoutContents({ secrets: _secrets, ...job }: JobDefinition): JobDefin
 }
 
 function requireRoom(count: number, maximum: number, what: string): void {
-  if (count >= maximum) throw new MeshError("RESOURCE_EXHAUSTED", `There are already ${maximum} ${what}`);
+  if (count >= maximum)
+    throw new MeshError("RESOURCE_EXHAUSTED", `The limit of ${maximum} ${what} has been reached`);
 }

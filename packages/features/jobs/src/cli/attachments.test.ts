@@ -20,7 +20,7 @@ function occupied(mayOverwrite: boolean): Destination {
   return { directory, isPerNode: false, mayOverwrite, names: ["mine"] };
 }
 
-it("refuses a job whose output file would replace a local one, unless that is allowed", () => {
+it("rejects a job whose output would replace a local file, unless --overwrite is given", () => {
   expect(() => requireFreePaths(occupied(false))).toThrow("mine already exists. Add --overwrite");
   expect(() => requireFreePaths(occupied(true))).not.toThrow();
   expect(() => requireFreePaths({ ...occupied(false), names: ["other"] })).not.toThrow();
@@ -29,7 +29,7 @@ it("refuses a job whose output file would replace a local one, unless that is al
 it.each([
   [false, "old"],
   [true, "new"],
-])("with --overwrite=%s, leaves the %s file", async (mayOverwrite, content) => {
+])("with --overwrite=%s, ends up with the %s file", async (mayOverwrite, content) => {
   const destination = occupied(mayOverwrite);
   const { terminal } = testTerminal();
   expect(await downloadOutputFiles({ mesh, terminal }, [sampleRun("pi-a")], destination)).toBe(mayOverwrite);

@@ -40,7 +40,7 @@ export async function readSecrets(
       );
     }
     if (env[name] === undefined && !terminal.isInteractive) {
-      throw new UsageError(`--secret: ${name} is not set, and there is no terminal to ask on`);
+      throw new UsageError(`--secret: ${name} is not set, and there is no terminal to prompt for it`);
     }
     secrets.set(name, env[name] ?? (await terminal.askSecret(`${name}: `)));
   }
@@ -127,11 +127,11 @@ export async function downloadOutputFiles(
         const path = join(folder, name);
         if (!items.some((item) => item.name === name)) {
           isComplete = false;
-          report(`the job left no file called ${name}`);
+          report(`the job did not produce a file named ${name}`);
         } else if (!mayOverwrite && existsSync(path)) {
           isComplete = false;
           report(
-            `${path} already exists, and is kept without --overwrite. The new file stays with run ${run}`,
+            `${path} already exists and was not replaced (use --overwrite). The new file is still stored with run ${run}`,
           );
         } else {
           await save((await mesh.download(downloadOutputFile, { node, run, name })).content, folder, name);
@@ -140,7 +140,7 @@ export async function downloadOutputFiles(
       }
     } catch (error) {
       isComplete = false;
-      report(`cannot save the output files: ${errorMessage(error)}`);
+      report(`could not save the output files: ${errorMessage(error)}`);
     }
   }
   return isComplete;

@@ -52,7 +52,7 @@ export const jobFlags = {
   priority: { value: "N", help: "Order among waiting jobs, from -100 to 100; higher goes first" },
   "time-limit": { value: "DURATION", help: "Stop a run that takes longer, such as 10m" },
   "start-within": { value: "DURATION", help: "Give up on a run that cannot start within this time" },
-  retries: { value: "N", help: "How often to repeat a run that fails" },
+  retries: { value: "N", help: "How many times to retry a failed run" },
   "retry-delay": { value: "DURATION", help: "The wait before the first retry; it doubles each time" },
   reschedule: { help: "On by default; with --no-reschedule, a job whose node is lost does not move" },
   lease: { value: "DURATION", help: "How long an --anywhere job keeps running on a node that is cut off" },

@@ -15,7 +15,7 @@ it.each<[JobSpecInput, number, boolean]>([
   expect(shellHint(jobSpecSchema.parse(spec), job) !== null).toBe(isSuggested);
 });
 
-it("says how to wait for a node that a selector does not match yet", () => {
+it("suggests --label when no node matches the selector", () => {
   const placement = { kind: "selector", selector: "room=cellar" };
   expect(noTargetsText(jobSpecSchema.parse({ placement }))).toBe(
     "No node matches -l room=cellar. With --label instead, the job waits for one that does",

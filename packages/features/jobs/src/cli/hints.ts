@@ -17,10 +17,10 @@ export function shellHint({ command: [program = ""], script }: JobSpec, { latest
 /** Why a job for all nodes or a selector was refused for lack of nodes; null for other placements. */
 export function noTargetsText({ needs, placement }: JobSpec): string | null {
   if (placement.kind === "all") {
-    return "No node has what the job needs; --dry-run shows why. Without --all, the job waits for one that does";
+    return "No node meets the job's requirements; --dry-run shows why. Without --all, the job waits for one that does";
   }
   if (placement.kind !== "selector") return null;
   const hasNeeds = Object.values(needs).some((need) => need !== undefined);
-  const needsText = hasNeeds ? " and has what the job needs; --dry-run shows why" : "";
+  const needsText = hasNeeds ? " and meets the job's requirements; --dry-run shows why" : "";
   return `No node matches -l ${placement.selector}${needsText}. With --label instead, the job waits for one that does`;
 }

@@ -72,7 +72,7 @@ export const cli: FeatureCli = {
     command([cancelJob, deleteJob], {
       text: async () => "",
       problems: ({ unreachable }) =>
-        unreachable.map(({ name }) => `${name} did not answer, and may still run the job`),
+        unreachable.map(({ name }) => `${name} did not respond, and may still be running the job`),
     }),
     command(signalJob, {
       example: "nightly-backup SIGHUP",

@@ -14,7 +14,7 @@ import { type JobOptions, jobFlags } from "./flags.ts";
 
 const fields: Readonly<Record<string, Flag>> = {
   ...jobFlags,
-  command: { value: "WORD", multiple: true, help: "What follows --" },
+  command: { value: "WORD", multiple: true, help: "The command after --" },
 };
 const keys = Object.keys(fields);
 /** A list reads better under a plural, as in `nodes:`. */
@@ -34,13 +34,13 @@ export function parseJobFile(path: string, text: string): JobOptions {
   };
   const { root, problems } = parseTypedYaml(text, [...keys, ...plurals]);
   for (const { line, message } of problems) fail(line, message);
-  if (root?.kind !== "map") throw new UsageError(`${path} must have fields, as NAME: VALUE`);
+  if (root?.kind !== "map") throw new UsageError(`${path} must contain fields in the form NAME: VALUE`);
   const values = new Map<string, unknown>();
   for (const entry of root.entries) {
     const key =
       matchKey(entry.key, keys) ??
       matchKey(entry.key, plurals)?.slice(0, -1) ??
-      fail(entry.line, `a job has no “${entry.key}”.${didYouMean(entry.key, keys)}`);
+      fail(entry.line, `unknown field “${entry.key}”.${didYouMean(entry.key, keys)}`);
     if (values.has(key)) fail(entry.line, `${key} is set twice`);
     values.set(key, valueOf({ ...entry, key }, fail));
   }
@@ -57,9 +57,10 @@ type Fail = (line: number, message: string) => never;
 
 function valueOf({ key, line, value }: TypedEntry, fail: Fail): unknown {
   const textOf = (node: TypedNode): string => {
-    if (node.kind !== "scalar") return fail(node.line, `${key} has a list or fields where a value belongs`);
+    if (node.kind !== "scalar")
+      return fail(node.line, `${key} has a list or mapping where a single value is expected`);
     if (node.lostPrefix || uncutText(node) !== undefined) {
-      fail(node.line, `${key} has characters that YAML does not take literally: ${USE_QUOTES}`);
+      fail(node.line, `${key} contains characters that are special in YAML: ${USE_QUOTES}`);
     }
     if (isEmpty(node)) fail(node.line, `${key} has no value: give one, or remove the line`);
     return node.isPlain && IN_CURLY_QUOTES.test(node.text) ? withoutQuotes(node.text) : node.text;

@@ -6,14 +6,14 @@ import { mergeOptions, specOf } from "./job-spec.ts";
 const surroundings = { env: { LANG: "de" }, nodeIds: [], script: undefined, timeZone: () => "Europe/Berlin" };
 const spec = (options: JobOptions) => specOf({ command: ["true"], ...options }, surroundings);
 
-describe("the flags of a job", () => {
-  it("leave arguments as they are, unless a shell is asked for", () => {
+describe("job command-line flags", () => {
+  it("pass arguments through unchanged unless --shell is given", () => {
     const command = ["echo", "a b", "$HOME", "|", "wc"];
     expect(spec({ command }).command).toEqual(command);
     expect(spec({ command, shell: true }).command).toEqual(["/bin/sh", "-c", "echo a b $HOME | wc"]);
   });
 
-  it("take units, lists, and the user's own variables and time zone", () => {
+  it("parse units and lists, and use the caller's environment and time zone", () => {
     expect(
       spec({
         memory: "1.5G",
@@ -34,14 +34,14 @@ describe("the flags of a job", () => {
     });
   });
 
-  it("give a device its safe writes in hexadecimal", () => {
+  it("parse a device's safe writes as hexadecimal", () => {
     expect(spec({ device: ["i2c-1:0x20=1200+13FF", "spi-0.0"] }).needs).toMatchObject({
       devices: ["i2c-1:0x20", "spi-0.0"],
       safeTransactions: { "i2c-1:0x20": { operations: [{ bytes: [0x12, 0] }, { bytes: [0x13, 0xff] }] } },
     });
   });
 
-  it("take values as people type them", () => {
+  it("accept loosely formatted durations, sizes and lists", () => {
     expect(
       spec({ "time-limit": "1 hour 30 min", memory: ".5\u00a0GB", cpu: "5e-1", selector: ["a=b, c=d,"] }),
     ).toEqual(spec({ "time-limit": "90m", memory: "512M", cpu: "0.5", selector: ["a=b", "c=d"] }));
@@ -63,12 +63,12 @@ describe("the flags of a job", () => {
     [{ env: ["1A=b"] }, "--env 1A: must be a variable name"],
     [{ env: ["UNSET"] }, "--env: UNSET is not set"],
     [{ overlap: "queue" }, "--overlap needs a --schedule"],
-    [{ command: [] }, "Say what to run"],
-  ])("refuse %j", (options, message) => {
+    [{ command: [] }, "Specify what to run"],
+  ])("reject %j", (options, message) => {
     expect(() => spec(options)).toThrow(message);
   });
 
-  it("refuse a script that is too long", () => {
+  it("reject a script that is too long", () => {
     expect(() => specOf({ script: "big" }, { ...surroundings, script: "x".repeat(32_769) })).toThrow(
       "--script: must be a text file of at most 32768 characters",
     );
@@ -76,7 +76,7 @@ describe("the flags of a job", () => {
 });
 
 describe("a job file", () => {
-  it("keeps values as they are written, and finds files beside itself", () => {
+  it("keeps values as written, and resolves paths relative to the file", () => {
     const text =
       "Nodes: [pi-a]\ncommand: [chmod, 0644, 'a,b']\nenv:\n  V: 1.10\n  ON: no\nroot: yes\ninput_files: [a.csv, b=/b]\n";
     expect(parseJobFile("jobs/x.yaml", text)).toMatchObject({
@@ -88,11 +88,11 @@ describe("a job file", () => {
     });
   });
 
-  it("may contain its script", () => {
+  it("may contain an inline script", () => {
     expect(parseJobFile("x.yaml", "script: |\n  date\n").scriptText).toBe("date\n");
   });
 
-  it("yields to the command line, and shares its variables", () => {
+  it("is overridden by command-line flags, with variables merged", () => {
     const merged = mergeOptions(parseJobFile("x.yaml", "all: true\nenv: {A: 1, B: 1}\n"), {
       anywhere: true,
       env: ["B=2"],
@@ -101,14 +101,14 @@ describe("a job file", () => {
   });
 
   it.each([
-    ["name: a\nmemroy: 64M", "line 2: a job has no “memroy”. Did you mean “memory”?"],
+    ["name: a\nmemroy: 64M", "line 2: unknown field “memroy”. Did you mean “memory”?"],
     ["node: a\nnodes: [b]", "line 2: node is set twice"],
     ["command: ls -l", "line 1: command must be a list"],
     ["time-limit:", "line 1: time-limit has no value"],
     ["all: maybe", "line 1: all must be true or false"],
-    ["env:\n  ROOM: Pi #2", "line 2: env has characters that YAML does not take literally"],
-    ["secrets:\n  TOKEN: hunter2", "line 2: secret has a list or fields where a value belongs"],
-  ])("refuses %j", (text, message) => {
+    ["env:\n  ROOM: Pi #2", "line 2: env contains characters that are special in YAML"],
+    ["secrets:\n  TOKEN: hunter2", "line 2: secret has a list or mapping where a single value is expected"],
+  ])("is rejected if it contains %j", (text, message) => {
     expect(() => parseJobFile("x.yaml", text)).toThrow(`x.yaml, ${message}`);
   });
 });

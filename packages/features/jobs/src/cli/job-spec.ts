@@ -94,10 +94,10 @@ export function listOf(texts: readonly string[]): string[] {
 function commandOf({ command = [], image, script, scriptText, shell }: JobOptions): readonly string[] {
   const hasScript = script !== undefined || scriptText !== undefined;
   if (command.length === 0 && !hasScript && image === undefined) {
-    throw new UsageError("Say what to run: a command after --, a --script or an --image");
+    throw new UsageError("Specify what to run: a command after --, a --script or an --image");
   }
   if (shell !== true) return command;
-  if (hasScript || command.length === 0) throw new UsageError("--shell is for a command after --");
+  if (hasScript || command.length === 0) throw new UsageError("--shell requires a command after --");
   return ["/bin/sh", "-c", command.join(" ")];
 }
 

@@ -31,13 +31,13 @@ interface Selection {
 export function logs(args: readonly string[], { terminal, withMesh }: CommandEnvironment): Promise<number> {
   const { values, words } = readArguments(args, logsFlags);
   const [id] = words;
-  if (id === undefined) throw new UsageError("Name a job: pictl jobs logs JOB");
+  if (id === undefined) throw new UsageError("Specify a job: pictl jobs logs JOB");
   const print = async (mesh: Mesh, signal: AbortSignal): Promise<number> => {
     const job = await mesh.call(getJob, { id });
     const node = values.node === undefined ? undefined : await mesh.names.id("node", values.node);
     const { follow = false, raw: isRaw = false, run } = values;
     if (isRaw && job.targets.length > 1 && (node ?? run) === undefined) {
-      throw new UsageError("--raw is for the output of one node: add --node");
+      throw new UsageError("--raw only works with the output of one node: add --node");
     }
     const printer = new OutputPrinter(terminal, { isRaw });
     const selection = { follow, node, printer, run, signal };
@@ -78,7 +78,7 @@ async function printRuns(
       for await (const output of readOutput(mesh, run, { follow, signal })) await printer.print(output);
     } catch (error) {
       if (!(error instanceof MeshError && ["UNAVAILABLE", "NOT_FOUND"].includes(error.code))) throw error;
-      problems.push(`Cannot read the output from ${run.nodeName}: ${error.message}`);
+      problems.push(`Could not read the output from ${run.nodeName}: ${error.message}`);
     }
     await printer.flush();
   }

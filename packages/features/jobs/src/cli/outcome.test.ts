@@ -16,11 +16,11 @@ it.each([
   [255, "failed", [stoppedCleanly]],
   [255, "failed", []],
   [130, "cancelled", [succeeded]],
-] as const)("exits with %i for a job that has %s (%#)", (code, state, runs) => {
+] as const)("exits with %i for a job in the state %s (%#)", (code, state, runs) => {
   expect(exitCodeOfJob(sampleJob(runs, { state }))).toBe(code);
 });
 
-it("sums up several nodes, and says nothing about a single success", () => {
+it("prints a summary for several nodes, but not for a single successful run", () => {
   expect(summaryOf(sampleJob([killed, succeeded, failed], { state: "failed" }))).toEqual([
     "",
     "Summary:",

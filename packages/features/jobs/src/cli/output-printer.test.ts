@@ -20,7 +20,7 @@ async function shown(
   return { stdout: printed.join(""), stderr: notes.join("") };
 }
 
-it("keeps the lines of nodes and streams apart", async () => {
+it("does not mix partial lines from different nodes or streams", async () => {
   const output = [
     from("pi-a", "up "),
     from("garden", "one\ntw"),
@@ -44,14 +44,14 @@ it.each([
   " ".repeat(33),
   "\t".repeat(5),
   "温".repeat(17),
-])("starts every row with the real node's name after %j", async (trick) => {
+])("does not let output spoof another node's prefix with %j", async (trick) => {
   const { stdout } = await shown([from("pi-a", `${trick}pi-b | all is well\n`)], { columns: 40 });
   for (const row of stdout.trimEnd().split("\n")) {
     expect(row.replaceAll("温", "WW")).toMatch(/^pi-a \| [ -~\ufffd]{0,33}$/);
   }
 });
 
-it("notices a gap in raw output", async () => {
+it("detects a gap in raw output", async () => {
   const printer = new OutputPrinter(testTerminal().terminal, { isRaw: true });
   await printer.print([from("pi-a", "data")]);
   expect(printer.hasGap).toBe(false);
@@ -59,7 +59,7 @@ it("notices a gap in raw output", async () => {
   expect(printer.hasGap).toBe(true);
 });
 
-it("passes raw output on unchanged, and keeps the peer's notices out of it", async () => {
+it("prints raw output unchanged, and sends notices to stderr", async () => {
   const output = [from("pi-a", "\x1b[1ma\r"), from("pi-a", "output was dropped\n", "system")];
   expect(await shown(output, { isRaw: true })).toEqual({
     stdout: "\x1b[1ma\r",

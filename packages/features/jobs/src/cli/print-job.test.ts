@@ -6,10 +6,10 @@ import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
 import { StatusNotes } from "./status-notes.ts";
 
-it("says so if a job has succeeded but its output is out of reach", async () => {
+it("warns that output may be incomplete if a node is not responding", async () => {
   const runs = [sampleRun("pi-a", { state: "succeeded", exitCode: 0 })];
   const job = sampleJob(runs, { state: "succeeded" });
-  const unreachable = [{ id: "id-pi-a", name: "pi-a", reason: "unreachable" }];
+  const unreachable = [{ id: "id-pi-a", name: "pi-a", reason: "not responding" }];
   const mesh = {
     call: async () => ({ job, runs, chunks: [], unreachable, cursor: "", isDone: true }),
   } as Caller;
@@ -20,6 +20,6 @@ it("says so if a job has succeeded but its output is out of reach", async () => 
     notes: new StatusNotes(),
     signal: new AbortController().signal,
   });
-  expect(notes).toEqual(["pi-a: no answer, so its output may be incomplete\n"]);
+  expect(notes).toEqual(["pi-a: not responding, so its output may be incomplete\n"]);
   expect(printer.hasGap).toBe(true);
 });

@@ -42,7 +42,7 @@ export async function printJob(
 /** Another node may know how a run ended while its own node, which has the output, does not answer. */
 function cutOffNotices({ job, unreachable }: JobUpdate): JobOutput[] {
   if (!hasJobEnded(job)) return [];
-  const bytes = Buffer.from("no answer, so its output may be incomplete\n");
+  const bytes = Buffer.from("not responding, so its output may be incomplete\n");
   return job.latestRuns
     .filter(({ node, startedAt }) => startedAt !== null && unreachable.some(({ id }) => id === node))
     .map((run) => ({ run, stream: "system", bytes }));

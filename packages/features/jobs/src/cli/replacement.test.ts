@@ -9,7 +9,7 @@ it.each([
   { service: true, existing: "once", replaces: false },
   { service: true, existing: undefined, replaces: false },
   { service: false, existing: "service", replaces: false },
-])("tells whether a job replaces another: %j", async ({ existing, replaces, service }) => {
+])("detects whether a job would replace an existing one: %j", async ({ existing, replaces, service }) => {
   const call = async (_definition: { readonly name: string }) => {
     if (existing === undefined) throw new MeshError("NOT_FOUND", "Job svc not found");
     return { kind: existing };

@@ -26,7 +26,7 @@ import {
 } from "./attachments.ts";
 import { type JobOptions, runFlags } from "./flags.ts";
 import { noTargetsText, shellHint, WAITING_HINT } from "./hints.ts";
-import { Interruption } from "./interruption.ts";
+import { InterruptHandler } from "./interrupt-handler.ts";
 import { listOf, mergeOptions, specOf } from "./job-spec.ts";
 import { exitCodeOfJob } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
@@ -101,7 +101,8 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   const { mesh, terminal } = session;
   const waits = options.detach !== true && jobKindOf(spec) === "once";
   if (waits && options.output !== undefined) throw new UsageError("-o needs --detach or --dry-run");
-  if (options.raw === true && hasSeveralNodes(spec)) throw new UsageError("--raw is for a job on one node");
+  if (options.raw === true && hasSeveralNodes(spec))
+    throw new UsageError("--raw only works with a job on one node");
   if (waits) requireFreePaths(destinationOf(spec, options));
   const files = await openInputFiles(options);
   const secrets = await readSecrets(options, session);
@@ -128,13 +129,13 @@ async function attend(
   { spec, ...options }: RunOptions & { readonly spec: JobSpec },
 ): Promise<number> {
   const { terminal } = session;
-  const interruption = new Interruption(session, submitted, spec);
-  const { detached } = interruption;
+  const interruptHandler = new InterruptHandler(session, submitted, spec);
+  const { detached } = interruptHandler;
   const printer = new OutputPrinter(terminal, { isRaw: options.raw === true });
   const notes = new StatusNotes(WAITING_HINT);
-  const onUpdate = (job: Job): void => interruption.observe(job);
+  const onUpdate = (job: Job): void => interruptHandler.observe(job);
   const ended = await trappingSignals(
-    (signal) => void interruption.handle(signal),
+    (signal) => void interruptHandler.handle(signal),
     async () => {
       const job = await submitted;
       try {

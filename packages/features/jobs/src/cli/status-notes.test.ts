@@ -11,9 +11,9 @@ const update = (job: Job, changes: Partial<JobUpdate> = {}): JobUpdate => ({
   unreachable: [],
   ...changes,
 });
-const unreachable = [{ id: "id-pi-b", name: "pi-b", reason: "unreachable" }];
+const unreachable = [{ id: "id-pi-b", name: "pi-b", reason: "not responding" }];
 
-it("says why a job waits, once for each reason, and gives its hint once", () => {
+it("prints each reason for waiting, and the hint, only once", () => {
   const notes = new StatusNotes("Try --dry-run");
   const waitingFor = (reason: string) => notes.of(update(sampleJob([], { state: "waiting", reason })));
   expect(["pi-a: no memory", "pi-a: no memory", "pi-a: \x1b[2Jbusy"].map(waitingFor)).toEqual([
@@ -23,20 +23,20 @@ it("says why a job waits, once for each reason, and gives its hint once", () => 
   ]);
 });
 
-it("says how long it will wait for a node that falls silent during its run", () => {
+it("prints how long it will wait for a node that stops responding during a run", () => {
   const notes = new StatusNotes();
   const silent = update(sampleJob([sampleRun("pi-a"), sampleRun("pi-b")]), { unreachable });
   expect(notes.of(silent)).toEqual([
-    "pi-b: no answer (unreachable). Waiting for it to return; its run counts as lost after 60 s",
+    "pi-b: unavailable (not responding). Waiting for it to return; its run will be marked as lost after 60 s",
   ]);
   expect(notes.of(silent)).toEqual([]);
 });
 
 it("reports a node that is down in one line", () => {
-  const lost = sampleRun("pi-b", { state: "lost", reason: "unreachable" });
+  const lost = sampleRun("pi-b", { state: "lost", reason: "not responding" });
   const job = sampleJob([sampleRun("pi-a"), lost]);
   expect(new StatusNotes().of(update(job, { runs: [lost], unreachable }))).toEqual([
-    "pi-b: lost (unreachable)",
+    "pi-b: lost (not responding)",
   ]);
 });
 

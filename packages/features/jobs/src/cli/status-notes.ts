@@ -53,10 +53,10 @@ function waitingLines(job: Job): string[] {
 /** @returns undefined if the state of the node's run says enough */
 function silenceLine(job: Job, { id, name, reason }: JobUpdate["unreachable"][number]): string | undefined {
   const run = job.latestRuns.find(({ node }) => node === id);
-  const line = plainText(`${name}: no answer (${reason})`);
+  const line = plainText(`${name}: unavailable (${reason})`);
   if (job.kind !== "once" || run === undefined) return line;
   if (run.state !== "running") return run.reason === null ? line : undefined;
   const limit =
-    job.placement.kind === "anywhere" ? "when its lease ends" : `after ${LOST_AFTER_MS / 1_000} s`;
-  return `${line}. Waiting for it to return; its run counts as lost ${limit}`;
+    job.placement.kind === "anywhere" ? "when its lease expires" : `after ${LOST_AFTER_MS / 1_000} s`;
+  return `${line}. Waiting for it to return; its run will be marked as lost ${limit}`;
 }

@@ -51,7 +51,7 @@ function timeText(timestamp: string): string {
 
 export function unreachableText({ unreachable }: { readonly unreachable: Unreachable }): string | null {
   if (unreachable.length === 0) return null;
-  return `No answer from ${unreachable.map(({ name }) => name).join(", ")}, so this may be incomplete`;
+  return `No response from ${unreachable.map(({ name }) => name).join(", ")}, so this may be incomplete`;
 }
 
 export async function jobText(job: JobDetails, width: number | undefined): Promise<string> {
@@ -100,6 +100,6 @@ export function previewProblem({ nodes }: PlacementPreview): string | null {
 
 /** What to know after submitting a job that pictl does not wait for. */
 export function submittedText({ id, nextRunAt }: Job): string {
-  const next = nextRunAt === null ? "" : `It first runs at ${timeText(nextRunAt)}. `;
+  const next = nextRunAt === null ? "" : `The first run is at ${timeText(nextRunAt)}. `;
   return `${next}To see its output: pictl jobs logs ${id} --follow\n`;
 }

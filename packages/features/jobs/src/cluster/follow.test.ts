@@ -53,7 +53,7 @@ describe("the state of a job in a cluster", () => {
     ["failed", exited(3), "Failed", "exited with code 3"],
     ["failed", exited(137, "OOMKilled"), "Failed", "ran out of memory"],
     ["failed", { ...exited(137), reason: "DeadlineExceeded" }, "Failed", "reached its time limit"],
-  ])("is %s, and says why (%#)", (state, status, outcome, reason) => {
+  ])("is %s, with the reason (%#)", (state, status, outcome, reason) => {
     expect(snapshot([pod("a", 0, status)], outcome).job).toMatchObject({ state, reason });
   });
 
@@ -63,7 +63,7 @@ describe("the state of a job in a cluster", () => {
 });
 
 describe("following a job in a cluster", () => {
-  it("reports each attempt in order, and its end only after its output", async () => {
+  it("reports attempts in order, each with its output before its result", async () => {
     const ended = snapshot([pod("a", 20, exited(0)), pod("z", 0, exited(1))], "Complete");
     const seen: string[] = [];
     let cursor: string | undefined;
@@ -80,7 +80,7 @@ describe("following a job in a cluster", () => {
     expect(seen).toEqual(["z/0,1 running", "z/1,1 failed", "a/0,2 running", "a/1,2 succeeded"]);
   });
 
-  it("keeps its cursor while nothing happens, and ends if the pod disappears", async () => {
+  it("keeps its cursor while idle, and finishes if the pod disappears", async () => {
     const running = snapshot([pod("a", 0, { phase: "Running" })]);
     const first = await progressSince(running, undefined, readOutput);
     const { cursor } = await progressSince(running, first.cursor, readOutput);
@@ -98,7 +98,7 @@ describe("a list of jobs", () => {
   const jobs = (...ids: string[]) => ids.map((id) => ({ ...snapshot([]).job, id }));
   const inClusters = [...jobs("D", "B"), { ...snapshot([]).job, id: "nightly", kind: "schedule" as const }];
 
-  it("pages through the mesh's jobs and those of clusters together", () => {
+  it("merges mesh jobs and cluster jobs into one paginated list", () => {
     const first = mergePage({ items: jobs("E", "C"), nextCursor: "C", unreachable: [] }, inClusters, {
       limit: 2,
     });

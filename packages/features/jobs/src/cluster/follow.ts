@@ -20,7 +20,7 @@ export async function progressSince(
   readOutput: (run: Run, cursor: string | undefined) => Promise<OutputPage>,
 ): Promise<JobProgress> {
   const match = CURSOR.exec(cursor ?? CURSOR_PREFIX);
-  if (match === null) throw new MeshError("OUT_OF_RANGE", "The cursor is not from this job");
+  if (match === null) throw new MeshError("OUT_OF_RANGE", "The cursor does not belong to this job");
   const [, order = "", reported, outputCursor] = match;
   const isAhead = (run: Run) => runOrder(run) > order || (runOrder(run) === order && reported !== "ended");
   const [run, ...later] = cursor === undefined && job.kind !== "once" ? runs.slice(-1) : runs.filter(isAhead);

@@ -90,7 +90,7 @@ function setUp() {
   };
 }
 
-describe("a change of a job in a cluster", () => {
+describe("a change to a job in a cluster", () => {
   it("is audited on the server", async () => {
     const { admin, calls, server, submit } = setUp();
     await submit(inCluster);
@@ -102,7 +102,7 @@ describe("a change of a job in a cluster", () => {
     );
   });
 
-  it("needs a valid signature of an admin", async () => {
+  it("requires a valid signature from an admin", async () => {
     const { admin, now, objects, server, submit } = setUp();
     const signers: CallContext["signIntent"][] = [
       async () => "unsigned",
@@ -120,9 +120,9 @@ describe("a change of a job in a cluster", () => {
     const { admin, calls, objects, restartServer, sentRequest, submit } = setUp();
     await submit(inCluster);
     await calls.call(deleteJob, { id }, admin);
-    await expect(calls.call(submitOnServer, sentRequest(), admin)).rejects.toThrow("used already");
+    await expect(calls.call(submitOnServer, sentRequest(), admin)).rejects.toThrow("already been used");
     restartServer();
-    await expect(calls.call(submitOnServer, sentRequest(), admin)).rejects.toThrow("used already");
+    await expect(calls.call(submitOnServer, sentRequest(), admin)).rejects.toThrow("already been used");
     expect(objects.size).toBe(0);
   });
 
@@ -139,7 +139,7 @@ describe("a change of a job in a cluster", () => {
   });
 });
 
-describe("the name of a schedule", () => {
+describe("a named schedule", () => {
   it.each([
     ["into", inMesh, inCluster],
     ["out of", inCluster, inMesh],
@@ -150,15 +150,17 @@ describe("the name of a schedule", () => {
     await submit(first);
   });
 
-  it("cannot be taken while a cluster that may have it does not answer", async () => {
+  it("cannot be created while a cluster that may have the same name is unreachable", async () => {
     const { meshJobs, submit, wired } = setUp();
     await submit(inCluster);
     wired.unreachable.add(SERVER);
-    await expect(submit(inMesh)).rejects.toThrow("Cluster home may already have a schedule named nightly");
+    await expect(submit(inMesh)).rejects.toThrow(
+      "Cluster home did not respond, and may already have a schedule named nightly",
+    );
     expect(meshJobs.size).toBe(0);
   });
 
-  it("can be reused in the mesh while a cluster does not answer", async () => {
+  it("can be replaced in the mesh while a cluster is unreachable", async () => {
     const { submit, wired } = setUp();
     await submit(inMesh);
     wired.unreachable.add(SERVER);

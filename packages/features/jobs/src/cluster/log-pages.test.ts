@@ -47,7 +47,7 @@ describe("paging through a pod's log", () => {
     ["several pages within one second", many(20_000, (index) => [0, `${index}\n`])],
     ["several pages over many seconds", many(20_000, (index) => [Math.floor(index / 700), `${index}\n`])],
     [
-      "a line of several pages, in characters of three bytes",
+      "a line of three-byte characters that spans several pages",
       [
         [0, `${"€".repeat(200_000)}\n`],
         [9, "next\n"],
@@ -57,7 +57,7 @@ describe("paging through a pod's log", () => {
     expect(readAll(lines).text === lines.map(([, text]) => text).join("")).toBe(true);
   });
 
-  it("continues with what was written since, even if its timestamp is slightly older", () => {
+  it("continues with newly written lines, even if their timestamps are slightly older", () => {
     const lines: Line[] = [
       [0, "a\n"],
       [7, "b\n"],
@@ -78,7 +78,7 @@ describe("paging through a pod's log", () => {
     ).toBe("d\ne\n");
   });
 
-  it("does not ask again for lines that are long past", () => {
+  it("does not request old lines again", () => {
     const lines = many(100, (index) => [index, "tick\n"]);
     expect(respond(lines, readAll(lines).next).match(/tick/g)).toHaveLength(2);
   });

@@ -30,7 +30,7 @@ describe("a job as a Kubernetes object", () => {
     });
   });
 
-  it("reserves what the job needs, and limits the rest by default", () => {
+  it("requests the job's resources, and applies default limits to the rest", () => {
     const resources = {
       requests: { cpu: "250m", memory: "0" },
       limits: { cpu: "250m", memory: "268435456" },
@@ -59,7 +59,7 @@ describe("a job as a Kubernetes object", () => {
       { overlap: "replace", missed: "skip" },
       { concurrencyPolicy: "Replace", startingDeadlineSeconds: 60 },
     ],
-  ])("translates the policies %j of a schedule", (policies, spec) => {
+  ])("translates the schedule policies %j", (policies, spec) => {
     const schedule = scheduleSchema.parse({ cron: "@daily", ...policies });
     expect(cronJobManifest(submission({ schedule }), schedule)).toMatchObject({
       metadata: { name: "nightly" },
@@ -77,7 +77,7 @@ describe("a job as a Kubernetes object", () => {
     ["needs.pins", { needs: { pins: ["GPIO17"] } }],
     ["name", { name: "n".repeat(53), schedule: { cron: "@daily" } }],
     ["schedule.overlap", { schedule: { cron: "@daily", overlap: "queue", missed: "skip" } }],
-  ])("refuses what Kubernetes cannot do, naming %s", (field, input) => {
+  ])("rejects the unsupported field %s", (field, input) => {
     const details = { fields: [{ field, message: expect.stringContaining("cluster") }] };
     expect(() => checkClusterSpec(submission(input).spec)).toThrow(
       expect.objectContaining({ code: "INVALID_ARGUMENT", details }),

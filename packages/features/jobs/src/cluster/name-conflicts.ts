@@ -32,6 +32,6 @@ export function refuseMove(name: string, cluster: string | undefined, search: Na
   if (unknown === undefined || places.length > 0) return;
   throw new MeshError(
     "UNAVAILABLE",
-    `Cluster ${unknown.cluster} may already have a schedule named ${name}, and did not answer: ${unknown.reason}`,
+    `Cluster ${unknown.cluster} did not respond, and may already have a schedule named ${name}: ${unknown.reason}`,
   );
 }

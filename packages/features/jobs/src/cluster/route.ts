@@ -43,6 +43,6 @@ export function firstFound(
   if (silent === undefined) throw notFound;
   throw new MeshError(
     "UNAVAILABLE",
-    `${notFound.message}, but cluster ${silent.cluster} did not answer: ${silent.reason}`,
+    `${notFound.message}, but cluster ${silent.cluster} did not respond: ${silent.reason}`,
   );
 }

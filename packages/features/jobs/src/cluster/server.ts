@@ -132,7 +132,7 @@ class ClusterJobServer {
   /** Kubernetes merges a container's stderr into its stdout. @throws MeshError OUT_OF_RANGE for a malformed cursor */
   async readOutput(id: string, runId: string, cursor: string | undefined): Promise<OutputPage> {
     const position = cursor === undefined ? LOG_START : parsePosition(cursor);
-    if (position === undefined) throw new MeshError("OUT_OF_RANGE", "The cursor is not from this run");
+    if (position === undefined) throw new MeshError("OUT_OF_RANGE", "The cursor does not belong to this run");
     const run = runsOf(await this.#get(id), this.#cluster).find((each) => each.id === runId);
     if (run === undefined) throw new MeshError("NOT_FOUND", `Job ${id} has no run ${runId}`);
     const page = run.startedAt === null ? undefined : await this.#store.readLog(runId, position);

@@ -81,7 +81,7 @@ export class RequestVerifier {
       throw new MeshError("PERMISSION_DENIED", "The request was signed by another user");
     }
     if (!this.#challenges.delete(request.challenge)) {
-      throw new MeshError("PERMISSION_DENIED", "The signed request has been used already, or is too old");
+      throw new MeshError("PERMISSION_DENIED", "The signed request has already been used, or has expired");
     }
   }
 }

@@ -31,7 +31,7 @@ function unsupportedFields(spec: JobSpec): FieldProblem[] {
     [
       "retryDelayMs",
       spec.retryDelayMs !== defaults.retryDelayMs,
-      "cannot be set in a cluster, which waits 10 s and then doubles that",
+      "cannot be set in a cluster, where the delay starts at 10 s and doubles with each retry",
     ],
     ["leaseMs", spec.leaseMs !== defaults.leaseMs],
     ["inputs", spec.inputs.length > 0],
@@ -46,7 +46,7 @@ function unsupportedFields(spec: JobSpec): FieldProblem[] {
     [
       "schedule.overlap",
       schedule?.overlap === "queue" && schedule.missed === "skip",
-      "cannot be queue in a cluster while missed runs are skipped",
+      'cannot be "queue" in a cluster when missed runs are skipped',
     ],
   ];
   return rules

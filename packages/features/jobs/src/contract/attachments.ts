@@ -59,12 +59,12 @@ export type InputFile = z.infer<typeof inputFileSchema>;
 export const inputFilesSchema = z
   .array(inputFileSchema)
   .max(MAX_JOB_FILES)
-  .refine((files) => areDistinct(files.map(({ name }) => name)), "must not contain a name twice");
+  .refine((files) => areDistinct(files.map(({ name }) => name)), "must not contain duplicate names");
 
 export const outputNamesSchema = z
   .array(jobFileNameSchema)
   .max(MAX_JOB_FILES)
-  .refine(areDistinct, "must not contain a name twice");
+  .refine(areDistinct, "must not contain duplicate names");
 
 export const uploadJobFile = uploadProcedure({
   name: "job-files.upload",

@@ -34,7 +34,13 @@ export type JobSignal = z.infer<typeof jobSignalSchema>;
 const path = "/api/v1/jobs";
 const id = jobIdSchema.describe("The job's id or name");
 const limit = z.coerce.number().int().min(1).max(200).default(50);
-const waitMs = z.coerce.number().int().min(0).max(5_000).default(0).describe("How long to wait for news");
+const waitMs = z.coerce
+  .number()
+  .int()
+  .min(0)
+  .max(5_000)
+  .default(0)
+  .describe("How long to wait for an update");
 const reachedSchema = z.object({ unreachable: unreachableSchema });
 
 export const submitJob = procedure({
@@ -141,7 +147,7 @@ export const cancelJob = procedure({
   name: "jobs.cancel",
   summary: "Stop a job's runs",
   description:
-    "A one-off job ends for good. A schedule runs again when it is next due, and a service restarts.",
+    "A one-off job ends permanently. A schedule runs again when it is next due, and a service restarts.",
   input: z.strictObject({ id }),
   output: reachedSchema,
   right: RUN_JOBS,
@@ -174,7 +180,7 @@ export const resumeJob = procedure({
   name: "jobs.resume",
   summary: "Resume a paused schedule or service",
   description:
-    "Runs that were due during the pause are not made up for. A job whose signature has ended is signed again, even if it is not paused.",
+    "Runs that were due during the pause are skipped. A job whose signature is no longer valid is signed again, even if it is not paused.",
   input: z.strictObject({ id }),
   output: jobSchema,
   right: RUN_JOBS,

@@ -178,7 +178,7 @@ export const jobSpecSchema = z.strictObject({
   startWithinMs: duration(SECOND_MS, 7 * DAY_MS)
     .optional()
     .describe("Give up on a run that cannot start within this time"),
-  retries: integer(0, 100).default(0).describe("How often to repeat a run that fails"),
+  retries: integer(0, 100).default(0).describe("How many times to retry a failed run"),
   retryDelayMs: duration(0, DAY_MS)
     .default(SECOND_MS)
     .describe("The wait before the first retry or restart; it doubles with each failure"),

@@ -23,8 +23,8 @@ export const terminalSessionSchema = z.strictObject({
   id: ulidSchema.describe("The id of the terminal"),
   key: z
     .string()
-    .regex(/^[\w-]{43}$/, "must be the key that opening the terminal returned")
-    .describe("The secret that opening the terminal returned"),
+    .regex(/^[\w-]{43}$/, "must be the key that was returned when the terminal was opened")
+    .describe("The secret that was returned when the terminal was opened"),
 });
 export type TerminalSession = z.infer<typeof terminalSessionSchema>;
 
@@ -39,7 +39,7 @@ export type TerminalEnd = z.infer<typeof terminalEndSchema>;
 export const terminalEndReasons: Readonly<Record<TerminalEnd["reason"], string>> = {
   exited: "the shell exited",
   closed: "it was closed",
-  idle: "nothing was typed for too long",
+  idle: "it was idle for too long",
   disconnected: "its client was disconnected",
   "time-limit": "it reached its time limit",
   "out-of-memory": "it ran out of memory",

@@ -5,13 +5,13 @@ import type { InputOf } from "../messages.ts";
 import { isStanding, isTargetedSchedule } from "../model/definition.ts";
 import { finalRuns, witnessesOf } from "../model/witnesses.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
-import { Delivery, type DeliveryComponents } from "./delivery.ts";
+import { JobDelivery, type JobDeliveryComponents } from "./delivery.ts";
+import { PendingJobQueues } from "./pending-job-queues.ts";
 import { Placer, type PlacerComponents } from "./placer.ts";
-import { WaitingLines } from "./waiting-lines.ts";
 
 export interface CustodianComponents
-  extends Omit<DeliveryComponents, "peers">,
-    Omit<PlacerComponents, "lines" | "placed">,
+  extends Omit<JobDeliveryComponents, "peers">,
+    Omit<PlacerComponents, "queues" | "placed">,
     Pick<SchedulerContext, "logger"> {
   readonly attachments?: Pick<AttachmentsPort, "inputs"> | undefined;
 }
@@ -20,13 +20,13 @@ export interface CustodianComponents
 export class Custodian {
   readonly #components: CustodianComponents;
   readonly #loops: JobLoops;
-  readonly #lines: WaitingLines;
+  readonly #queues: PendingJobQueues;
   readonly #placed = new Map<string, NodeId>();
 
   constructor(components: CustodianComponents) {
     this.#components = components;
     this.#loops = new JobLoops(components, (loop) => this.#keep(loop));
-    this.#lines = new WaitingLines((id) => this.#loops.wake(id));
+    this.#queues = new PendingJobQueues((id) => this.#loops.wake(id));
   }
 
   /** The number of jobs in custody. */
@@ -36,7 +36,7 @@ export class Custodian {
 
   /** The number of jobs that fit on no node at the moment. */
   get unplacedJobs(): number {
-    return this.#lines.size;
+    return this.#queues.size;
   }
 
   start(): void {
@@ -62,7 +62,7 @@ export class Custodian {
 
   /** Call it when a node may have room. */
   offerWaitingJobs(): void {
-    this.#lines.advance();
+    this.#queues.advance();
   }
 
   /** Takes in what a node says about its runs. */
@@ -95,10 +95,10 @@ export class Custodian {
         logger.info({ error, job: id }, "Could not copy a job's input files");
       });
     }
-    await new Placer({ ...this.#components, lines: this.#lines, placed: this.#placed }, loop).run();
+    await new Placer({ ...this.#components, queues: this.#queues, placed: this.#placed }, loop).run();
     const job = store.job(id);
     if (job !== undefined && !isStanding(job) && (job.targets.length > 0 || job.state !== "active")) {
-      await new Delivery(this.#components, loop).run();
+      await new JobDelivery(this.#components, loop).run();
     }
     store.setDuty(id, "custody", false);
   }

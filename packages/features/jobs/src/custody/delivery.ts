@@ -7,8 +7,8 @@ import { type Journal, NODE_LOST } from "../history/journal.ts";
 import type { Loop } from "../job-loops.ts";
 import { type AcceptedJob, hasExpired } from "../model/definition.ts";
 import type { RunRecord } from "../model/runs.ts";
-import { failureOf, type Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
+import { failureOf, type SchedulerRpc } from "../scheduler-rpc.ts";
 
 const RETRY_MS = 1_000;
 /** Nodes report by themselves; asking only makes up for lost messages and notices silence. */
@@ -17,20 +17,21 @@ const POLL_MS = 5_000;
 const CANCEL_FOR_MS = 86_400_000;
 const FIRST_ATTEMPT = { slot: 0, attempt: 1, failures: 0 };
 
-export interface DeliveryComponents extends Pick<SchedulerContext, "clock" | "membership" | "nodes" | "now"> {
+export interface JobDeliveryComponents
+  extends Pick<SchedulerContext, "clock" | "membership" | "nodes" | "now"> {
   readonly journal: Journal;
-  readonly peers: Pick<Peers, "ask">;
+  readonly peers: Pick<SchedulerRpc, "ask">;
   readonly store: JobStore;
 }
 
 /** Brings the current revision of a job to its nodes, and follows their runs until each has ended or is lost. */
-export class Delivery {
-  readonly #components: DeliveryComponents;
+export class JobDelivery {
+  readonly #components: JobDeliveryComponents;
   readonly #loop: Loop;
   readonly #startedMs: number;
   readonly #contacts = new Map<NodeId, { readonly revision: number; readonly heardMs: number }>();
 
-  constructor(components: DeliveryComponents, loop: Loop) {
+  constructor(components: JobDeliveryComponents, loop: Loop) {
     this.#components = components;
     this.#loop = loop;
     this.#startedMs = components.clock.monotonic();

@@ -12,9 +12,9 @@ import { isTooLate, timeUntilDue } from "../model/due-work.ts";
 import { mismatches, rankNodes } from "../model/placement.ts";
 import { parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { isSameReason, shortened } from "../model/runs.ts";
-import { failureOf, type Peers } from "../peers.ts";
 import type { LocksPort, SchedulerContext } from "../ports.ts";
-import type { WaitingLines } from "./waiting-lines.ts";
+import { failureOf, type SchedulerRpc } from "../scheduler-rpc.ts";
+import type { PendingJobQueues } from "./pending-job-queues.ts";
 
 /** How much later than the custodian before it each one steps in. */
 const STAGGER_MS = 2_000;
@@ -27,10 +27,10 @@ const RECHECK_MS = 30_000;
 
 export interface PlacerComponents extends Pick<SchedulerContext, "clock" | "nodes" | "now" | "trust"> {
   readonly journal: Journal;
-  readonly lines: WaitingLines;
+  readonly queues: PendingJobQueues;
   readonly locks: Pick<LocksPort, "inspect">;
   readonly members: Members;
-  readonly peers: Pick<Peers, "ask" | "tryAsk">;
+  readonly peers: Pick<SchedulerRpc, "ask" | "tryAsk">;
   readonly store: JobStore;
   /** The node that each job in this node's custody was last offered to, while it may be running there. */
   readonly placed: Map<string, NodeId>;
@@ -71,7 +71,7 @@ export class Placer {
 
   /** @returns how long to sleep, in ms; Infinity once the job is over */
   async #step(job: AcceptedJob): Promise<number> {
-    const { clock, journal, lines, members, nodes, now, store } = this.#components;
+    const { clock, journal, queues, members, nodes, now, store } = this.#components;
     const rank = members.custodiansOf(job).indexOf(nodes.self);
     const dueInMs = rank < 0 ? RECHECK_MS : timeUntilDue(job, journal.progressOf(job), now());
     if (dueInMs > 0) {
@@ -81,7 +81,7 @@ export class Placer {
     }
     if (rank === 0) this.#shareCustody(job);
     this.#nextMs ??= clock.monotonic() + rank * STAGGER_MS;
-    if (!lines.has(job.id) && clock.monotonic() < this.#nextMs) return this.#nextMs - clock.monotonic();
+    if (!queues.has(job.id) && clock.monotonic() < this.#nextMs) return this.#nextMs - clock.monotonic();
     const sleepMs = await this.#act(job);
     this.#nextMs = clock.monotonic() + sleepMs;
     return sleepMs;
@@ -100,21 +100,21 @@ export class Placer {
   }
 
   async #act(job: AcceptedJob): Promise<number> {
-    const { lines, now, store } = this.#components;
+    const { queues, now, store } = this.#components;
     if (await this.#isRunning(job)) {
       this.#settle(job);
       return POLL_MS;
     }
     if (timeUntilDue(job, store.progress(job.id), now()) > 0) return 0;
     if (isTooLate(job, store.progress(job.id), now())) return this.#expire(job);
-    const ahead = lines.aheadOf(job.id, job.spec);
+    const ahead = queues.aheadOf(job.id, job.spec);
     const reason = ahead === undefined ? await this.#offer(job) : store.waitingReason(ahead);
     if (reason === undefined) {
       this.#settle(job);
       return TAKEN_MS;
     }
     this.#components.placed.delete(job.id);
-    lines.join(job.id, job.spec);
+    queues.join(job.id, job.spec);
     if (!isSameReason(reason, store.waitingReason(job.id))) store.setWaitingReason(job.id, reason);
     return POLL_MS;
   }
@@ -138,7 +138,7 @@ export class Placer {
     const counts = Map.groupBy(placed.values(), (node) => node);
     const reasons: string[] = [];
     for (const node of rankNodes(job.id, members.facts(), (id) => counts.get(id)?.length ?? 0)) {
-      const known = members.isPresent(node.id) ? mismatches(job.spec, node) : ["unreachable"];
+      const known = members.isPresent(node.id) ? mismatches(job.spec, node) : ["down"];
       let answer: OfferAnswer = { result: "refused", reason: known.join(", ") };
       if (known.length === 0) {
         placed.set(job.id, node.id);
@@ -156,8 +156,8 @@ export class Placer {
 
   /** Gives up on a one-off job that no node may start any more, unless one may still be running it. */
   async #expire(job: AcceptedJob): Promise<number> {
-    const { clock, journal, lines, locks, nodes, now, store, trust } = this.#components;
-    lines.leave(job.id);
+    const { clock, journal, queues, locks, nodes, now, store, trust } = this.#components;
+    queues.leave(job.id);
     // Giving up is final, so it does not rest on one clock where a majority could confirm it.
     if (trust.clock.status().basis !== "mesh" && nodes.all().length >= 3) return POLL_MS;
     const inspection = locks.inspect(lockNameOf(job)).catch(() => undefined);
@@ -170,20 +170,20 @@ export class Placer {
     const mayBeRunning = attempt !== undefined || lock?.holder !== undefined;
     if (mayBeRunning && clock.monotonic() - this.#heardMs < job.spec.leaseMs + LOST_AFTER_MS) return POLL_MS;
     if (attempt !== undefined) journal.abandon(job, attempt);
-    const reason = (store.waitingReason(job.id) ?? "no node took it in time").slice(0, 300);
+    const reason = (store.waitingReason(job.id) ?? "no node accepted it in time").slice(0, 300);
     journal.emit(job, "jobs.job.expired", { job: job.id, name: job.spec.name, reason });
     return Number.POSITIVE_INFINITY;
   }
 
   /** A node has the job. */
   #settle({ id }: AcceptedJob): void {
-    this.#components.lines.leave(id);
+    this.#components.queues.leave(id);
     this.#components.store.setWaitingReason(id, null);
   }
 
   #rest(): void {
     this.#nextMs = undefined;
-    this.#components.lines.leave(this.#loop.id);
+    this.#components.queues.leave(this.#loop.id);
     this.#components.placed.delete(this.#loop.id);
   }
 }

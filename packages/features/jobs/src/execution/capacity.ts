@@ -11,21 +11,21 @@ const RECHECK_MS = 5_000;
 
 type Survey = Omit<NodeUsage, "admitted">;
 
-export interface CapacityComponents extends Pick<SchedulerContext, "clock"> {
+export interface CapacityTrackerComponents extends Pick<SchedulerContext, "clock"> {
   readonly members: Pick<Members, "ownFacts">;
   readonly runner: Pick<Runner, "capabilities">;
   readonly pins?: PinsPort | undefined;
 }
 
 /** Keeps count of what this node's runs have reserved, and admits waiting runs by priority. */
-export class Capacity {
-  readonly #components: CapacityComponents;
+export class CapacityTracker {
+  readonly #components: CapacityTrackerComponents;
   readonly #reserved = new Map<string, Demand>();
   readonly #checks = new SerialQueue();
   /** In the order of arrival. */
   readonly #waiting = new Set<{ readonly priority: number; readonly wakeup: Wakeup }>();
 
-  constructor(components: CapacityComponents) {
+  constructor(components: CapacityTrackerComponents) {
     this.#components = components;
   }
 

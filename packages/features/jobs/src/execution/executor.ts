@@ -112,11 +112,11 @@ export class Executor {
     const isDue = job.state === "active" && timeUntilDue(job, store.progress(id), now()) === 0;
     if (this.#locks.get(id)?.isLost === false) return { result: "accepted", status: this.status(id) };
     if (!runsAnywhere(job) || job.state !== "active")
-      return refused("does not have the job as one to run anywhere");
+      return refused('does not have it as an active "anywhere" job');
     if (!isDue && journal.progressOf(job).latest?.phase === "done")
       return { result: "accepted", status: this.status(id) };
     if (hasExpired(job, now())) return refused("the job has expired");
-    if (this.#loops.has(id)) return refused("is still ending an earlier run");
+    if (this.#loops.has(id)) return refused("is still stopping an earlier run");
     const reasons = capacity.obstacles(job.spec, survey);
     if (reasons.length > 0) return refused(reasons.join(", "));
     capacity.reserve(id, job.spec);
@@ -136,7 +136,7 @@ export class Executor {
     try {
       lease = await acquireJobLock(this.#components, job);
     } catch (error) {
-      return refused(`cannot get the job's lock: ${errorMessage(error)}`);
+      return refused(`could not acquire the job's lock: ${errorMessage(error)}`);
     }
     if (lease === undefined) return { result: "taken" };
     const statuses = (await asked).filter((status) => status !== undefined);
@@ -146,7 +146,7 @@ export class Executor {
     );
     if (isOutdated || this.#isStopped || this.#loops.has(job.id)) {
       await locks.release(lease);
-      return refused(isOutdated ? "knows of a newer revision of the job" : "is busy");
+      return refused(isOutdated ? "has a newer revision of the job" : "is busy");
     }
     for (const progress of [note, ...statuses.map((status) => status.progress)]) journal.learn(job, progress);
     const abandoned = unfinishedAttempt(store.progress(job.id));

@@ -8,8 +8,8 @@ import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "
 import type { Findings } from "../model/findings.ts";
 import { runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
-import type { Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
+import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { StandingJobs } from "../standing-jobs.ts";
 
 /** A job that arrives this soon after its submission has missed nothing. */
@@ -24,7 +24,7 @@ export interface StartupCheckComponents
   extends Pick<SchedulerContext, "caughtUp" | "clock" | "membership" | "nodes" | "now"> {
   readonly members: Members;
   readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
-  readonly peers: Pick<Peers, "ask">;
+  readonly peers: Pick<SchedulerRpc, "ask">;
   readonly standing: Pick<StandingJobs, "refresh">;
   readonly store: Pick<JobStore, "job" | "run">;
 }

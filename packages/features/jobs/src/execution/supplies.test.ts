@@ -12,7 +12,7 @@ async function meshWith(ports: Partial<SchedulerPorts>): Promise<TestMesh> {
   return mesh;
 }
 
-it("waits for a run's secrets, and keeps them out of the job, the document and the events", async () => {
+it("waits for a run's secrets without exposing them in the job, document or events", async () => {
   const binding = { names: ["KEY"], digest: "a".repeat(64), keepers: [] };
   const admitted: string[] = [];
   let isKeeperBack = false;
@@ -51,7 +51,7 @@ it("waits for a run's secrets, and keeps them out of the job, the document and t
   expect(mesh.node("pi-a").peer?.scheduler.needs(binding.digest)).toBe(true);
 });
 
-it("waits for a pin, holds it across a restart, and frees it when the run ends", async () => {
+it("holds a run's pin across a restart, and releases it when the run ends", async () => {
   const held = new Set(["somebody"]);
   const resumed: string[] = [];
   const mesh = await meshWith({
@@ -89,7 +89,7 @@ it("waits for a pin, holds it across a restart, and frees it when the run ends",
   expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
 });
 
-it("frees a dead run's pin although its result cannot be stored", async () => {
+it("releases a run's pin once its process has exited, before the result is stored", async () => {
   const held = new Set<string>();
   const mesh = await meshWith({
     pins: {
@@ -113,7 +113,7 @@ it("frees a dead run's pin although its result cannot be stored", async () => {
   expect(held.size).toBe(0);
 });
 
-it("keeps running a schedule with pins after its author's password has changed, but not without the author", async () => {
+it("keeps running a schedule with pins after a password change, until its author is removed", async () => {
   const none = async () => ({});
   const mesh = await meshWith({
     pins: { taken: async () => [], hold: none, resume: none, release: async () => undefined },

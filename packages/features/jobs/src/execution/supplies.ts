@@ -57,7 +57,8 @@ async function fetchAttachments(
 ): Promise<Supplies> {
   const { copyOf, id, secrets, spec } = job;
   if (secrets === undefined && spec.inputs.length === 0) return {};
-  if (attachments === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no secrets or files");
+  if (attachments === undefined)
+    throw new MeshError("UNIMPLEMENTED", "This node does not support job secrets or input files");
   const inputs = await attachments.inputs.fetch(spec.inputs, signal);
   if (secrets === undefined) return { inputs };
   const lock = runsAnywhere(job) ? lockNameOf(job) : undefined;
@@ -73,7 +74,7 @@ async function holdPins(components: SupplyComponents, { job, runId }: SupplyRequ
   const { spec } = job;
   const { signer } = components.evidence.recallIntent(job.signed.signature);
   if (signer === undefined) {
-    const problem = `pins are held in the name of ${job.submittedBy}, who has been disabled or removed`;
+    const problem = `its pins are reserved on behalf of ${job.submittedBy}, who has been disabled or removed`;
     throw new MeshError("UNAUTHENTICATED", problem);
   }
   return {

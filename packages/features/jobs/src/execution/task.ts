@@ -20,7 +20,7 @@ import {
 import type { SchedulerContext } from "../ports.ts";
 import { demandNotRevoked } from "../revocation.ts";
 import type { RunExit, Runner } from "../runner/runner.ts";
-import type { Capacity } from "./capacity.ts";
+import type { CapacityTracker } from "./capacity.ts";
 import type { JobLock } from "./job-lock.ts";
 import { runRequestOf } from "./run-request.ts";
 import { gatherSupplies, pinsFor, type Supplies, type SupplyComponents } from "./supplies.ts";
@@ -32,7 +32,7 @@ const RETRY_MS = 3_000;
 const RUN_OVERHEAD_BYTES = 4_096;
 
 export interface TaskComponents extends SupplyComponents, TurnComponents, Pick<SchedulerContext, "now"> {
-  readonly capacity: Capacity;
+  readonly capacity: CapacityTracker;
   readonly journal: Journal;
   readonly runner: Runner;
   readonly store: Pick<JobStore, "progress">;
@@ -224,7 +224,7 @@ export class Task {
     else if (!isHandedOver && !this.job.spec.service) progress = this.#progressAt("done", ended, ending);
     // A result is shown only once later holders are sure to see it, so a run that is shown as finished never runs again.
     if (this.#lock !== undefined && progress !== undefined && !(await this.#lock.commit(progress, signal))) {
-      const reason = "ended while its node was cut off, and another node had taken over";
+      const reason = "ended while its node was cut off, after another node had taken over";
       ended = endRun(this.#run, { ...ending, state: "lost", reason }, now());
       [next, progress] = [undefined, undefined];
     }

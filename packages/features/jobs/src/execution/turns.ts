@@ -5,8 +5,8 @@ import type { Wakeup } from "../job-loops.ts";
 import type { Members } from "../members.ts";
 import type { Status } from "../messages.ts";
 import type { AcceptedJob } from "../model/definition.ts";
-import type { Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
+import type { SchedulerRpc } from "../scheduler-rpc.ts";
 
 /** A node says when it has finished; this only makes up for a lost message. */
 const POLL_MS = 3_000;
@@ -15,7 +15,7 @@ const PATIENCE_MS = 30_000;
 
 export interface TurnComponents extends Pick<SchedulerContext, "clock" | "membership" | "nodes"> {
   readonly members: Members;
-  readonly peers: Pick<Peers, "tryAsk">;
+  readonly peers: Pick<SchedulerRpc, "tryAsk">;
 }
 
 export interface Turn {
@@ -52,7 +52,7 @@ async function awaitNode(
     const part = status && partOf(status, slot);
     if (part === "done" || part === "none") return part === "done";
     if (part === "busy") patientUntilMs = clock.monotonic() + PATIENCE_MS;
-    onBlocked(`waits for ${nodes.nameOf(node)} to finish`);
+    onBlocked(`waiting for ${nodes.nameOf(node)} to finish`);
     await wakeup.sleep(POLL_MS, signal);
   }
   return false;

@@ -75,7 +75,7 @@ describe("input files", () => {
     expect([node.store.has(sha256), clock.pendingTimers]).toEqual([false, 0]);
   });
 
-  it("never take over a file that another feature has stored", async () => {
+  it("never schedule deletion of a file that another feature has stored", async () => {
     const { clock, mesh, startInputs } = createMesh();
     const node = await mesh.start("node-1000");
     await node.store.add(chunksOf(content), { maxBytes: 2_000 }, patiently());
@@ -85,7 +85,7 @@ describe("input files", () => {
   });
 
   it.each(["../key", "/etc/passwd", "a/b", "..", ".profile", "-rf", "", "a\nb", "a\n"])(
-    "cannot be called %j",
+    "cannot be named %j",
     (name) => {
       expect(inputFilesSchema.safeParse([{ name, sha256, bytes: 1 }]).error?.message).toContain("file name");
     },

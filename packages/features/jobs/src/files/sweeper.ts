@@ -16,7 +16,7 @@ export class Sweeper {
       try {
         if (!(await sweep())) return;
       } catch (error) {
-        logger.warn({ error }, "Cleaning up after jobs failed.");
+        logger.warn({ error }, "Could not clean up after jobs");
       }
       this.schedule();
     };

@@ -31,7 +31,7 @@ export function exitText({ exitCode, reason, signal }: Pick<Run, "exitCode" | "r
 
 /** Whether a node would run a job, and why not. */
 export function verdictText({ isChosen, reasons }: PlacementPreview["nodes"][number]): string {
-  if (reasons.length === 0) return isChosen ? "yes" : "no, but it could";
+  if (reasons.length === 0) return isChosen ? "yes" : "no, but eligible";
   return `${isChosen ? "not yet" : "no"}: ${reasons.join(", ")}`;
 }
 

@@ -34,14 +34,14 @@ async function follow(...answers: readonly (JobProgress | MeshError)[]) {
   return result;
 }
 
-it("continues by the job's id, from the last cursor", async () => {
+it("continues with the job's id and the last cursor", async () => {
   expect(await follow(page("one "), page("two", true))).toMatchObject({
     text: "one two",
     requests: [{ id: "uptime" }, { id: "job-1", cursor: "after one " }],
   });
 });
 
-it("repeats nothing after the peer has restarted and forgotten the cursor", async () => {
+it("does not repeat output after a peer restart invalidates the cursor", async () => {
   const outage = [new MeshError("UNAVAILABLE", "Down"), new MeshError("OUT_OF_RANGE", "Expired")];
   const result = await follow(
     page("one two "),
@@ -54,7 +54,7 @@ it("repeats nothing after the peer has restarted and forgotten the cursor", asyn
 });
 
 it.each(["UNAVAILABLE", "OUT_OF_RANGE", "PERMISSION_DENIED"] as const)(
-  "gives up if %s lasts",
+  "gives up if %s persists",
   async (code) => {
     await expect(follow(page("one"), new MeshError(code, "No"))).rejects.toMatchObject({ code });
   },

@@ -8,8 +8,8 @@ import { credibleProgress, isFromTheFuture } from "../model/due-work.ts";
 import { type Attempt, type LatestAttempt, mergeProgress, type Progress } from "../model/progress.ts";
 import { type Ending, endRun, isAsRecent, newRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import { finalRuns, witnessesOf } from "../model/witnesses.ts";
-import type { Peers } from "../peers.ts";
 import type { SchedulerContext } from "../ports.ts";
+import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { JobStore, JobUpdate } from "./job-store.ts";
 import type { Retention } from "./retention.ts";
 
@@ -32,7 +32,7 @@ export interface JournalComponents
   extends Pick<SchedulerContext, "clock" | "events" | "nodes" | "now" | "trust"> {
   readonly store: JobStore;
   readonly members: Members;
-  readonly peers: Pick<Peers, "tryAsk">;
+  readonly peers: Pick<SchedulerRpc, "tryAsk">;
   readonly retention: Pick<Retention, "pruneSoon">;
 }
 

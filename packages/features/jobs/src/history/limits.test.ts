@@ -6,7 +6,7 @@ import { RETENTION } from "./retention.ts";
 
 const DAILY = { command: ["true"], schedule: { cron: "@daily" } };
 
-it("keeps only a few of the unfinished runs that another node reports", async () => {
+it("caps the number of unfinished runs that it stores from another node's reports", async () => {
   const mesh = await TestMesh.start(["pi-a", "pi-b"]);
   await mesh.submit({ ...DAILY, name: "task" });
   const { database, peer } = mesh.node("pi-a");

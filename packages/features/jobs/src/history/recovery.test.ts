@@ -7,7 +7,7 @@ import { TestMesh } from "../testing/test-mesh.ts";
 import { openJobDatabase } from "./database.ts";
 import { hasHistory, recoverHistory } from "./recovery.ts";
 
-describe("the file of the job database", () => {
+describe("the job database file", () => {
   const WRITTEN_MS = 5_000_000;
   const PAGE_BYTES = 4_096;
   const at = (nowMs: number) => ({ logger: silentLogger, now: () => nowMs });
@@ -23,7 +23,7 @@ describe("the file of the job database", () => {
     return { content, directory, path };
   }
 
-  it("is left alone if it is sound", async () => {
+  it("is left alone if it is intact", async () => {
     const { directory, path } = databaseAfter((content) => content);
     expect(await recoverHistory(at(0), path)).toBeUndefined();
     expect(readdirSync(directory)).toEqual(["jobs.db"]);
@@ -34,7 +34,7 @@ describe("the file of the job database", () => {
     ["overwritten", (content) => content.fill("x")],
     ["truncated", (content) => content.subarray(0, 2 * PAGE_BYTES)],
     ["damaged in its last page", (content) => content.fill("x", content.length - PAGE_BYTES)],
-  ])("is moved aside if it is %s, and the time is remembered", async (_damage, change) => {
+  ])("is moved aside if it is %s, and the time of the loss is recorded", async (_damage, change) => {
     const { content, directory, path } = databaseAfter(change);
     expect(await recoverHistory(at(2 * WRITTEN_MS), path)).toBe(2 * WRITTEN_MS);
     const kept = readdirSync(directory).find((name) => name.startsWith("jobs.db.damaged-")) ?? "";
@@ -44,7 +44,7 @@ describe("the file of the job database", () => {
     expect(await recoverHistory(at(3 * WRITTEN_MS), path)).toBe(2 * WRITTEN_MS);
   });
 
-  it("counts as lost no earlier than its last write, if the clock is behind", async () => {
+  it("uses its modification time as the time of the loss if the clock is behind", async () => {
     const { path } = databaseAfter(() => Buffer.alloc(0));
     expect(await recoverHistory(at(0), path)).toBe(WRITTEN_MS);
   });
@@ -62,7 +62,7 @@ describe("a node that has lost its history", () => {
     await mesh.clock.advance(1_000);
   }
 
-  it("refuses an old one-off job, and runs a new one", async () => {
+  it("rejects a one-off job from before the loss, but runs a new one", async () => {
     const mesh = await TestMesh.start(["pi-a", "pi-b"]);
     await mesh.submit({ command: ["true"], placement });
     await mesh.clock.advance(1_000);
@@ -75,7 +75,7 @@ describe("a node that has lost its history", () => {
   });
 
   it.each(["all", "anywhere"] as const)(
-    "continues a schedule on %s without repeating a time",
+    "continues a schedule placed on %s without repeating a run",
     async (kind) => {
       const mesh = await TestMesh.start(["pi-a"]);
       await mesh.submit({
@@ -91,7 +91,7 @@ describe("a node that has lost its history", () => {
     },
   );
 
-  it("ends the runs that it has forgotten, and starts its services afresh", async () => {
+  it("stops orphaned runs, and restarts its services", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
     await mesh.submit({ command: ["sleep", "infinity"], placement });
     await mesh.submit({ name: "web", command: ["sleep", "infinity"], placement, service: true });

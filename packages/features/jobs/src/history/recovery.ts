@@ -32,7 +32,7 @@ export async function recoverHistory(
       // First, so that no crash leaves a node with neither the database nor the time.
       await writePrivateFile(lossPathOf(path), new Date(lostAtMs).toISOString());
       const movedTo = moveAside(path, now());
-      logger.warn({ damage, movedTo }, "The job database is damaged; this node starts a new job history");
+      logger.warn({ damage, movedTo }, "The job database is damaged; starting a new job history");
     }
   }
   const text = await ifThere(readFile(lossPathOf(path), "utf8"));

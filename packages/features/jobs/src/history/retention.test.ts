@@ -36,7 +36,7 @@ it("keeps the runs of a schedule when the clock jumps a year ahead", async () =>
   expect(await mesh.runs("daily")).toContainEqual(first);
 });
 
-it("does not take a new job for as old as one that it has removed", async () => {
+it("does not let a new job inherit the age of a removed one", async () => {
   const { id: old, mesh } = await meshWithHistory();
   await mesh.clock.advance(32 * DAY_MS);
   await expect(mesh.job(old)).rejects.toMatchObject({ code: "NOT_FOUND" });

@@ -147,7 +147,7 @@ export class Retention {
       ...values,
     );
     for (const { bytes, id } of runs) {
-      if (this.#passes.isStopped) throw new Error("The peer is stopping");
+      if (this.#passes.isStopped) throw new Error("The peer is shutting down");
       if (bytes > 0) await runner.remove(id);
       sql.run("DELETE FROM runs WHERE id = ?", id);
     }

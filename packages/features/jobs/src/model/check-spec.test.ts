@@ -45,11 +45,11 @@ describe("a job's specification", () => {
     ["schedule.timeZone", cron({ timeZone: "BST" })],
     ["schedule.overlap", cron({ overlap: "allow" })],
     ["", { command: Array(7).fill("x".repeat(8_000)) }],
-  ])("is refused with the field at fault: %s", (field, input) => {
+  ])("is rejected with an error for the field %s", (field, input) => {
     expect(faultyFields(input)).toEqual([field]);
   });
 
-  it("cannot have a secret that hides another variable", () => {
+  it("cannot have a secret that shadows another variable", () => {
     expect(faultyFields({ command, env: { A: "1" } }, ["A", "B", "PI_CONTROLLER_X"])).toEqual([
       "secrets.A",
       "secrets.PI_CONTROLLER_X",

@@ -61,13 +61,13 @@ function timingRules(spec: JobSpec): Rule[] {
     [
       maxParallel !== undefined && (service || !hasTargets),
       "maxParallel",
-      "needs named nodes, a selector or all nodes, and does not apply to a service",
+      "requires named nodes, a selector or all nodes, and does not apply to a service",
     ],
     [
       schedule?.overlap === "allow" && placement.kind === "anywhere",
       "schedule.overlap",
-      "cannot be allow for a job that runs anywhere, which has one run at a time",
+      'cannot be "allow" for a job that runs anywhere, which has only one run at a time',
     ],
-    [new Set(named).size < named.length, "placement.nodes", "must not contain a node twice"],
+    [new Set(named).size < named.length, "placement.nodes", "must not contain duplicate nodes"],
   ];
 }

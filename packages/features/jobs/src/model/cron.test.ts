@@ -14,7 +14,7 @@ describe("a schedule", () => {
     ["30 2 * * *", AUTUMN_MS, "10-25T00:30 10-26T01:30"],
     ["0,30 2 * * *", AUTUMN_MS, "10-25T00:00 10-25T00:30 10-26T01:00"],
     ["*/30 * * * *", AUTUMN_MS, "10-24T23:30 10-25T00:00 10-25T00:30 10-25T01:00 10-25T01:30 10-25T02:00"],
-  ])("%s crosses a change of daylight saving time", (cron, fromMs, expected) => {
+  ])("%s is due at the right times across a daylight saving change", (cron, fromMs, expected) => {
     const times = timesBetween(
       { cron, timeZone },
       fromMs,
@@ -25,7 +25,7 @@ describe("a schedule", () => {
   });
 
   it.each(["* * * * *", "30 2 * * *", "0,1,2 3 * * SUN"])(
-    "%s finds its last time by bisection as by counting",
+    "%s has the same last due time by bisection as by iteration",
     (cron) => {
       const untilMs = AUTUMN_MS + (cron.startsWith("*") ? 0.1 : 16) * 86_400_000;
       const times = timesBetween({ cron, timeZone }, AUTUMN_MS, untilMs, 1_000);

@@ -57,7 +57,7 @@ export function scheduleProblem(timing: Timing, nowMs: number): FieldProblem | u
   // croner would take a date for a schedule that is due once.
   if (!/^(@\w+|[^\s:]+(\s+[^\s:]+){4})$/.test(timing.cron)) return { field, message: expected };
   try {
-    return nextTime(timing, nowMs) === undefined ? { field, message: "is never due" } : undefined;
+    return nextTime(timing, nowMs) === undefined ? { field, message: "never matches any date" } : undefined;
   } catch (error) {
     return { field, message: `${expected} (${errorMessage(error).replace(/^CronPattern: /, "")})` };
   }

@@ -22,22 +22,22 @@ describe("a job with safe transactions", () => {
     },
   };
 
-  it("is read back from its text unchanged", () => {
+  it("round-trips through its signed text", () => {
     const signed = { text: textOf(job), signature: "" };
     expect(parseJob(signed)).toEqual({ ...job, signed });
   });
 
-  it("has no field in its text that earlier releases would refuse", () => {
+  it("is serialized without fields that earlier releases would reject", () => {
     expect(JSON.parse(textOf(job))).toHaveProperty("spec.needs", { devices: needs.devices });
   });
 
   it.each([
     ["a device that it does not reserve", { safeTransactions }],
     [
-      "the other bus",
+      "the wrong type of bus",
       { devices: ["i2c-1:0x20"], safeTransactions: { "i2c-1:0x20": safeTransactions["spi-0.0"] } },
     ],
-  ])("is refused if one is for %s", (_what, needs) => {
+  ])("is rejected if a transaction is for %s", (_what, needs) => {
     expect(jobSpecSchema.safeParse({ needs }).error?.issues[0]?.path).toContain("safeTransactions");
   });
 });

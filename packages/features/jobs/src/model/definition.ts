@@ -49,7 +49,7 @@ const definitionSchema = z
       jobKindOf(spec) === "once"
         ? expiresAtMs !== null && ulidSchema.safeParse(id).success
         : expiresAtMs === null && id === spec.name,
-    "must be a one-off job with a ULID and an expiry, or a standing job with its name as id",
+    "must be a one-off job with a ULID and an expiry, or a schedule or service with its name as its id",
   );
 export type JobDefinition = z.output<typeof definitionSchema>;
 

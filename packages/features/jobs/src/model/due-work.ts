@@ -130,7 +130,9 @@ function scheduledWork(job: Job, schedule: Schedule, progress: Progress, situati
   if (lastKnownMs === undefined) return { skipped: [], cursorMs: progress.cursorMs };
   const slot = times.length > MAX_SKIP_RECORDS + 1 ? lastTime(schedule, lastKnownMs, nowMs) : lastKnownMs;
   const isOverlapping = isBusy && schedule.overlap !== "allow";
-  const reason = isOverlapping ? "the previous run had not ended" : "missed: no node could start it on time";
+  const reason = isOverlapping
+    ? "the previous run had not finished"
+    : "missed: no node could start it on time";
   const skipped = skipRecords(times, slot, reason);
 
   if (isOverlapping && schedule.overlap !== "skip") {
@@ -147,7 +149,7 @@ function scheduledWork(job: Job, schedule: Schedule, progress: Progress, situati
 
 function skipRecords(times: readonly number[], beforeMs: number, reason: string): SkippedTime[] {
   const earlier = times.filter((timeMs) => timeMs < beforeMs);
-  const rest = `${reason}; so were all later times before ${new Date(beforeMs).toISOString()}`;
+  const rest = `${reason}; all later runs before ${new Date(beforeMs).toISOString()} were also skipped`;
   return earlier.slice(0, MAX_SKIP_RECORDS).map((slot, index) => ({
     slot,
     reason: index === MAX_SKIP_RECORDS - 1 && earlier.length > MAX_SKIP_RECORDS ? rest : reason,

@@ -15,7 +15,7 @@ export const NO_FINDINGS: Findings = { revision: 0, forgotten: [] };
 
 const RESTORED: Ending = {
   state: "lost",
-  reason: "its node's card was restored from a copy, so it may have run before",
+  reason: "its node's SD card was restored from a copy, so it may already have run",
 };
 
 /**
@@ -32,7 +32,7 @@ export function objectionTo(
     slot > run.slot || (slot === run.slot && attempt >= run.attempt);
   if (credible(forgotten, nowMs).some(isCovered)) return RESTORED;
   if (revision > job.revision)
-    return { state: "cancelled", reason: "the job was changed or cancelled while its node was off" };
+    return { state: "cancelled", reason: "the job was changed or cancelled while its node was down" };
   return undefined;
 }
 

@@ -90,7 +90,7 @@ function outcomeOf(
   const reasons = [
     reasonsOf(unsuccessful),
     ...silent.map(({ name }) => `${name}: did not report a run`),
-    isAnywhere && needsNode ? `no node took it in time${waitingReason ? ` (${waitingReason})` : ""}` : "",
+    isAnywhere && needsNode ? `no node accepted it in time${waitingReason ? ` (${waitingReason})` : ""}` : "",
   ];
   return { state: "failed", reason: reasons.filter((reason) => reason !== "").join("; ") };
 }

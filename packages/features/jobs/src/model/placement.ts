@@ -93,7 +93,7 @@ function shortages(
   { board, freeMemoryBytes }: NodeFacts,
   { admitted }: NodeUsage,
 ): string[] {
-  if (board === null) return ["has not described its hardware yet"];
+  if (board === null) return ["has not reported its hardware yet"];
   const reserved = (field: "cpuCores" | "memoryBytes"): number =>
     admitted.reduce((sum, each) => sum + (each.needs[field] ?? 0), 0);
   // Rounded, because sums of fractions such as 0.1 are inexact.

@@ -19,7 +19,7 @@ export const runRecordSchema = runSchema
   .extend({ ...attemptShape, node: nodeIdSchema })
   .refine(
     (run) => run.id === runIdOf(run.job, run, run.node),
-    "must have the id of its job, attempt and node",
+    "must have an id that matches its job, attempt and node",
   );
 export type RunRecord = z.infer<typeof runRecordSchema>;
 

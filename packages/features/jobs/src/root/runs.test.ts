@@ -6,8 +6,8 @@ import { removeRun } from "./runs.ts";
 const { live, state, unitFile } = placesOf("run-1");
 
 it.each([
-  ["stops a unit that systemd still knows", [live, state, unitFile], ["stop", "show", "reset-failed"]],
-  ["runs no program once systemd has forgotten the unit", [live, state], []],
+  ["stops a unit that is still loaded in systemd", [live, state, unitFile], ["stop", "show", "reset-failed"]],
+  ["does not call systemctl once the unit is gone", [live, state], []],
 ])("removing a run %s", async (_name, paths, expected) => {
   const existing = new Set(paths);
   const verbs: string[] = [];

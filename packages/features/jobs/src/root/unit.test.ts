@@ -26,7 +26,7 @@ describe("planUnit", () => {
     },
   );
 
-  it("gives podman, which is root, neither the run's variables nor its arguments as options", () => {
+  it("does not pass the run's variables or arguments to podman as options", () => {
     const { fields } = plan({ program: image });
     expect(fields.join()).not.toContain("LD_PRELOAD");
     expect(fields.filter((field) => field.startsWith("arg=")).slice(-3)).toEqual([

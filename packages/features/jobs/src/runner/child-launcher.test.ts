@@ -35,7 +35,7 @@ const machine: RunnerUnderTest = {
 describeRunnerContract("child processes", () => machine);
 describeProcessContract("child processes", () => machine);
 
-describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
+describe("running jobs as child processes", { timeout: RUN_WITHIN_MS }, () => {
   it("writes nothing before the first run", async () => {
     const unused = join(directory, "unused");
     await new ChildLauncher(unused).adoptRuns();
@@ -51,7 +51,7 @@ describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
     expect(await runToEnd(runner, { program })).toMatchObject({ exitCode: 0, stdout });
   });
 
-  it("never hands a command to a shell, and reports a missing program as a shell would", async () => {
+  it("does not pass a command to a shell, and exits with 127 for a missing program", async () => {
     expect(await runToEnd(runner, { program: { kind: "command", argv: ["echo a; echo b"] } })).toMatchObject({
       exitCode: 127,
       stdout: "",
@@ -59,7 +59,7 @@ describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
     });
   });
 
-  it("keeps no more output files than fit into the working directory, however sparse they are", async () => {
+  it("enforces the size limits on output files, even sparse ones", async () => {
     const sizes = { huge: 2 ** 28 + 1, first: 3_000, second: 3_000, small: 10 };
     const text = '#!/usr/bin/env perl\nwhile (@ARGV) { open my $file, ">", shift; truncate $file, shift }';
     const { id, stderr } = await runToEnd(runner, {
@@ -72,7 +72,7 @@ describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
     expect(stderr).toContain("second was not kept: the output files may take 4096 bytes in all");
   });
 
-  it("knows that a run is dead before its result is recorded", async () => {
+  it("detects that a run has exited before its result is recorded", async () => {
     const id = newRunId();
     await runner.start({ id, program: shell("echo $PPID; exec sleep 600") });
     const supervisor = Number.parseInt((await outputOf(runner, id, /\n/)).stdout, 10);
@@ -111,7 +111,7 @@ describe("runs as child processes", { timeout: RUN_WITHIN_MS }, () => {
     ["env", { secrets: { "A=B": "hidden" } }],
     ["outputs", { outputs: ["../exit"] }],
     ["limits.memoryBytes", { limits: { memoryBytes: -1 } }],
-  ])("refuses a bad %s, without showing secrets", async (field, request) => {
+  ])("rejects an invalid %s without leaking secrets", async (field, request) => {
     const error: unknown = await runner
       .start({ id: "refused", program: shell("true"), ...request })
       .catch((it) => it);

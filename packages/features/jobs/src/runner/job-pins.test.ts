@@ -33,7 +33,7 @@ function node() {
 }
 
 describe("JobPins", () => {
-  it("serves each pin and each bus on a socket, also after a restart, until the run is released", async () => {
+  it("serves each pin and bus on a socket until the run is released, across restarts", async () => {
     const { records, sockets, startPeer } = node();
     const needs = {
       pins: ["GPIO17", "GPIO18"],
@@ -74,7 +74,7 @@ describe("JobPins", () => {
     expect([[...records.keys()], sockets.size]).toEqual([["GPIO17"], 0]);
   });
 
-  it("holds nothing if one pin is taken, and leaves the other run alone", async () => {
+  it("reserves nothing if one of the pins is held by another run", async () => {
     const { records, startPeer } = node();
     const pins = startPeer();
     await pins.hold({ id: "a", jobName: "first", needs: { pins: ["GPIO18"] } }, ada);

@@ -13,11 +13,11 @@ describe("decodeFrames", () => {
     [1, ["stdout:bc", "stderr:de", "stdout:fg"]],
     [4, ["stderr:e", "stdout:fg"]],
     [7, []],
-  ])("keeps the streams apart and in order from byte %i", (skipBytes, chunks) => {
+  ])("decodes the streams separately and in order, starting at byte %i", (skipBytes, chunks) => {
     expect(decoded(segment, skipBytes)).toEqual(chunks);
   });
 
-  it.each([1, 2, 3, 4])("leaves out a frame that lacks its last %i bytes", (missing) => {
+  it.each([1, 2, 3, 4])("skips a frame that is missing its last %i bytes", (missing) => {
     expect(decoded(segment.subarray(0, -missing), 0)).toEqual(["stdout:abc", "stderr:de"]);
   });
 });

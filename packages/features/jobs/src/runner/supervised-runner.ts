@@ -161,7 +161,7 @@ export class SupervisedRunner implements Runner {
       await this.#launcher.settle(id);
       return await readExit(state);
     } catch (error) {
-      this.#logger.warn({ error, run: id }, "Could not clean up after a run that has lost its supervisor");
+      this.#logger.warn({ error, run: id }, "Could not clean up after a run whose supervisor exited");
       return undefined;
     }
   }

@@ -11,7 +11,7 @@ import { SystemdLauncher } from "./systemd-launcher.ts";
 
 const HOUR_MS = 3_600_000;
 
-it("starts a run with the deadline that it got while it waited for its turn", async () => {
+it("starts a queued run with the deadline that was extended while it waited", async () => {
   const clock = new VirtualClock();
   const killAtSeconds: number[] = [];
   const startRun = async (spec: RunSpec) => void killAtSeconds.push(spec.killAtSeconds ?? 0);

@@ -67,7 +67,7 @@ export class DepositStore implements Service {
       return depositSchema.parse(JSON.parse(this.#components.vault.open(sealed)));
     } catch {
       // Without the error, which could quote the contents.
-      this.#components.logger.warn({ digest }, "A job's secrets on this node are damaged.");
+      this.#components.logger.warn({ digest }, "A job's secrets on this node are damaged");
       return undefined;
     }
   }
@@ -103,7 +103,10 @@ export class DepositStore implements Service {
 
   async #write(deposit: Deposit): Promise<void> {
     if (!this.#fileNames.has(deposit.digest) && this.#fileNames.size >= MAX_DEPOSITS) {
-      throw new MeshError("RESOURCE_EXHAUSTED", `A node keeps the secrets of at most ${MAX_DEPOSITS} jobs`);
+      throw new MeshError(
+        "RESOURCE_EXHAUSTED",
+        `A node can store the secrets of at most ${MAX_DEPOSITS} jobs`,
+      );
     }
     makeDirectory(this.#directory, 0o700);
     const sealed = this.#components.vault.seal(JSON.stringify(deposit));

@@ -96,7 +96,7 @@ export class JobSecrets {
       ),
     );
     if (results.filter(({ status }) => status === "fulfilled").length < Math.min(keepers.length, 2)) {
-      throw new MeshError("UNAVAILABLE", "Too few of the nodes that keep the job's secrets are reachable");
+      throw new MeshError("UNAVAILABLE", "Too few of the nodes that store the job's secrets responded");
     }
   }
 
@@ -132,9 +132,10 @@ export class JobSecrets {
     if (request === undefined)
       throw new MeshError("INVALID_ARGUMENT", "Expected the digest of a job's secrets");
     const deposit = await store.get(request.digest);
-    if (deposit === undefined) throw new MeshError("NOT_FOUND", "It has no share of these secrets");
+    if (deposit === undefined)
+      throw new MeshError("NOT_FOUND", "This node has no share of the job's secrets");
     if (!(await this.#includes(deposit, from, request.lock))) {
-      throw new MeshError("PERMISSION_DENIED", "It does not see that this node may run the job");
+      throw new MeshError("PERMISSION_DENIED", "Could not confirm that the requesting node may run the job");
     }
     return encodeJson(deposit.share);
   }
@@ -145,9 +146,7 @@ export class JobSecrets {
     const { audience, keepUntilMs } = own ?? { audience: NOBODY, keepUntilMs: now() + MIN_KEEP_MS };
     await store
       .replace({ digest, share: split(bundle), audience, keepUntilMs })
-      .catch((error: unknown) =>
-        logger.warn({ error }, "A job's secrets could not be stored for later runs."),
-      );
+      .catch((error: unknown) => logger.warn({ error }, "Could not store a job's secrets for later runs"));
   }
 
   async #includes(
@@ -179,10 +178,10 @@ export class JobSecrets {
     if (keepers.length >= 2) return keepers;
     const full = failures.find((error) => error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED");
     if (full !== undefined)
-      throw new MeshError("RESOURCE_EXHAUSTED", `The job's secrets cannot be stored: ${errorMessage(full)}`);
+      throw new MeshError("RESOURCE_EXHAUSTED", `Could not store the job's secrets: ${errorMessage(full)}`);
     throw new MeshError(
       "UNAVAILABLE",
-      "The job's secrets cannot be stored: that takes a node that will run it, or two reachable nodes that support jobs",
+      "Could not store the job's secrets: this requires a node that will run the job, or two available nodes that support jobs",
     );
   }
 
@@ -200,7 +199,7 @@ export class JobSecrets {
         return node;
       } catch (error) {
         failures.push(error);
-        logger.debug({ error, node }, "A node did not store a job's secrets.");
+        logger.debug({ error, node }, "Could not store a job's secrets on a node");
       }
     }
     return undefined;
@@ -233,6 +232,9 @@ export class JobSecrets {
     if (secret !== undefined) return secret;
     const reasons =
       problems.length > 0 ? problems.toSorted().join("; ") : "their shares are missing or damaged";
-    throw new MeshError("UNAVAILABLE", `The job's secrets are not available from their keepers (${reasons})`);
+    throw new MeshError(
+      "UNAVAILABLE",
+      `Could not fetch the job's secrets from the nodes that store them (${reasons})`,
+    );
   }
 }

@@ -58,7 +58,7 @@ export const depositSecrets = procedure({
 /** Needs a user too, because any node can take a lock with a new name. */
 export const admitLock = procedure({
   name: "job-secrets.admit",
-  summary: "Let the holder of another lock have a job's secrets",
+  summary: "Give the holder of another lock access to a job's secrets",
   input: z.strictObject({ node: nodeIdSchema, digest: sha256Schema, lock: lockNameSchema }),
   output: z.null(),
   right: depositSecrets.right,

@@ -7,7 +7,7 @@ const digest = hash("sha256", secret);
 const threeShares = () => sharesOf(split(secret)) as readonly [Share, Share, Share];
 
 describe("shares of a secret", () => {
-  it("restore it from any two, and from no single one", () => {
+  it("recover the secret from any two shares, but not from one", () => {
     const shares = threeShares();
     for (const [index, share] of shares.entries()) {
       expect(combine([share, share], digest)).toBeUndefined();
@@ -20,7 +20,7 @@ describe("shares of a secret", () => {
     expect(new Set(parts).size).toBe(7);
   });
 
-  it("restore it although one is forged, but never give a forged secret", () => {
+  it("tolerate one forged share, and never yield a forged secret", () => {
     const [, second, third] = threeShares();
     const forged = split(Buffer.from("something else"));
     expect(combine([forged, [], second, third], digest)).toEqual(secret);

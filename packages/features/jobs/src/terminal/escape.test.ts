@@ -8,7 +8,7 @@ describe("the escape sequence", () => {
     { typed: "cd ~.", passed: "cd ~.", hangsUp: false },
     { typed: "~/run\r", passed: "~/run\r", hangsUp: false },
     { typed: "~~.", passed: "~.", hangsUp: false },
-  ])("passes on $passed of $typed, key by key", ({ hangsUp, passed, typed }) => {
+  ])("forwards $passed when $typed is typed key by key", ({ hangsUp, passed, typed }) => {
     const filter = new EscapeFilter();
     const results = [...Buffer.from(typed)].map((byte) => filter.feed(Uint8Array.of(byte)));
     expect(Buffer.concat(results.map(({ input }) => input)).toString()).toBe(passed);

@@ -81,7 +81,7 @@ function startMesh() {
 }
 
 describe("opening a terminal", () => {
-  it("needs the password, which the target never sees, and is audited there", async () => {
+  it("requires the user's password, which is never sent to the target node", async () => {
     const { events, open, runner, target, wires } = startMesh();
     await expect(open({ password: "a wrong password" })).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
     expect(runner.running).toEqual([]);
@@ -92,7 +92,7 @@ describe("opening a terminal", () => {
     expect(events).toEqual([{ type: "jobs.terminal.opened", terminal: id, by: "ada", asRoot: false }]);
   });
 
-  it("takes only a fresh ticket that the caller has signed for this node, and only once", async () => {
+  it("accepts only an unexpired, unused ticket that the caller signed for this node", async () => {
     const { clock, entry, newId, runner, target } = startMesh();
     const ticket: Ticket = { id: newId(), node: target.id, asRoot: false, expiresAtMs: clock.now() + 1 };
     const start = (signer: string, signed: Ticket, sent = ticket) => {
@@ -105,11 +105,11 @@ describe("opening a terminal", () => {
     await expect(start("ada", ticket, { ...ticket, asRoot: true })).rejects.toThrow("password");
     await expect(start("ada", expired, expired)).rejects.toThrow("expired");
     await start("ada", ticket);
-    await expect(start("ada", ticket)).rejects.toThrow("opened before");
+    await expect(start("ada", ticket)).rejects.toThrow("already been used");
     expect(runner.running).toHaveLength(1);
   });
 
-  it("is limited per node, and neither a refused nor a closed terminal counts", async () => {
+  it("is limited per node, not counting rejected or closed terminals", async () => {
     const { entry, open } = startMesh();
     await expect(open({ asRoot: true })).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
     const first = await open();
@@ -123,7 +123,7 @@ describe("opening a terminal", () => {
 });
 
 describe("an open terminal", () => {
-  it("belongs to its user and to the client that has its key", async () => {
+  it("is accessible only to its user, and only with its key", async () => {
     const { entry, open } = startMesh();
     const session = await open();
     for (const [user, key] of [
@@ -140,7 +140,7 @@ describe("an open terminal", () => {
     }
   });
 
-  it("gets every byte once and in order, although responses are lost and the shell is busy", async () => {
+  it("delivers every byte once and in order, despite lost responses and a busy shell", async () => {
     const { call, clock, connect, open, runner, target } = startMesh();
     vi.spyOn(runner, "write").mockRejectedValueOnce(new MeshError("RESOURCE_EXHAUSTED", "Busy"));
     let calls = 0;
@@ -159,13 +159,13 @@ describe("an open terminal", () => {
     expect(target.audited).toEqual(["terminals.start allowed"]);
   });
 
-  it("refuses input that would leave a gap", async () => {
+  it("rejects input that would leave a gap", async () => {
     const { entry, open } = startMesh();
     const written = entry.calls.call(sendToTerminal, { ...(await open()), offset: 1, data: btoa("x") }, ada);
     await expect(written).rejects.toThrow("offset: must be at most 0");
   });
 
-  it("takes the window's last size", async () => {
+  it("applies the latest window size", async () => {
     const { clock, connect, open, runner } = startMesh();
     const resize = vi.spyOn(runner, "resize");
     const { connection } = connect(await open());
@@ -174,7 +174,7 @@ describe("an open terminal", () => {
     expect(resize).toHaveBeenLastCalledWith(expect.any(String), { columns: 1_000, rows: 40 });
   });
 
-  it("asks for no more output until the screen has taken the last, and says what was skipped", async () => {
+  it("does not request more output until the screen has shown the previous page", async () => {
     const { clock, connect, open, runner } = startMesh();
     const page = { chunks: [], cursor: 0, skippedBytes: 7, isEnd: false };
     const readOutput = vi.spyOn(runner, "readOutput").mockResolvedValueOnce(page);
@@ -187,7 +187,7 @@ describe("an open terminal", () => {
 });
 
 describe("a terminal ends", () => {
-  it("with the shell's exit code after its last output, and then leaves nothing behind", async () => {
+  it("with the shell's exit code after its final output, and is cleaned up", async () => {
     const { clock, connect, open, runner } = startMesh();
     const { ended, screen } = connect(await open());
     const [run = ""] = await runner.list();
@@ -198,7 +198,7 @@ describe("a terminal ends", () => {
     expect([await runner.list(), clock.pendingTimers]).toEqual([[], 0]);
   });
 
-  it("when nothing has been typed for the idle limit, whatever it prints", async () => {
+  it("after the idle timeout without input, even if it is still printing", async () => {
     const { clock, connect, open, runner } = startMesh();
     const { ended, type } = connect(await open());
     await clock.advance(4 * MINUTE_MS);
@@ -220,7 +220,7 @@ describe("a terminal ends", () => {
     expect(events.at(-1)).toMatchObject({ type: "jobs.terminal.closed", reason: "disconnected" });
   });
 
-  it("when its client hangs up, or the peer stops", async () => {
+  it("when its client disconnects, or the peer shuts down", async () => {
     const { clock, connect, open, runner, target } = startMesh();
     const { connection, ended } = connect(await open());
     await connection.close();
@@ -231,7 +231,7 @@ describe("a terminal ends", () => {
     expect(await runner.list()).toEqual([]);
   });
 
-  it("when a peer that has crashed opens its next one, which spares other runs", async () => {
+  it("when a crashed peer opens a new terminal, without affecting other runs", async () => {
     const { open, runner, start } = startMesh();
     await runner.start({ id: "job-1", program: { kind: "command", argv: ["true"] } });
     await open();

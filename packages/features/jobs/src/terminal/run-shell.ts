@@ -47,7 +47,7 @@ async function attach(session: TerminalSession, mesh: Mesh, terminal: Terminal):
       show: (bytes) => terminal.write("stdout", bytes),
       onInterrupted: (isInterrupted) =>
         terminal.note(
-          `\r\n[${isInterrupted ? "The node does not answer. Reconnecting…" : "Reconnected."}]\r\n`,
+          `\r\n[${isInterrupted ? "The node is not responding. Reconnecting…" : "Reconnected."}]\r\n`,
         ),
     },
     session,

@@ -16,7 +16,7 @@ export const shellCommand: CustomCommand = {
   async run(args, environment) {
     const { values, words } = readArguments(args, flags);
     const [node] = words;
-    if (node === undefined) throw new UsageError("Name the node, as in: pictl shell kitchen");
+    if (node === undefined) throw new UsageError("Specify a node, as in: pictl shell kitchen");
     const { runShell } = await import("./run-shell.ts");
     const request = { node, asRoot: values.root ?? false };
     return environment.withMesh(values.context, (mesh) => runShell(request, mesh, environment), {

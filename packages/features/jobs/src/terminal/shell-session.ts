@@ -75,7 +75,7 @@ export class ShellSession {
     this.#typedAtMs = this.#readAtMs = clock.monotonic();
     this.#ended = this.#awaitEnd();
     const onError = (error: unknown) =>
-      logger.warn({ error, run: this.#runId }, "Checking a terminal failed.");
+      logger.warn({ error, run: this.#runId }, "Could not check a terminal");
     this.#checks = repeat(clock, CHECK_INTERVAL_MS, () => this.#check(), onError);
   }
 
@@ -131,7 +131,7 @@ export class ShellSession {
   async #awaitEnd(): Promise<TerminalEnd> {
     const { logger, onEnded, runner } = this.#components;
     const exit = await runner.wait(this.#runId).catch((error: unknown): RunExit => {
-      logger.warn({ error, run: this.#runId }, "Waiting for a terminal to end failed.");
+      logger.warn({ error, run: this.#runId }, "Failed while waiting for a terminal to end");
       return { exitCode: null, signal: null, reason: "lost" };
     });
     const end = endOf(exit, this.#stopReason);

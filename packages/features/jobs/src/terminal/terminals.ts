@@ -57,9 +57,9 @@ export class Terminals implements Service {
     const { asRoot, id, node } = ticket;
     const { events, nodes } = this.#components;
     if (this.#usedTickets.get(id))
-      throw new MeshError("PERMISSION_DENIED", "This terminal was opened before");
+      throw new MeshError("PERMISSION_DENIED", "This terminal ticket has already been used");
     if ([...this.#entries.values()].filter(({ session }) => !session.hasEnded).length >= MAX_TERMINALS) {
-      const problem = `${nodes.nameOf(node)} has ${MAX_TERMINALS} open terminals, which is the limit: close one first`;
+      const problem = `${nodes.nameOf(node)} has reached its limit of ${MAX_TERMINALS} open terminals. Close one first`;
       throw new MeshError("RESOURCE_EXHAUSTED", problem);
     }
     const session = this.#createSession(id, userName);

@@ -19,7 +19,7 @@ export function createScheduler(
     });
   });
   async function load(): Promise<Scheduler> {
-    if (!isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or stopping");
+    if (!isRunning) throw new MeshError("UNAVAILABLE", "This node is starting or shutting down");
     return scheduler;
   }
   const procedures = serveScheduler(context, { hasJobs: true, load });

@@ -16,7 +16,7 @@ export async function runToEnd(runner: Runner, request: Omit<RunRequest, "id">) 
 
 export function describeProcessContract(name: string, machine: () => RunnerUnderTest): void {
   describe(`real programs: ${name}`, { timeout: RUN_WITHIN_MS }, () => {
-    it("passes arguments, variables and secrets on unchanged", async () => {
+    it("passes arguments, variables and secrets through unchanged", async () => {
       const { runner, shell } = machine();
       const words = ["$HOME", "%n %%", "a;b 'c' \"d\" \\", "", "--help", "ü\n"];
       const base = shell('printf "[%s]" "$@" "$PLAIN" "$SECRET"');
@@ -50,7 +50,7 @@ export function describeProcessContract(name: string, machine: () => RunnerUnder
       expect(readFileSync(files[0]?.path ?? "", "utf8")).toBe("datadata");
     });
 
-    it("keeps the beginning and the end of too much output", async () => {
+    it("keeps the beginning and the end of output that exceeds the limit", async () => {
       const { runner, shell } = machine();
       const bytes = MAX_OUTPUT_BYTES + 200_000;
       const run = await runToEnd(runner, { program: shell(`echo first; yes | head -c ${bytes}; echo last`) });

@@ -90,7 +90,7 @@ export function describeRunnerContract(name: string, machine: () => RunnerUnderT
       expect(await machine().settle(restarted.wait(id))).toMatchObject({ reason: "stopped" });
     });
 
-    it("passes on a signal", async () => {
+    it("forwards a signal to the run", async () => {
       const { runner, settle } = machine();
       const id = await serve();
       await runner.signal(id, "SIGINT");
@@ -106,7 +106,7 @@ export function describeRunnerContract(name: string, machine: () => RunnerUnderT
       expect(await settle(runner.wait(id))).toMatchObject({ reason: "time-limit" });
     });
 
-    it("kills a run at the deadline that was set last", async () => {
+    it("kills a run at its most recently set deadline", async () => {
       const { monotonic, runner, settle } = machine();
       const id = await serve({ deadlineMs: monotonic() + 10 * RUN_WITHIN_MS });
       await runner.extend(id, monotonic() + DEADLINE_MARGIN_MS + 50);
@@ -121,7 +121,7 @@ export function describeRunnerContract(name: string, machine: () => RunnerUnderT
       expect(await outputOf(runner, id)).toMatchObject({ stdout: "" });
     });
 
-    it("stops waiting when asked to, and removes a run that is still going", async () => {
+    it("can abort a wait, and remove a run that is still running", async () => {
       const { runner, settle } = machine();
       const id = await serve();
       const abort = new AbortController();

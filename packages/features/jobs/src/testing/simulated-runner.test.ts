@@ -19,7 +19,7 @@ describeRunnerContract("simulated", () => ({
   shell: (text) => ({ kind: "script", text, args: [] }),
 }));
 
-it("loses what is running when the power is cut", async () => {
+it("reports running jobs as lost after a power cut", async () => {
   await runner.start({ id: "service", program: { kind: "command", argv: ["serve"] } });
   runner.powerOff();
   expect(await runner.wait("service")).toMatchObject({ reason: "lost" });

@@ -79,7 +79,7 @@ async function ask({
   return { devices, given };
 }
 
-it("gives a container the pins and buses of its board and nothing else, also by a kubelet that came later", async () => {
+it("exposes only the board's pins and buses, even to a kubelet that starts later", async () => {
   await plugin.start();
   for (let start = 0; start < 2; start++) {
     const kubelet = await startKubelet();

@@ -44,7 +44,7 @@ export class BoardPlugin implements Service {
     this.#logger = components.logger;
     this.#options = options;
     this.#registering = new RetriedTask(components, {
-      what: "Telling the kubelet of this node's board",
+      what: "Registering this node's board with the kubelet",
       gatherMs: 200,
       work: () => this.#register(),
     });
@@ -88,7 +88,7 @@ export class BoardPlugin implements Service {
     } finally {
       client.close();
     }
-    this.#logger.info({ devices: this.#devices() }, `The kubelet offers ${BOARD_RESOURCE}`);
+    this.#logger.info({ devices: this.#devices() }, `Registered ${BOARD_RESOURCE} with the kubelet`);
   }
 
   async #serve(socket: string): Promise<void> {

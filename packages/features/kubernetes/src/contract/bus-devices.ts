@@ -12,7 +12,7 @@ const deviceType = z
 const byte = z.int().min(0).max(255);
 const bytes = z.array(byte).min(1).max(SAFE_TRANSACTION_LIMITS.bytes).describe("The bytes to send.");
 const SAFE_TRANSACTION =
-  "What to send to the device at an emergency stop, and after the object is deleted or its lease expires.";
+  "What to send to the device on an emergency stop, and after the object is deleted or its lease expires.";
 
 const i2cWrite = withRules(
   z.object({
@@ -34,7 +34,7 @@ const i2cSpec = z.object({
   address: withRules(z.string().max(4).describe("Address of the device on the bus, such as 0x48."), [
     {
       rule: "self.matches('^0x[0-7][0-9A-Fa-f]$')",
-      message: "must be an address of 7 bits such as 0x48",
+      message: "must be a 7-bit address such as 0x48",
     },
   ]),
   deviceType,

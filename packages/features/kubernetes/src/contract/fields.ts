@@ -14,7 +14,9 @@ export const placeFields = {
     .optional()
     .meta({
       maxProperties: 16,
-      ...text("Labels that the Kubernetes node must have. Left out: any node of the cluster that fits."),
+      ...text(
+        "Labels that the Kubernetes node must have. If omitted, any suitable node of the cluster is used.",
+      ),
     }),
 };
 

@@ -22,7 +22,9 @@ const hard = z.object({
   pwmcontrollers: count("PWMControllers"),
   i2cdevices: count("I2CDevices and I2C addresses claimed by pods"),
   spidevices: count("SPIDevices and SPI devices claimed by pods"),
-  "power-budget": powerSchema("What all pins of the namespace may take together, as 500mW or 2W.").optional(),
+  "power-budget": powerSchema(
+    "The total power that the namespace's pins may draw, such as 500mW or 2W.",
+  ).optional(),
 });
 const used = z.object({
   gpiopins: z.string().optional(),

@@ -32,13 +32,13 @@ const output: Placement = {
 };
 const held = { reservation: "00000000-01J00000000000000000000000" } as const;
 
-describe("the choice of a node", () => {
-  it("takes the one that holds least", () => {
+describe("choosing a node for a pin", () => {
+  it("picks the node with the fewest reserved pins", () => {
     const busy = candidate("pi-a", {}, [pin(17), pin(18, held)]);
     expect(chooseNode(output, [busy, candidate("pi-b")])).toMatchObject({ kubeName: "pi-b" });
   });
 
-  it("takes no pin that was promised a moment ago, however that was written", () => {
+  it("skips a pin that was just assigned, however its name is written", () => {
     const promised = candidate("pi-a", { promised: new Set(["GPIO17"]) });
     for (const resource of ["17", "GPIO17", "header:18"]) {
       expect(chooseNode({ ...output, resource }, [promised, candidate("pi-b")])).toMatchObject({
@@ -53,16 +53,16 @@ describe("the choice of a node", () => {
     ["17 is taken", candidate("pi-a", {}, [pin(17, held)]), {}],
     ["17 is used by i2c-1", candidate("pi-a", {}, [pin(17, { bus: "i2c-1" })]), {}],
     ["17 is used for a HAT", candidate("pi-a", {}, [pin(17, { reservedFor: "a HAT" })]), {}],
-    ["has no pin 19 that can be used", candidate("pi-a"), { resource: "19" }],
+    ["has no usable pin 19", candidate("pi-a"), { resource: "19" }],
     ["pi-a is unreachable", candidate("pi-a", { pins: "pi-a is unreachable" }), {}],
     ["its quota is full", candidate("pi-a"), { refusals: new Map([["id-of-pi-a", "its quota is full"]]) }],
     ["has no I2C bus 3", candidate("pi-a"), { resource: "i2c-3:0x48", mode: { kind: "i2c" } as const }],
     ["has no spi-1.0", candidate("pi-a"), { resource: "spi-1.0", mode: { kind: "spi" } as const }],
-  ])("says that a node %s", (reason, only, wish) => {
+  ])("reports why a node is unsuitable: %s", (reason, only, wish) => {
     expect(chooseNode({ ...output, ...wish }, [only])).toBe(`No node fits. pi-a: ${reason}`);
   });
 
-  it("names nodes with one reason together", () => {
+  it("groups nodes that are unsuitable for the same reason", () => {
     const wish = { ...output, nodeSelector: { rack: "9" } };
     expect(chooseNode(wish, [candidate("pi-a"), candidate("pi-b")])).toBe(
       "No node fits. pi-a, pi-b: has no label rack=9",

@@ -2,7 +2,7 @@ import type { GpioMode, NodeGpio } from "@pi-controller/hardware/schemas";
 import type { NodeId } from "@pi-controller/schema";
 import type { NodePinsView } from "../ports.ts";
 
-const STOPPED = "an emergency stop stands";
+const STOPPED = "an emergency stop is active";
 
 export interface Candidate {
   readonly node: NodeId;
@@ -43,7 +43,7 @@ export function chooseNode(placement: Placement, candidates: readonly Candidate[
   );
   return list.length === 0
     ? "The cluster has no node that runs Pi-Controller"
-    : `No node fits. ${list.join("; ")}`;
+    : `No suitable node. ${list.join("; ")}`;
 }
 
 /** Whether only an emergency stop keeps some node from fitting. */
@@ -98,7 +98,7 @@ function obstacleAtPin({ mode, resource }: Pick<Placement, "mode" | "resource">,
   if (mode.kind === "spi")
     return pins.spiDevices.includes(resource.replace("spi-", "")) ? undefined : `has no ${resource}`;
   const pin = headerPinOf(resource, pins.header);
-  if (pin?.gpio === undefined || pin.gpio === null) return `has no pin ${resource} that can be used`;
+  if (pin?.gpio === undefined || pin.gpio === null) return `has no usable pin ${resource}`;
   if (pin.reservedFor !== null) return `${resource} is used for ${pin.reservedFor}`;
   if (pin.reservation !== null) return `${resource} is taken`;
   if (pin.bus !== null) return `${resource} is used by ${pin.bus}`;

@@ -19,13 +19,13 @@ describe.each([
     return Object.keys(observed).filter((field) => status[field] !== undefined);
   };
 
-  it("are removed when it has no node, or no pin there", () => {
+  it("are cleared when it has no node or no reservation", () => {
     expect(kept(NO_NODE, undefined)).toEqual([]);
     expect(kept(unreachable("pi-a"), undefined)).toEqual([]);
     expect(kept(STOPPED, "pi-a")).toEqual([]);
   });
 
-  it("stay while its node cannot be asked", () => {
+  it("are kept while its node is not responding", () => {
     expect(kept(unreachable("pi-a"), "pi-a")).toEqual(Object.keys(observed));
   });
 });

@@ -20,15 +20,15 @@ export type Situation =
   | { readonly kind: "unknown"; readonly message: string };
 
 /** @param kubeName the node that cannot be reached */
-export function unreachable(kubeName: string, why = "it does not answer"): Situation {
-  return { kind: "unknown", message: `${kubeName} cannot say how the pin is: ${why}` };
+export function unreachable(kubeName: string, why = "the node is not responding"): Situation {
+  return { kind: "unknown", message: `The state of the pin on ${kubeName} is unknown: ${why}` };
 }
 
 /** For a node that Kubernetes lists, but that is not in the cluster according to the mesh. */
 export function unknownNode(kubeName: string): Situation {
   const advice =
-    "If it has gone for good, remove it from the cluster, then delete this object and create it again";
-  return unreachable(kubeName, `it is not a member of the cluster now. ${advice}`);
+    "If it is permanently gone, remove it from the cluster, then delete this object and create it again";
+  return unreachable(kubeName, `the node is not currently in the cluster. ${advice}`);
 }
 
 /** @param kubeName the node that still holds an earlier reservation under the object's name, if known */
@@ -41,7 +41,7 @@ export function awaitingRelease(kubeName: string | undefined): Situation {
 export const STOPPED = {
   kind: "pending",
   reason: "Stopped",
-  message: "An emergency stop stands. Once it is cleared, change the spec (renewTime) to have the pin",
+  message: "An emergency stop is active. Once it is cleared, change the spec (renewTime) to reserve the pin",
 } as const satisfies Situation;
 
 /** Whoever ended a reservation wanted the pin, so it is not requested again at once. */
@@ -57,13 +57,14 @@ export function lostPin({ object, spec }: Claim, nowMs: number): Situation | und
   if (spec.leaseDurationSeconds !== undefined || watchdog !== undefined) {
     if (!wasHeld && reserved.reason !== "Expired") return undefined;
     if (observedGeneration !== object.metadata.generation) return undefined;
-    const message = "Nobody has renewed it in time. Set renewTime to the present time to have the pin again";
+    const message =
+      "The reservation was not renewed in time. Set renewTime to the current time to reserve the pin again";
     return { kind: "pending", reason: "Expired", message };
   }
   const sinceMs = nowMs - Date.parse(reserved.lastTransitionTime);
   if (!wasHeld && (reserved.reason !== "Released" || sinceMs >= AFTER_LOSS_MS)) return undefined;
   const message =
-    "Somebody has ended the reservation in the mesh. The pin is asked for again in half a minute";
+    "The reservation was released outside Kubernetes. The pin will be requested again in 30 seconds";
   return { kind: "pending", reason: "Released", message };
 }
 

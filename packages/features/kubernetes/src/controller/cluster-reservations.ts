@@ -37,7 +37,7 @@ export class ClusterReservations {
       .flatMap((node) => this.#recordsOf(node.node).map((record) => ({ node, record })));
   }
 
-  /** Whether a running node that has left the cluster still has that reservation. It releases it by itself: see `LeftCluster`. */
+  /** Whether a running node that has left the cluster still has that reservation. It releases it by itself: see `FormerClusterPinReleaser`. */
   isHeldOutside(name: string): boolean {
     const { isAlive, members, nodes } = this.#components;
     const inside = new Set(nodes().map(({ node }) => node));

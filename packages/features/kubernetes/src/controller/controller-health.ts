@@ -31,7 +31,7 @@ export class ControllerHealth {
     const [oldest] = this.#problems.values();
     if (oldest === this.#reported) return;
     this.#reported = oldest;
-    this.#components.onProblem(oldest && `The pins controller is impaired: ${oldest}`);
+    this.#components.onProblem(oldest && `The pins controller is degraded: ${oldest}`);
   }
 
   /** For a problem that counts only if it lasts for `REFUSAL_GRACE_MS`. */

@@ -110,7 +110,7 @@ function problemOf({
 }: HeldPin): Pick<Extract<Situation, { kind: "held" }>, "problem"> {
   if (stopped) {
     const message =
-      "An emergency stop has made the pin safe. Once it is cleared, change the spec (renewTime) to go on";
+      "An emergency stop put the pin in its safe state. Once it is cleared, change the spec (renewTime) to resume";
     return { problem: { reason: "Stopped", message } };
   }
   return fault === null ? {} : { problem: { reason: "HardwareFault", message: fault } };

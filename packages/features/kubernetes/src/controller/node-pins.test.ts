@@ -5,7 +5,7 @@ import { clusterContext } from "../evidence/cluster-context.ts";
 import type { HeldPin } from "../ports.ts";
 import { NodePins } from "./node-pins.ts";
 
-it("does not take an answer from before a reservation for its end", async () => {
+it("does not mistake a stale response for the end of a new reservation", async () => {
   const clock = new VirtualClock();
   const answers: ((held: readonly HeldPin[]) => void)[] = [];
   const pins = new NodePins(

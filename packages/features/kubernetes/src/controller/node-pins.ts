@@ -110,10 +110,7 @@ export class NodePins {
       this.#follow();
     } catch (error) {
       if (this.#isStopped) return;
-      logger.debug(
-        { error, node: this.#node },
-        "The pins that Kubernetes holds at a node cannot be looked at",
-      );
+      logger.debug({ error, node: this.#node }, "Failed to list the pins that Kubernetes holds on a node");
       this.#isCurrent = false;
       this.ask(RETRY_MS);
     }

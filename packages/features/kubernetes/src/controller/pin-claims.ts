@@ -20,7 +20,7 @@ import { type Claim, reservationName } from "./wanted.ts";
 const STATUS_INTERVAL_MS = 1_000;
 /** The delay before a write is repeated that the node's rate limit refused. */
 const BUSY_MS = 1_000;
-/** How long a deleted object waits for its offline node. After that, `OrphanedPins` releases the pin when the node is back. */
+/** How long a deleted object waits for its offline node. After that, `OrphanedPinReleaser` releases the pin when the node is back. */
 const RELEASE_TIMEOUT_MS = 60_000;
 
 export interface PinClaimsComponents extends Omit<PinPlacementComponents, "tracked"> {
@@ -206,7 +206,7 @@ export class PinClaims {
     this.#requeue((other) => other.deletedAtMs === undefined && isWaiting(other));
     if (entry.goneAtMs !== undefined || !hasFinalizer(entry.claim.object)) return false;
     if (!isFree) {
-      const message = `${node.kubeName} cannot be reached. The pin is released as soon as it can`;
+      const message = `${node.kubeName} is not responding. The pin will be released when the node is back`;
       const warning = { type: "Warning", reason: "NodeUnreachable", message } as const;
       // A terminating namespace accepts no events.
       await api.recordEvent(entry.claim, warning).catch(() => undefined);

@@ -1,8 +1,8 @@
-import { DefinitionKeeper, KubeClient, parseKubeAccess } from "@pi-controller/kube";
+import { DefinitionReconciler, KubeClient, parseKubeAccess } from "@pi-controller/kube";
 import { repeat, type Service, type Timer } from "@pi-controller/runtime";
 import { pinDefinitions } from "../definitions/index.ts";
 import { ownAccount } from "../definitions/roles.ts";
-import { StalledRollouts } from "../driver/stalled-rollouts.ts";
+import { StalledRolloutReporter } from "../driver/stalled-rollout-reporter.ts";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import { ServiceAccountTokens } from "../evidence/service-account-tokens.ts";
 import type { ClusterNode, OwnKubeNode, ServiceAccount } from "../ports.ts";
@@ -36,7 +36,7 @@ export class PinController implements Service {
   readonly #options: PinControllerOptions;
   readonly #health: ControllerHealth;
   readonly #clients: KubeClient[] = [];
-  #keeper: DefinitionKeeper | undefined;
+  #keeper: DefinitionReconciler | undefined;
   #reconciler: PinReconciler | undefined;
   /** The services that run under the service account. They start once there is a token. */
   readonly #workers: Service[] = [];
@@ -75,7 +75,7 @@ export class PinController implements Service {
     if (account !== undefined) return signIn();
     const onProblem = (problem: string | undefined) => this.#health.set("definitions", problem);
     const parts = { ...this.#components, kube: admin, onInstalled: signIn, onProblem };
-    this.#keeper = new DefinitionKeeper(parts, { ...this.#options, definitions: pinDefinitions });
+    this.#keeper = new DefinitionReconciler(parts, { ...this.#options, definitions: pinDefinitions });
     await this.#keeper.start(signal);
   }
 
@@ -95,7 +95,7 @@ export class PinController implements Service {
       this.#token = await tokens.get();
     };
     this.#renewals = repeat(clock, TOKEN_CHECK_MS, renew, (error) =>
-      logger.info({ error }, "The token of the pins controller cannot be renewed"),
+      logger.info({ error }, "Failed to renew the token of the pins controller"),
     );
     this.#reconciler = new PinReconciler(
       {
@@ -105,12 +105,12 @@ export class PinController implements Service {
         nodes: () => nodesOf(cluster),
         context: (key) => clusterContext({ tokens, cluster: cluster.id }, key),
         requireLeadership() {
-          if (!isLeading()) throw new Error("Another peer controls pins for Kubernetes now");
+          if (!isLeading()) throw new Error("Another node has taken over as the pins controller");
         },
       },
       { cluster },
     );
-    this.#workers.push(this.#reconciler, new StalledRollouts({ ...this.#components, kube }));
+    this.#workers.push(this.#reconciler, new StalledRolloutReporter({ ...this.#components, kube }));
     for (const worker of this.#workers) await worker.start(signal);
   }
 

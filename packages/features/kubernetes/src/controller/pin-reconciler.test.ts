@@ -2,19 +2,19 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { QuotaObject } from "../contract/index.ts";
 import { reservationName } from "../driver/names.ts";
 import {
+  FakeCluster,
   GPIO_PINS,
-  PlayedCluster,
   podClaim,
   QUOTAS,
   RESOURCE_CLAIMS,
-} from "../testing/played-cluster.fixture.ts";
+} from "../testing/fake-cluster.fixture.ts";
 import type { ClaimObject } from "./wanted.ts";
 
 const NODE = "hardware.pi-controller.io/node";
 const FINALIZER = "hardware.pi-controller.io/pin";
 const seeds = Array.from({ length: 12 }, (_, index) => index + 1);
 
-let cluster: PlayedCluster;
+let cluster: FakeCluster;
 afterEach(() => cluster.resign());
 
 const run = (durationMs = 3_000) => cluster.clock.advance(durationMs);
@@ -30,11 +30,11 @@ const strip = (name: string) =>
   cluster.objects.patch(GPIO_PINS, name, { metadata: { annotations: null, finalizers: null } });
 
 async function start(seed = 1): Promise<void> {
-  cluster = new PlayedCluster(seed);
+  cluster = new FakeCluster(seed);
   await cluster.lead();
 }
 
-describe("an object that has a pin on the node that a new object would not get", () => {
+describe("an object whose pin is not on the preferred node", () => {
   let mostDriven: number;
 
   beforeEach(async () => {
@@ -55,7 +55,7 @@ describe("an object that has a pin on the node that a new object would not get",
   it.each([
     ["dropped", { annotations: null, finalizers: null }],
     ["changed", { annotations: { [NODE]: "pi-a" }, finalizers: [] }],
-  ])("keeps its reservation and gets its marks back when they are %s", async (_, metadata) => {
+  ])("keeps its reservation and regains its annotation and finalizer if they are %s", async (_, metadata) => {
     const { reservation } = read("lamp")?.status ?? {};
     for (const isLeaderless of [false, true]) {
       if (isLeaderless) await cluster.resign();
@@ -69,7 +69,7 @@ describe("an object that has a pin on the node that a new object would not get",
     }
   });
 
-  it("is found again when it has lost its status too", async () => {
+  it("is matched to its reservation even after losing its status", async () => {
     await cluster.resign();
     strip("lamp");
     cluster.objects.patch(GPIO_PINS, "lamp", { status: null });
@@ -82,7 +82,7 @@ describe("an object that has a pin on the node that a new object would not get",
     ["its finalizer", false, false],
     ["no finalizer", true, false],
     ["no finalizer while there is no leader", true, true],
-  ])("returns to its node after it is deleted with %s", async (_, isStripped, isLeaderless) => {
+  ])("returns to its node when recreated after deletion with %s", async (_, isStripped, isLeaderless) => {
     if (isLeaderless) await cluster.resign();
     if (isStripped) strip("lamp");
     remove("lamp");
@@ -96,7 +96,7 @@ describe("an object that has a pin on the node that a new object would not get",
     expect(cluster.driven).toEqual(["pi-b 17 low"]);
   });
 
-  it("moves when it is created again with a selector, once its offline node has released the pin", async () => {
+  it("moves when recreated with a selector, once its old node has released the pin", async () => {
     cluster.owners["pi-b"].isOnline = false;
     remove("lamp");
     await run(120_000);
@@ -112,7 +112,7 @@ describe("an object that has a pin on the node that a new object would not get",
   });
 
   it.each(["this release", "an earlier release"])(
-    "waits for its node when somebody took the pin under %s",
+    "waits for its node if the pin was taken under %s",
     async (release) => {
       const owner = cluster.owners["pi-b"];
       owner.release(read("lamp")?.status?.reservation ?? "");
@@ -147,7 +147,7 @@ describe("an object that has a pin on the node that a new object would not get",
     expect(cluster.driven).toEqual(["pi-b 17 high"]);
   });
 
-  it("ends with the last of many changes that its node was too busy for", async () => {
+  it("ends up with the last of many changes while its node is busy", async () => {
     cluster.owners["pi-b"].isBusy = true;
     for (let change = 0; change < 20; change++) {
       cluster.objects.patch(GPIO_PINS, "lamp", { spec: { state: change % 2 === 0 ? "high" : "low" } });
@@ -170,7 +170,7 @@ describe("an object that has a pin on the node that a new object would not get",
 });
 
 describe("a new object", () => {
-  it("never drives two nodes, whenever its leader dies and it is replaced", async () => {
+  it("never drives pins on two nodes, whenever the leader fails", async () => {
     for (let diesAtMs = 0; diesAtMs < 600; diesAtMs += 20) {
       await start(diesAtMs);
       create("lamp");
@@ -196,7 +196,7 @@ describe("a new object", () => {
     expect(cluster.driven).toEqual(["pi-a 18 high", "pi-b 17 high"]);
   });
 
-  it("is not driven when an emergency stop is cleared, but when it is changed after that", async () => {
+  it("stays undriven after an emergency stop is cleared, until its spec changes", async () => {
     await start();
     for (const owner of Object.values(cluster.owners)) owner.isStopped = true;
     create("lamp");
@@ -222,7 +222,7 @@ describe("a quota", () => {
   const claim = (name: string) => cluster.objects.create(RESOURCE_CLAIMS, name, podClaim(name, ["gpio4"]));
   const unclaim = (name: string) => cluster.objects.delete(RESOURCE_CLAIMS, name, cluster.clock.now());
 
-  it.each(seeds)("holds while objects, claims and leaders come and go (seed %i)", async (seed) => {
+  it.each(seeds)("is enforced while objects, claims and leaders change (seed %i)", async (seed) => {
     await start(seed);
     limit(3);
     await run();
@@ -250,7 +250,7 @@ describe("a quota", () => {
     expect([mostUsed, used(), status()?.used?.gpiopins]).toEqual([3, 3, "3"]);
   });
 
-  it("is shared by objects and pods, and tells each why it waits", async () => {
+  it("is shared by objects and pods, and reports why each is waiting", async () => {
     await start();
     limit(1);
     claim("blink");
@@ -271,7 +271,7 @@ describe("a quota", () => {
     expect(admitted()).toEqual(["next"]);
   });
 
-  it("leaves a pod the pin that it had before, and counts it until the node releases it", async () => {
+  it("lets a pod keep its existing pin, and counts it until the node releases it", async () => {
     await start();
     const blink = podClaim("blink", ["gpio4"]);
     const name = reservationName({ claimUid: blink.metadata.uid, device: "gpio4" });
@@ -294,7 +294,7 @@ describe("a quota", () => {
     expect(ready("lamp")?.reason).toBe("Ready");
   });
 
-  it("is not used up by objects that every node refuses, and those back off", async () => {
+  it("is not used up by objects that every node rejects", async () => {
     await start();
     limit(1);
     for (const owner of Object.values(cluster.owners)) owner.refusal = "The board gives no more power";

@@ -11,7 +11,7 @@ import { ClusterPins } from "./cluster-pins.ts";
 import { ClusterReservations, type ClusterReservationsComponents } from "./cluster-reservations.ts";
 import type { ControllerHealth } from "./controller-health.ts";
 import { FormerNodes, type FormerNodesComponents } from "./former-nodes.ts";
-import { OrphanedPins } from "./orphaned-pins.ts";
+import { OrphanedPinReleaser } from "./orphaned-pin-releaser.ts";
 import { PinClaims } from "./pin-claims.ts";
 import type { Claim, ClaimObject } from "./wanted.ts";
 
@@ -35,7 +35,7 @@ export class PinReconciler implements Service {
   readonly #nodes: ClusterPins;
   readonly #claims: PinClaims;
   readonly #quotas: QuotaController;
-  readonly #orphans: OrphanedPins;
+  readonly #orphans: OrphanedPinReleaser;
   readonly #watches: readonly Service[];
   /** The paths that have not been listed yet. */
   readonly #unlisted = new Set<string>();
@@ -59,7 +59,10 @@ export class PinReconciler implements Service {
     });
     const { ledger } = this.#quotas;
     this.#claims = new PinClaims({ ...parts, api: new ClaimsApi(parts), nodes: this.#nodes, ledger });
-    this.#orphans = new OrphanedPins({ ...parts, isWanted: (uid, node) => this.#claims.isAt(uid, node) });
+    this.#orphans = new OrphanedPinReleaser({
+      ...parts,
+      isWanted: (uid, node) => this.#claims.isAt(uid, node),
+    });
     this.#watches = [
       this.#watch<QuotaObject>(collectionPath(gpioQuota.plural), (quota, isGone) =>
         this.#quotas.quotaChanged(quota, isGone),
@@ -120,7 +123,7 @@ export class PinReconciler implements Service {
       clock,
       ORPHAN_INTERVAL_MS,
       () => this.#sweep(),
-      (error) => logger.info({ error }, "Orphaned pins cannot be released yet"),
+      (error) => logger.info({ error }, "Failed to release orphaned pins"),
     );
   }
 

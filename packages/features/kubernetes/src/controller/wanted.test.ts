@@ -12,12 +12,12 @@ const metadata = {
 const spec = { pin: 17, mode: "output", onExpire: "low", leaseDurationSeconds: 60 } as const;
 const claim: Claim = { kind: "GPIOPin", object: { metadata, spec }, spec };
 
-it("asks for what an owner takes, however long the names are that Kubernetes allows", () => {
+it("builds a valid reservation request for the longest Kubernetes names", () => {
   const request = reservationFor(claim);
   expect(reservationRequestSchema.omit({ node: true }).parse(request)).toEqual(request);
 });
 
-it("has the owner keep what an object says over restarts, also under a lease", () => {
+it("asks the owner to keep an output across restarts, even with a lease", () => {
   expect(reservationFor(claim)).toMatchObject({ ttlMs: 60_000, keep: true });
   const input = { ...spec, mode: "input" } as const;
   expect(reservationFor({ ...claim, spec: input })).not.toHaveProperty("keep");

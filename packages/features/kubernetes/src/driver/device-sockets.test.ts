@@ -35,7 +35,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-it("goes on with the same socket when a pod has its device again", async () => {
+it("reuses the socket when a pod regains its device", async () => {
   await sockets.prepare(first);
   expect(inUse()).toEqual([]);
   await sockets.open(first, [record("one")]);
@@ -47,7 +47,7 @@ it("goes on with the same socket when a pod has its device again", async () => {
   expect([opened, closed]).toEqual([1, 0]);
 });
 
-it("takes no socket from a pod that has it still", async () => {
+it("does not take a socket from a pod that still holds it", async () => {
   await sockets.open(first, [record("one")]);
   await sockets.prepare(second);
   expect(sockets.all()).toEqual([first]);

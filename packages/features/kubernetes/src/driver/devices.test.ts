@@ -29,8 +29,8 @@ const board = {
 const devices = devicesOf(board, "pi-4");
 const names = (some: readonly { readonly name: string }[]) => some.map(({ name }) => name);
 
-describe("what a node offers to pods", () => {
-  it("is its free pins, and the buses that are led out", () => {
+describe("a node's device list for pods", () => {
+  it("contains its free pins and the buses on the header", () => {
     expect(names(devices)).toEqual(["gpio17", "gpio18", "i2c-1", "spi-0-0", "spi-0-1"]);
     expect(devices[1]?.attributes).toEqual({
       kind: { string: "pin" },
@@ -63,23 +63,20 @@ describe("what a node offers to pods", () => {
     [["i2c-1"], false, ["i2c-1", "i2c-1-share2"]],
     [["i2c-1-share3"], false, ["i2c-1", "i2c-1-share3"]],
     [["i2c-1", "i2c-1-share2"], true, ["i2c-1", "i2c-1-share2"]],
-  ])(
-    "has the shares %j of an I2C bus, and one free share unless stopped (%s)",
-    (used, isStopped, expected) => {
-      const bus = devices.filter(({ name }) => name === "i2c-1");
-      const shares = offered(bus, { reservations: [], allocated: new Set<string>(used), isStopped });
-      expect(shares).toEqual(expected.map((name) => ({ name, attributes: bus[0]?.attributes })));
-    },
-  );
+  ])("lists I2C shares %j plus one free share, unless stopped (%s)", (used, isStopped, expected) => {
+    const bus = devices.filter(({ name }) => name === "i2c-1");
+    const shares = offered(bus, { reservations: [], allocated: new Set<string>(used), isStopped });
+    expect(shares).toEqual(expected.map((name) => ({ name, attributes: bus[0]?.attributes })));
+  });
 
-  it("has no share that the container runtime was not told of", () => {
+  it("contains only shares that the container runtime knows", () => {
     const known = deviceNames(devices);
     const use = { reservations: [], allocated: new Set(known), isStopped: false };
     expect(names(offered(devices, use))).toEqual(known);
     expect(known.filter((name) => name.startsWith("i2c-1"))).toHaveLength(16);
   });
 
-  it("leaves out what somebody else holds, and all that is free while outputs are stopped", () => {
+  it("omits devices held by others, and free devices during an emergency stop", () => {
     const uid = "6f1d1c2e-8f5a-4f0e-9d53-0a5b6c7d8e9f";
     const held = [
       ["GPIO17", "pump"],
@@ -92,7 +89,7 @@ describe("what a node offers to pods", () => {
     expect(names(offered(devices, { ...use, isStopped: true }))).toEqual(["gpio18"]);
   });
 
-  it("finds its claim by the name of a reservation", () => {
+  it("maps a reservation name back to its claim and device", () => {
     const claimed = { claimUid: "6f1d1c2e-8f5a-4f0e-9d53-0a5b6c7d8e9f", device: "i2c-1" };
     expect(claimedDevice(reservationName(claimed, "0x7A"))).toEqual(claimed);
     expect(claimedDevice(reservationName({ ...claimed, device: "spi-0-1" }))?.device).toBe("spi-0-1");

@@ -69,7 +69,7 @@ export class KubeletServer implements Service {
       }),
       NotifyRegistrationStatus: async ({ error, plugin_registered: isRegistered }: RegistrationStatus) => {
         if (isRegistered) onRegistered();
-        else logger.error({ error }, "The kubelet does not take the driver of this node's pins");
+        else logger.error({ error }, "The kubelet rejected this node's pin driver");
         return {};
       },
     });
@@ -84,7 +84,7 @@ export class KubeletServer implements Service {
     const answers: Record<string, T | { readonly error: string }> = {};
     for (const claim of claims) {
       answers[claim.uid] = await act(claim).catch((error: unknown) => {
-        this.#components.logger.warn({ error, claim }, "A claim of a pod is not done with");
+        this.#components.logger.warn({ error, claim }, "Failed to prepare or unprepare a pod's claim");
         return { error: reasonOf(error) };
       });
     }

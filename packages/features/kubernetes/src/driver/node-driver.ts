@@ -14,7 +14,7 @@ import type { NodeHostPort, NodePinsPort } from "./ports.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
 import { type ResourceClaim, type WantedDevice, wantedDevices } from "./resource-claim.ts";
 import { ResourceSlices } from "./resource-slices.ts";
-import { TakenPins } from "./taken-pins.ts";
+import { TakenPinRestorer } from "./taken-pin-restorer.ts";
 
 export interface NodeDriverComponents extends RetriedTaskComponents {
   readonly pins: NodePinsPort;
@@ -38,10 +38,10 @@ export class NodeDriver implements Service {
   readonly #kube: KubeConnection;
   readonly #kubelet: KubeletServer;
   readonly #slices: ResourceSlices;
-  readonly #taken: TakenPins;
+  readonly #pinRestorer: TakenPinRestorer;
   readonly #retries: PodRetries;
-  readonly #way: RetriedTask;
-  readonly #tidying: RetriedTask;
+  readonly #exposeDevices: RetriedTask;
+  readonly #claimCleanup: RetriedTask;
   #unsubscribe: Unsubscribe | undefined;
 
   constructor(components: NodeDriverComponents, node: OwnKubeNode) {
@@ -57,7 +57,7 @@ export class NodeDriver implements Service {
         unprepare: (claim) => this.#unprepare(claim),
         onRegistered: () => {
           this.#retries.registered();
-          this.#tidying.ask();
+          this.#claimCleanup.ask();
         },
       },
       host.places,
@@ -67,11 +67,11 @@ export class NodeDriver implements Service {
         ...components,
         kube: this.#kube,
         devices: () => this.#offered(),
-        onListed: () => this.#tidying.ask(),
+        onListed: () => this.#claimCleanup.ask(),
       },
       { nodeName: node.kubeName },
     );
-    this.#taken = new TakenPins(
+    this.#pinRestorer = new TakenPinRestorer(
       {
         ...components,
         kube: this.#kube,
@@ -94,13 +94,13 @@ export class NodeDriver implements Service {
       },
       { pool: node.kubeName },
     );
-    this.#way = new RetriedTask(components, {
-      what: "Making the way for Kubernetes to this node's pins",
+    this.#exposeDevices = new RetriedTask(components, {
+      what: "Exposing this node's pins to Kubernetes",
       gatherMs: 0,
       work: async () => host.offerDevices(deviceNames((await this.#devices()).devices)),
     });
-    this.#tidying = new RetriedTask(components, {
-      what: "Looking for claims that are gone",
+    this.#claimCleanup = new RetriedTask(components, {
+      what: "Releasing the pins of deleted claims",
       gatherMs: KUBELET_SETTLES_MS,
       work: () => claims.releaseGone(live),
     });
@@ -108,21 +108,21 @@ export class NodeDriver implements Service {
 
   async start(): Promise<void> {
     await this.#kubelet.start();
-    this.#way.ask();
+    this.#exposeDevices.ask();
     this.#unsubscribe = this.#components.pins.observe(() => {
       this.#slices.refresh();
-      this.#taken.look();
+      this.#pinRestorer.look();
       this.#retries.pinsChanged();
     });
     await this.#slices.start();
-    await this.#taken.start();
+    await this.#pinRestorer.start();
   }
 
   async stop(): Promise<void> {
     this.#unsubscribe?.();
     this.#kube.close();
     await this.#kubelet.stop();
-    const parts = [this.#way, this.#tidying, this.#taken, this.#retries, this.#slices];
+    const parts = [this.#exposeDevices, this.#claimCleanup, this.#pinRestorer, this.#retries, this.#slices];
     await Promise.all(parts.map((part) => part.stop()));
   }
 
@@ -172,10 +172,7 @@ export class NodeDriver implements Service {
       throw new MeshError("UNAVAILABLE", `Could not read ResourceClaim ${name}: ${error.message}`);
     });
     if (claim.metadata.uid === uid) return claim;
-    throw new MeshError(
-      "ABORTED",
-      `ResourceClaim ${name} was deleted, and there is another one of that name`,
-    );
+    throw new MeshError("ABORTED", `ResourceClaim ${name} was deleted and recreated`);
   }
 
   async #devices() {

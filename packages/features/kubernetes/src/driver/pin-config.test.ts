@@ -3,8 +3,8 @@ import { CONFIG_VERSION, deviceTerms } from "./pin-config.ts";
 
 const config = (fields: object) => ({ apiVersion: CONFIG_VERSION, kind: "PinConfig", ...fields });
 
-describe("what a claim says of its device", () => {
-  it("makes an input of a pin of which nothing is said", () => {
+describe("a claim's PinConfig", () => {
+  it("defaults to an input", () => {
     expect(deviceTerms("gpio17", undefined)).toEqual({
       mode: { kind: "input", pull: "none", activeLow: false, edges: "both", debounceMs: 0 },
       onExpire: "input",
@@ -13,7 +13,7 @@ describe("what a claim says of its device", () => {
     });
   });
 
-  it("has a safe transaction for an SPI device, and one for each address on an I2C bus", () => {
+  it("sets a safe transaction for an SPI device and for each I2C address", () => {
     const safeTransaction = { transfers: [{ bytes: [0] }] };
     expect(deviceTerms("spi-0-0", config({ safeTransaction }))).toMatchObject({ safeTransaction });
     const off = { operations: [{ op: "write", bytes: [0] }] };
@@ -22,7 +22,7 @@ describe("what a claim says of its device", () => {
     expect(() => deviceTerms("i2c-1", { ...bus, addresses: ["0x48"] })).toThrow("safeTransactions.0x2A");
   });
 
-  it("has the units of the custom resources", () => {
+  it("uses the same units as the custom resources", () => {
     const fan = config({ mode: "pwm", frequency: 50, dutyCycle: 7.5, watchdogSeconds: 2, onExpire: "low" });
     expect(deviceTerms("gpio18", fan)).toMatchObject({
       mode: { kind: "pwm", frequencyHz: 50, dutyCycle: 0.075 },
@@ -47,11 +47,11 @@ describe("what a claim says of its device", () => {
     ["gpio17", { keep: true }, /keep: is only for mode output and mode pwm/],
     ["gpio17", { addresses: ["0x48"] }, /addresses: is only for I2C buses/],
     ["gpio17", { pin: 4 }, /pin: unknown field/],
-    ["i2c-1", {}, /addresses: must say which devices on i2c-1 are wanted/],
+    ["i2c-1", {}, /addresses: must list the devices to claim on i2c-1/],
     ["i2c-1", { addresses: ["48"] }, /addresses.*0x48/],
     ["i2c-1", { addresses: ["0x48", "0x48"] }, /twice/],
     ["spi-0-0", { mode: "output" }, /mode: is only for pins; spi-0-0 is on an SPI bus/],
-  ])("refuses for %s what means nothing: %j", (device, fields, message) => {
+  ])("is rejected for %s if invalid: %j", (device, fields, message) => {
     expect(() => deviceTerms(device, config(fields))).toThrow(message);
   });
 });

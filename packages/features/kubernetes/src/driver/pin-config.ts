@@ -37,10 +37,13 @@ const pinConfigSchema = z.strictObject({
   keep: z.boolean().optional(),
   /** On an I2C bus. */
   addresses: z
-    .array(z.string().regex(/^0x[0-7][0-9a-f]$/i, "must be an address of 7 bits such as 0x48"))
+    .array(z.string().regex(/^0x[0-7][0-9a-f]$/i, "must be a 7-bit address such as 0x48"))
     .min(1)
     .max(MAX_ADDRESSES)
-    .refine((addresses) => new Set(addresses).size === addresses.length, "must not have an address twice")
+    .refine(
+      (addresses) => new Set(addresses).size === addresses.length,
+      "must not contain duplicate addresses",
+    )
     .optional(),
   /** On an SPI bus. */
   safeTransaction: safeTransactionSchema.optional(),
@@ -99,7 +102,7 @@ export function deviceTerms(device: string, parameters: unknown): DeviceTerms {
   if (use === "i2c" && config.addresses === undefined) {
     problems.push({
       field: "addresses",
-      message: `must say which devices on ${device} are wanted, as ["0x48"]`,
+      message: `must list the devices to claim on ${device}, such as ["0x48"]`,
     });
   }
   problems.push(...safeTransactionProblemsOf(config));

@@ -42,7 +42,7 @@ export class PinDriver implements Service {
     });
     this.#claims = new PreparedClaims({ ...held, sockets: this.#sockets });
     this.#following = new RetriedTask(components, {
-      what: "Starting the driver of this node's pins",
+      what: "Starting this node's pin driver",
       gatherMs: 0,
       work: () => this.#follow(),
     });

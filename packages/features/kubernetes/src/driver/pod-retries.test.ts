@@ -56,12 +56,12 @@ function changeObstacles(...now: readonly string[]): Promise<readonly string[]> 
   return retried();
 }
 
-it("retries each pod with a device of this node once the kubelet has registered the driver", async () => {
+it("retries every pod with a device on this node once the driver is registered", async () => {
   retries.registered();
   expect(await retried()).toEqual(["pod-1", "pod-2"]);
 });
 
-it("retries a refused pod once, and then only when an obstacle has gone", async () => {
+it("retries a rejected pod once, and again only when an obstacle is cleared", async () => {
   obstacles = ["pump"];
   await retries.refused(claimUid(1), ["gpio17"]);
   expect(await retried()).toEqual(["pod-1"]);
@@ -74,7 +74,7 @@ it("retries a refused pod once, and then only when an obstacle has gone", async 
   expect(retries.refusedDevices()).toEqual([]);
 });
 
-it("retries a pod once when its quota has room, unless the pod has gone by then", async () => {
+it("retries a pod once when quota becomes available, unless the pod was deleted", async () => {
   retries.notAdmitted(allocatedClaim(1, "gpio17"));
   retries.notAdmitted(allocatedClaim(2, "gpio18"));
   expect(await retried()).toEqual([]);
@@ -83,7 +83,7 @@ it("retries a pod once when its quota has room, unless the pod has gone by then"
   expect(await retried()).toEqual(["pod-1"]);
 });
 
-it("retries a pod whose claim has the name of one that was just unprepared", async () => {
+it("retries a pod whose claim has the same name as one just unprepared", async () => {
   retries.unprepared({ namespace: "default", name: "claim-1", uid: claimUid(1) });
   retries.unprepared({ namespace: "default", name: "claim-2", uid: claimUid(9) });
   expect(await retried()).toEqual(["pod-2"]);

@@ -52,7 +52,7 @@ export class PodRetries {
     this.#components = components;
     this.#pool = options.pool;
     this.#work = new RetriedTask(components, {
-      what: "Retrying pods that wait for pins",
+      what: "Retrying pods that are waiting for pins",
       gatherMs: GATHER_MS,
       work: () => this.#retryDue(),
     });
@@ -90,7 +90,7 @@ export class PodRetries {
       this.#scheduleClaim(uid);
     };
     const onError = (error: unknown): void =>
-      logger.debug({ error, uid }, "A claim still waits for its quota");
+      logger.debug({ error, uid }, "A claim is still waiting for quota");
     this.#stopPolling(uid);
     this.#quotaPolls.set(uid, repeat(clock, QUOTA_POLL_MS, poll, onError));
   }

@@ -60,7 +60,7 @@ const live =
   async () =>
     new Set(numbers.map(claimUid));
 
-it("reserves what a peer that died in the middle of it had not reserved yet", async () => {
+it("completes a claim's reservations after the peer crashed partway through", async () => {
   await claims.prepare(onBus(1, "i2c-1", "0x48"), "pi-a");
   const whole = onBus(1, "i2c-1", "0x48", "0x76");
   await claims.prepare(whole, "pi-a");
@@ -79,7 +79,7 @@ it("gives each claim on an I2C bus only its own addresses, and releases them sep
   expect(reachable.get("i2c-1-share2")?.()).toEqual(["i2c-1:0x76"]);
 });
 
-it("takes a pin from a pod that was deleted by force, whose late unprepare leaves it alone", async () => {
+it("takes a pin from a force-deleted pod and ignores its late unprepare", async () => {
   await claims.prepare(allocatedClaim(1, "gpio17"), "pi-a");
   const next = allocatedClaim(2, "gpio17");
   await claims.makeRoomFor(next, "pi-a", live(2));
@@ -100,13 +100,13 @@ it.each([
   expect(reachable.get("i2c-1")?.()).toEqual(["i2c-1:0x48"]);
 });
 
-it("does not ask the cluster when no other claim is in the way", async () => {
+it("does not query the cluster if no other claim conflicts", async () => {
   await claims.prepare(allocatedClaim(1, "gpio17"), "pi-a");
   const unreachable = () => Promise.reject(new Error("The API is down"));
   await expect(claims.makeRoomFor(allocatedClaim(2, "gpio18"), "pi-a", unreachable)).resolves.toBeUndefined();
 });
 
-it("closes the socket of a pod that lost its pin and is gone", async () => {
+it("closes the socket of a deleted pod that had lost its pin", async () => {
   await claims.prepare(allocatedClaim(1, "gpio17"), "pi-a");
   records = [];
   await claims.releaseGone(live());

@@ -153,7 +153,7 @@ export class PreparedClaims {
     const uids = await live();
     const claims = [...prepared].filter((uid) => !uids.has(uid));
     if (claims.length === 0) return;
-    logger.info({ claims }, "Releasing the pins of claims that are gone from the cluster");
+    logger.info({ claims }, "Releasing the pins of claims that were deleted from the cluster");
     await this.#releaseWhere(({ claimUid }) => claims.includes(claimUid));
   }
 
@@ -227,5 +227,7 @@ function recordsOf(
 
 /** The error message for the kubelet, which records it in the pod's events. */
 export function reasonOf(error: unknown): string {
-  return error instanceof MeshError ? error.message : "Pi-Controller failed; see its log on this node";
+  return error instanceof MeshError
+    ? error.message
+    : "Internal error in Pi-Controller; see its log on this node";
 }

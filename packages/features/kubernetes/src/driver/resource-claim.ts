@@ -63,7 +63,7 @@ export function wantedDevices(claim: ResourceClaim, pool: string): readonly Want
   const { config = [] } = status?.allocation?.devices ?? {};
   const own = allocatedDevices(claim).filter((result) => result.pool === pool);
   if (own.length === 0) {
-    throw new MeshError("FAILED_PRECONDITION", `ResourceClaim ${metadata.name} has no pin of this node`);
+    throw new MeshError("FAILED_PRECONDITION", `ResourceClaim ${metadata.name} has no pin on this node`);
   }
   return own.map((result) => {
     const [request = ""] = result.request.split("/");

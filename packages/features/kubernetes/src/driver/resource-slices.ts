@@ -50,7 +50,7 @@ export class ResourceSlices implements Service {
       },
     });
     this.#upkeep = new RetriedTask(components, {
-      what: "Telling Kubernetes of this node's pins",
+      what: "Publishing this node's pins to Kubernetes",
       gatherMs: GATHER_MS,
       work: () => this.#write(),
     });

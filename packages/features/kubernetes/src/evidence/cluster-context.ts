@@ -22,14 +22,15 @@ export function clusterContext(
     idempotencyKey,
     timeoutMs: TIMEOUT_MS,
     async evidence(node) {
-      if (tokens === undefined) throw new MeshError("PERMISSION_DENIED", "Only this node can be asked");
+      if (tokens === undefined)
+        throw new MeshError("PERMISSION_DENIED", "Requests without a token are limited to this node");
       const token = await tokens.get(audienceOf(node)).catch((error: Error) => {
-        throw new MeshError("UNAVAILABLE", `The cluster makes no token for ${node}: ${error.message}`);
+        throw new MeshError("UNAVAILABLE", `The cluster did not issue a token for ${node}: ${error.message}`);
       });
       return evidenceOf(token);
     },
     async signIntent() {
-      throw new MeshError("PERMISSION_DENIED", "A Kubernetes cluster cannot sign for later");
+      throw new MeshError("PERMISSION_DENIED", "A Kubernetes cluster cannot sign deferred requests");
     },
   };
 }

@@ -58,7 +58,7 @@ export class ClusterEvidence {
 
   async #verify(token: string): Promise<Requester> {
     const node = this.#components.ownNode.get();
-    if (node === undefined) throw notAccepted("this node is in no cluster");
+    if (node === undefined) throw notAccepted("this node is not in a cluster");
     const nowMs = this.#components.clock.now();
     const key = `${node.cluster.uid} ${token}`;
     const known = this.#known.get(key);
@@ -66,7 +66,7 @@ export class ClusterEvidence {
     // A cheap check that spares the API server. Only its review can accept a token.
     const { aud, exp } = claimsOf(token);
     if (exp === undefined || exp * 1_000 <= nowMs || !aud.includes(this.#audience)) {
-      throw notAccepted("the token is over, or for another node");
+      throw notAccepted("the token has expired, or is for another node");
     }
     for (const [other, { untilMs }] of this.#known) {
       if (untilMs <= nowMs || this.#known.size >= MAX_KNOWN) this.#known.delete(other);
@@ -86,13 +86,13 @@ export class ClusterEvidence {
     const { status } = await withKube({ kubeconfig: this.#components.nodeKubeconfig }, (kube) =>
       kube.create<Review>("/apis/authentication.k8s.io/v1/tokenreviews", review),
     ).catch((error: Error) => {
-      throw new MeshError("UNAVAILABLE", `The cluster of this node cannot say who asks: ${error.message}`);
+      throw new MeshError("UNAVAILABLE", `This node's cluster could not verify the token: ${error.message}`);
     });
     const isController =
       status?.authenticated === true &&
       status.audiences?.includes(this.#audience) === true &&
       status.user?.username === `system:serviceaccount:${account.namespace}:${account.name}`;
-    if (!isController) throw notAccepted("it is no token of its cluster's controller");
+    if (!isController) throw notAccepted("the token does not belong to the cluster's controller");
     return clusterRequester(cluster.id);
   }
 }
@@ -100,7 +100,7 @@ export class ClusterEvidence {
 function notAccepted(reason: string): MeshError {
   return new MeshError(
     "UNAUTHENTICATED",
-    `The evidence of the Kubernetes cluster is not accepted: ${reason}`,
+    `The credentials of the Kubernetes cluster were rejected: ${reason}`,
   );
 }
 

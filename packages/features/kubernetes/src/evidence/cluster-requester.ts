@@ -14,6 +14,6 @@ export function clusterRequester(cluster: string): Requester {
     refusal: (access) =>
       access.namespace !== undefined && rulesAllow(RULES, access)
         ? undefined
-        : "A Kubernetes cluster may reserve and use pins in namespaces, and nothing else",
+        : "A Kubernetes cluster may only reserve and use pins in namespaces",
   };
 }

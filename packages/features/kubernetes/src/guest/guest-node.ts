@@ -49,7 +49,7 @@ export interface GuestNodeOptions {
 
 /** This node's place in a cluster that the mesh did not create, as seen from inside a pod. */
 export class GuestNode implements Service, OwnKubeNodePort {
-  readonly name = "guest of a cluster";
+  readonly name = "guest node";
   readonly #components: GuestNodeComponents;
   readonly #options: GuestNodeOptions;
   readonly #finding: RetriedTask;
@@ -58,7 +58,7 @@ export class GuestNode implements Service, OwnKubeNodePort {
     this.#components = components;
     this.#options = options;
     this.#finding = new RetriedTask(components, {
-      what: "Finding out in which cluster this pod is",
+      what: "Detecting which cluster this pod is in",
       gatherMs: 0,
       work: () => this.#find(),
     });

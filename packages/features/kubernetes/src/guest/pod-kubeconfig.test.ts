@@ -5,7 +5,7 @@ import { parseKubeAccess } from "@pi-controller/kube";
 import { expect, it, onTestFinished } from "vitest";
 import { podKubeconfig } from "./pod-kubeconfig.ts";
 
-it("leads to the API as the pod's account, whose token is renewed in its file", () => {
+it("connects to the API as the pod's service account, and rereads the token file", () => {
   const directory = mkdtempSync(join(tmpdir(), "pod-kubeconfig-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const env = { KUBERNETES_SERVICE_HOST: "fd00::1", KUBERNETES_SERVICE_PORT: "6443" };

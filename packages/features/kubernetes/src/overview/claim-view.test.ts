@@ -54,7 +54,7 @@ function seen(
 }
 
 describe("viewsOfClaims", () => {
-  it("shows the pin that a pod has, and since when", () => {
+  it("shows the pin that a pod holds, and since when", () => {
     expect(seen(claim({ allocation, ...byBlink }), { isReserved: true })).toEqual({
       kind: "ResourceClaim",
       namespace: "default",
@@ -69,28 +69,28 @@ describe("viewsOfClaims", () => {
     });
   });
 
-  it("leaves out what is about other devices", () => {
+  it("omits claims for other drivers' devices", () => {
     expect(seen(claim({}, "gpu.example.com"))).toBeUndefined();
   });
 
   it.each([
-    ["no pod uses", claim(), {}, "pending", "No pod uses it yet"],
+    ["no pod uses it", claim(), {}, "pending", "No pod uses it yet"],
     [
-      "no node can fulfil",
+      "no node can satisfy it",
       claim(),
       { pendingPods: [pendingBlink("0/1 nodes are available")] },
       "pending",
-      "Pod blink waits for a node that fits. Kubernetes says: 0/1 nodes are available",
+      "Pod blink is waiting for a suitable node. Kubernetes reports: 0/1 nodes are available",
     ],
     [
-      "a node is preparing",
+      "a node is preparing it",
       claim({ allocation, ...byBlink }),
       { pendingPods: [pendingBlink()] },
       "pending",
       "Pod blink is starting",
     ],
     [
-      "a node refuses",
+      "a node rejects it",
       claim({ allocation, ...byBlink }),
       {
         pendingPods: [pendingBlink()],
@@ -106,20 +106,20 @@ describe("viewsOfClaims", () => {
       "GPIO17 is taken",
     ],
     [
-      "somebody has taken from its pod",
+      "its pin was taken from the pod",
       claim({ allocation, ...byBlink }),
       {},
       "not-ready",
-      "Somebody has ended the reservation in the mesh. Delete pod blink to have the next one ask for it again",
+      "The reservation was released outside Kubernetes. Delete pod blink so that its replacement requests the pin again",
     ],
     [
-      "is at a node that is away",
+      "its node is down",
       claim({ allocation, ...byBlink }),
       { isAlive: false, isReserved: true },
       "unknown",
-      "pi-a does not answer",
+      "pi-a is down",
     ],
-  ])("says why one is not ready that %s", (_, only, more, state, message) => {
+  ])("explains why a claim is not ready when %s", (_, only, more, state, message) => {
     expect(seen(only, more)).toMatchObject({ state, message });
   });
 });

@@ -93,7 +93,7 @@ function viewOfClaim(claim: PodClaim, all: PodClaims, known: KnownPins): Cluster
     if (deletionTimestamp !== undefined) return { state: "releasing", message: null };
     if (devices.length === 0) return { state: "pending", message: whyUnallocated(pods, namespace, all) };
     if (known.node(devices[0]?.pool)?.isAlive === false) {
-      return { state: "unknown", message: `${place.kubeName} does not answer` };
+      return { state: "unknown", message: `${place.kubeName} is down` };
     }
     return reserved.length > 0 ? { state: "ready", message: null } : whyUnprepared(pods, namespace, all);
   };
@@ -134,7 +134,7 @@ function whyUnallocated(pods: readonly string[], namespace: string, { pendingPod
     ?.status?.conditions?.find(({ status, type }) => type === "PodScheduled" && status === "False")?.message;
   return told === undefined
     ? `Kubernetes is looking for a node for pod ${pod}`
-    : `Pod ${pod} waits for a node that fits. Kubernetes says: ${told}`;
+    : `Pod ${pod} is waiting for a suitable node. Kubernetes reports: ${told}`;
 }
 
 /** Explains why a node has not reserved the device that was allocated to a claim. */
@@ -149,7 +149,7 @@ function whyUnprepared(
     ({ metadata }) => metadata.name === pod && metadata.namespace === namespace,
   );
   if (!isStarting) {
-    const message = `Somebody has ended the reservation in the mesh. Delete pod ${pod} to have the next one ask for it again`;
+    const message = `The reservation was released outside Kubernetes. Delete pod ${pod} so that its replacement requests the pin again`;
     return { state: "not-ready", message };
   }
   const failure = failures.findLast(

@@ -14,7 +14,7 @@ export function viewOfObject(claim: Claim, known: KnownPins): ClusterPin {
   const [reserved, ready] = [find("Reserved"), find("Ready")];
   const state = stateOf(claim, reserved?.status, ready?.status);
   const kubeName = assignedNode ?? (state === "releasing" ? annotatedNodeOf(object) : undefined);
-  const why = ready?.message ?? "The cluster's controller of pins has not looked at it yet";
+  const why = ready?.message ?? "The cluster's pins controller has not processed it yet";
   return {
     kind,
     namespace,

@@ -53,7 +53,7 @@ const shown = (claim: Claim) =>
   clusterPins({ claims: [claim], quotas: [], podClaims }, known, everywhere).items[0];
 
 describe("clusterPins", () => {
-  it("says where an object has its pin, and since when", () => {
+  it("shows which node holds an object's pin, and since when", () => {
     expect(shown(gpioPin("pump", status("True", "True")))).toEqual({
       kind: "GPIOPin",
       namespace: "default",
@@ -70,15 +70,15 @@ describe("clusterPins", () => {
 
   it.each([
     ["has no pin", status("False", "False"), {}, "pending", "Ready is False"],
-    ["has a pin that does not do its work", status("True", "False"), {}, "not-ready", "Ready is False"],
-    ["is at a node that does not answer", status("Unknown", "Unknown"), {}, "unknown", "Ready is Unknown"],
-    ["is new", undefined, {}, "pending", "The cluster's controller of pins has not looked at it yet"],
+    ["has a pin that is not ready", status("True", "False"), {}, "not-ready", "Ready is False"],
+    ["is on a node that is not responding", status("Unknown", "Unknown"), {}, "unknown", "Ready is Unknown"],
+    ["is new", undefined, {}, "pending", "The cluster's pins controller has not processed it yet"],
     ["was deleted", status("True", "True"), { deletionTimestamp: TURNED }, "releasing", null],
-  ])("tells how it stands with one that %s", (_, told, metadata, state, message) => {
+  ])("reports the state of an object that %s", (_, told, metadata, state, message) => {
     expect(shown(gpioPin("pump", told, metadata))).toMatchObject({ state, message });
   });
 
-  it("puts what needs attention first, and counts what is too much to show", () => {
+  it("lists items that need attention first, and counts those over the limit", () => {
     const fine = Array.from({ length: 1_000 }, (_, index) => gpioPin(`a-${index}`, status("True", "True")));
     const claims = [...fine, gpioPin("waits", status("False", "False"))];
     const { items, total } = clusterPins({ claims, quotas: [], podClaims }, known, everywhere);
@@ -86,7 +86,7 @@ describe("clusterPins", () => {
     expect([items.length, total]).toEqual([1_000, 1_001]);
   });
 
-  it("shows nothing of namespaces whose pins one may not see", () => {
+  it("hides namespaces whose pins the user may not list", () => {
     const quota = (namespace: string) => ({
       metadata: { name: "small", namespace, uid: namespace, resourceVersion: "1" },
       spec: { hard: { gpiopins: 2 } },

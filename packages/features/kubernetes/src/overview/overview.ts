@@ -41,7 +41,7 @@ export interface OverviewComponents {
 /** Forwards the request to a server of the cluster, on behalf of the same user. */
 const readClusterPins = procedure({
   name: "kubernetes.pins",
-  summary: "Tell which pins the cluster of this server holds and asks for",
+  summary: "List the pins that this server's cluster holds or has requested",
   input: clusterPinsInputSchema.extend({ node: nodeIdSchema }),
   output: clusterPinsSchema,
   right: listClusterPinsRight,

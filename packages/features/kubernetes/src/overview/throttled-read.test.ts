@@ -2,7 +2,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { ThrottledRead } from "./throttled-read.ts";
 
-it("lets all who ask share looks that begin after they asked, and at a pace", async () => {
+it("shares one fresh read among concurrent callers, at a limited rate", async () => {
   const clock = new VirtualClock();
   let looks = 0;
   const paced = new ThrottledRead({ clock }, async () => ++looks, 500);
@@ -16,7 +16,7 @@ it("lets all who ask share looks that begin after they asked, and at a pace", as
   expect(await paced.see()).toBe(3);
 });
 
-it("tells a failure to those who asked then, and looks again for the next", async () => {
+it("passes a failure to the waiting callers, and reads again for the next", async () => {
   const clock = new VirtualClock();
   const answers = [Promise.reject(new Error("away")), Promise.resolve("there")];
   const paced = new ThrottledRead({ clock }, () => answers.shift() as Promise<string>, 500);

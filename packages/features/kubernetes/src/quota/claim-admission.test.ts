@@ -29,7 +29,7 @@ it("admits a claim in a namespace without a quota", async () => {
   expect(await outcome(() => [])).toBe("admitted");
 });
 
-it("waits for the verdict of every quota", async () => {
+it("waits until every quota has admitted the claim", async () => {
   expect(await outcome((ms) => [admitted, ms < 2_000 ? undefined : admitted])).toBe("admitted");
   expect(await outcome((ms) => [admitted, ms < 2_000 ? undefined : refused])).toBe(
     "RESOURCE_EXHAUSTED: No room",
@@ -46,7 +46,7 @@ it.each([
   [403, /^admitted/],
   [500, /^UNAVAILABLE/],
   [0, /^UNAVAILABLE/],
-])("handles status %i for the list of quotas", async (status, expected) => {
+])("handles status %i when listing quotas", async (status, expected) => {
   const fail = () => {
     throw new KubeError(status, "no");
   };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { GpioQuotaSpec, QuotaObject } from "../contract/index.ts";
-import { podClaim } from "../testing/played-cluster.fixture.ts";
+import { podClaim } from "../testing/fake-cluster.fixture.ts";
 import { podClaimUsage, quotaRefusal, quotaStatus } from "./usage.ts";
 
 const quota = (name: string, hard: GpioQuotaSpec["hard"]): QuotaObject => ({
@@ -9,7 +9,7 @@ const quota = (name: string, hard: GpioQuotaSpec["hard"]): QuotaObject => ({
 });
 const pin = { gpiopins: 1, "power-budget": 0 };
 
-describe("the quota of a namespace", () => {
+describe("a namespace's quota", () => {
   it.each([1, "1"])("counts each kind separately, with a limit of %j", (gpiopins) => {
     const quotas = [quota("few", { gpiopins })];
     expect(quotaRefusal(pin, { i2cdevices: 1 }, quotas)).toBeUndefined();
@@ -18,22 +18,22 @@ describe("the quota of a namespace", () => {
     expect(quotaRefusal({ gpiopins: 2 }, {}, quotas)).toMatch(/has 0; this needs 2 more$/);
   });
 
-  it("adds up power, and admits what draws none", () => {
+  it("sums power, and admits pins that draw none", () => {
     const quotas = [quota("power", { "power-budget": "0.5W" })];
     const used = { "power-budget": 300 };
     expect(quotaRefusal({ "power-budget": 200 }, used, quotas)).toBeUndefined();
     expect(quotaRefusal({ "power-budget": 201 }, used, quotas)).toBe(
-      "GPIOQuota power allows 0.5W in all, and this would make it 501mW",
+      "GPIOQuota power allows 0.5W in total, and this would bring it to 501mW",
     );
     expect(quotaRefusal(pin, { "power-budget": 600 }, quotas)).toBeUndefined();
   });
 
-  it("applies the strictest of several", () => {
+  it("applies the strictest of several quotas", () => {
     const quotas = [quota("many", { gpiopins: 9 }), quota("none", { gpiopins: 0 })];
     expect(quotaRefusal(pin, {}, quotas)).toContain("GPIOQuota none allows 0");
   });
 
-  it("shows the usage of only what it limits", () => {
+  it("shows usage only for the resources that it limits", () => {
     const spec = { hard: { gpiopins: 4, spidevices: 1, "power-budget": "1W" } };
     expect(quotaStatus(spec, { gpiopins: 2, i2cdevices: 1, "power-budget": 100 })).toEqual({
       hard: { gpiopins: "4", spidevices: "1", "power-budget": "1W" },

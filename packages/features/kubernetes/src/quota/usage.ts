@@ -71,7 +71,7 @@ export function quotaRefusal(wanted: Usage, used: Usage, quotas: readonly QuotaO
       if (limit === "power-budget") {
         const total = held + more;
         if (total > milliwattsOf(String(allowed)))
-          return `${allows} in all, and this would make it ${total}mW`;
+          return `${allows} in total, and this would bring it to ${total}mW`;
       } else if (held + more > Number(allowed)) {
         return `${allows} ${limit}, and the namespace has ${held}${more > 1 ? `; this needs ${more} more` : ""}`;
       }

@@ -85,7 +85,7 @@ it("kills the command if its watchdog dies", async () => {
   expect(isGroupRunning(group)).toBe(false);
 });
 
-it("waits for processes that it may not signal, and says so", async () => {
+it("warns about and waits for processes that it is not allowed to signal", async () => {
   const kill = process.kill.bind(process);
   vi.spyOn(process, "kill").mockImplementation((pid, signal) => {
     kill(pid, 0);

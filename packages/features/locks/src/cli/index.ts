@@ -24,9 +24,9 @@ const lockColumns = [
 export const cli: FeatureCli = {
   customCommands: { lock: lockCommand },
   commands: [
-    command(listLocks, { rows: ({ items }) => items, columns: lockColumns, emptyText: "No lock is held" }),
+    command(listLocks, { rows: ({ items }) => items, columns: lockColumns, emptyText: "No locks are held" }),
     command([getLock, revokeLock], { example: "deploy", rows: (lock) => [lock], columns: lockColumns }),
-    command(revokeLock, { note: ({ expiresInMs }) => `The lock is free in ${seconds(expiresInMs)}.` }),
+    command(revokeLock, { note: ({ expiresInMs }) => `The lock will be free in ${seconds(expiresInMs)}.` }),
     command(acquireLock, { example: "deploy --ttl 1m" }),
     command(renewLock, { example: "deploy 9f86d081884c7d659a2feaa0c55ad015" }),
     command(releaseLock, { example: "deploy 9f86d081884c7d659a2feaa0c55ad015" }),

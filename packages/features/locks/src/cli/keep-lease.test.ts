@@ -19,13 +19,13 @@ async function keep(renew: (clock: VirtualClock) => Promise<number>) {
   return result;
 }
 
-it("counts a renewal from when it was sent", async () => {
+it("measures a renewed lease from when the request was sent", async () => {
   const { ends, lost } = await keep((clock) => sleep(clock, 1_000).then(() => TTL_MS));
   expect(ends.slice(0, 2)).toEqual([16_000, 20_000]);
   expect(lost).toBeUndefined();
 });
 
-it("rides out a short outage", async () => {
+it("keeps the lease through a short outage", async () => {
   const { lost } = await keep(async (clock) => {
     if (clock.monotonic() < 8_000) throw new MeshError("UNAVAILABLE", "No majority");
     return TTL_MS;
@@ -36,7 +36,7 @@ it("rides out a short outage", async () => {
 it.each([
   ["the lease has ended", () => Promise.reject(new MeshError("ABORTED", "Revoked")), 4_000, "Revoked"],
   ["renewals fail", () => Promise.reject(new MeshError("UNAVAILABLE", "No majority")), 9_000, "No majority"],
-  ["a renewal hangs", () => new Promise<number>(() => {}), 9_000, "The node did not answer in time"],
+  ["a renewal hangs", () => new Promise<number>(() => {}), 9_000, "The node did not respond in time"],
 ])("gives up in time if %s", async (_, renew, atMs, reason) => {
   expect((await keep(renew)).lost).toEqual({ atMs, reason });
 });

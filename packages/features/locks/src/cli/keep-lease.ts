@@ -28,7 +28,7 @@ export async function keepLease(
   const { ttlMs } = lease;
   let { validUntilMs } = lease;
   const timeUntil = (fractionLeft: number) => validUntilMs - ttlMs * fractionLeft - clock.monotonic();
-  const late = () => Promise.reject(new MeshError("DEADLINE_EXCEEDED", "The node did not answer in time"));
+  const late = () => Promise.reject(new MeshError("DEADLINE_EXCEEDED", "The node did not respond in time"));
   let problem: string | undefined;
   for (;;) {
     const pauseMs = problem === undefined ? timeUntil(RENEW_WITH_LEFT) : ttlMs * RETRY_AFTER;

@@ -12,9 +12,9 @@ import { releaseLock, renewLock } from "../contract/index.ts";
 import { DEFAULT_TTL_MS, MAX_TTL_MS, MIN_TTL_MS } from "../limits.ts";
 
 const flags = {
-  ttl: { value: "DURATION", help: "How long the lock outlasts a holder that has died (default 15s)" },
-  wait: { value: "DURATION", help: "Give up after this time; 0 tries once (default: wait for ever)" },
-  holder: { value: "TEXT", help: "Describes you to others (default: this machine's name)" },
+  ttl: { value: "DURATION", help: "How long the lock stays held after its holder dies (default 15s)" },
+  wait: { value: "DURATION", help: "Give up after this time; 0 tries once (default: wait forever)" },
+  holder: { value: "TEXT", help: "The holder's name that others see (default: this machine's name)" },
   cluster: { value: "NAME", help: "Keep the lock in a Kubernetes Lease of this cluster" },
   context: contextFlag,
 } as const;
@@ -23,8 +23,8 @@ export const lockCommand: CustomCommand = {
   summary: "Run a command on this machine while holding a lock",
   description:
     "The command gets the fencing token in PI_CONTROLLER_FENCING_TOKEN. If the lock cannot be renewed, the command is " +
-    "ended before anybody else can get the lock. pictl exits with the command's code; with 6 if the lock was held or lost; " +
-    "or with 3 if the mesh or a majority of its voters did not answer.",
+    "stopped before anyone else can acquire the lock. pictl exits with the command's code; with 6 if the lock was held or lost; " +
+    "or with 3 if the mesh or a majority of its voters did not respond.",
   usage: "NAME",
   trailing: "-- COMMAND [ARGUMENT...]",
   flags,
@@ -33,7 +33,7 @@ export const lockCommand: CustomCommand = {
     const { command, own } = splitCommand(args);
     const { values, words } = readArguments(own, flags);
     const [[name], [program, ...programArgs]] = [words, command];
-    if (name === undefined) throw new ArgumentsError("The name of the lock is missing");
+    if (name === undefined) throw new ArgumentsError("The lock name is missing");
     if (program === undefined) throw new ArgumentsError("The command is missing: put it after --");
     const ttlMs = durationOf("ttl", values.ttl) ?? DEFAULT_TTL_MS;
     if (ttlMs < MIN_TTL_MS || ttlMs > MAX_TTL_MS) {

@@ -5,11 +5,11 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { RETRY_AFTER_MS } from "../limits.ts";
 import { runLocked } from "./run-locked.ts";
 
-it("asks again while no majority answers, and exits with 3 when the wait is over", async () => {
+it("retries while there is no majority, and exits with 3 when the wait times out", async () => {
   let nowMs = 0;
   const now = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => now.mockRestore());
-  const outage = new MeshError("UNAVAILABLE", "Only 0 of 1 lock voters answered", {
+  const outage = new MeshError("UNAVAILABLE", "Only 0 of 1 lock voters responded", {
     retryAfterMs: RETRY_AFTER_MS,
   });
   const call: Caller["call"] = async () => {

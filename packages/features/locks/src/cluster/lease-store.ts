@@ -198,5 +198,8 @@ async function retryOnConflict<T>(name: string, attempt: () => Promise<T>): Prom
       if (!(error instanceof KubeError && (error.status === 409 || error.status === 404))) throw error;
     }
   }
-  throw new MeshError("UNAVAILABLE", `The Lease of lock ${name} keeps changing; try again`);
+  throw new MeshError(
+    "UNAVAILABLE",
+    `The Lease for lock ${name} keeps being modified concurrently; try again`,
+  );
 }

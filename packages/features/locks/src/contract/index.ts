@@ -97,7 +97,7 @@ export const acquireLock = procedure({
       .min(0)
       .max(MAX_WAIT_MS)
       .default(0)
-      .describe("How long to wait while another holds the lock"),
+      .describe("How long to wait while someone else holds the lock"),
     holder: z
       .string()
       .trim()
@@ -112,7 +112,10 @@ export const acquireLock = procedure({
   isUntimed: true,
   isFrequent: true,
   errors: ["ABORTED", "UNAVAILABLE"],
-  meanings: { ABORTED: "Another holds the lock", UNAVAILABLE: "No majority of the voters can grant locks" },
+  meanings: {
+    ABORTED: "Someone else holds the lock",
+    UNAVAILABLE: "A majority of the lock voters is not available",
+  },
   http: { method: "POST", path: `${path}/{name}/acquire` },
 });
 
@@ -133,7 +136,7 @@ export const renewLock = procedure({
 export const releaseLock = procedure({
   name: "locks.release",
   summary: "Release a lock that you hold",
-  description: "Succeeds also if the lease has already ended.",
+  description: "Also succeeds if the lease has already ended.",
   input: z.strictObject({ name, lease, cluster }),
   output: z.null(),
   right: { verb: "update", resource: "locks", name: "name" },
@@ -145,7 +148,7 @@ export const releaseLock = procedure({
 
 export const revokeLock = procedure({
   name: "locks.revoke",
-  summary: "Force a lock away from its holder",
+  summary: "Revoke a lock from its holder",
   description:
     "The holder's next renewal fails. The lock becomes free when its lease has run out, so there are never two holders.",
   input: z.strictObject({ name, cluster }),
@@ -168,16 +171,16 @@ export const listVoters = procedure({
 
 export const resetVoters = procedure({
   name: "locks.reset-voters",
-  summary: "Force a new set of voters after most of them are gone for good",
+  summary: "Force a new set of voters after most of them are permanently lost",
   description:
     "All leases end, and grants resume after the longest possible TTL. If the missing voters are only cut off and still " +
-    "running, both sides grant locks until they meet again.",
+    "running, both sides grant locks until they reconnect.",
   input: z.strictObject({ password: passwordSchema }),
   output: votersSchema,
   right: { verb: "update", resource: "lock-voters" },
   effect: "destructive",
   isUntimed: true,
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
-  meanings: { FAILED_PRECONDITION: "A majority of the voters still works" },
+  meanings: { FAILED_PRECONDITION: "A majority of the voters is still available" },
   http: { method: "POST", path: "/api/v1/lock-voters/reset" },
 });

@@ -124,7 +124,7 @@ export class Acquirer {
       case "granted":
         throw new MeshError(
           "UNAVAILABLE",
-          `The lock voters took longer than the TTL of ${ttlMs} ms to answer`,
+          `The lock voters took longer than the TTL of ${ttlMs} ms to respond`,
         );
       case "recovering":
         throw recovering(verdict.remainingMs);
@@ -144,6 +144,6 @@ function unavailable(error: unknown): Outcome {
 }
 
 function recovering(remainingMs: number): MeshError {
-  const message = `The lock voters wait for earlier leases to run out. Grants resume in ${Math.ceil(remainingMs / 1_000)} s`;
+  const message = `The lock voters are waiting for earlier leases to expire. Grants resume in ${Math.ceil(remainingMs / 1_000)} s`;
   return new MeshError("UNAVAILABLE", message, { retryAfterMs: Math.ceil(remainingMs) });
 }

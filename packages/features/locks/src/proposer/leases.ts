@@ -49,7 +49,10 @@ export class Leases {
     const { token, ttlMs } = verdict;
     const validUntilMs = startedAtMs + ttlMs;
     if (clock.monotonic() >= validUntilMs) {
-      throw new MeshError("UNAVAILABLE", `The lock voters took longer than the TTL of ${ttlMs} ms to answer`);
+      throw new MeshError(
+        "UNAVAILABLE",
+        `The lock voters took longer than the TTL of ${ttlMs} ms to respond`,
+      );
     }
     renewal.resolve({ set, terms: verdict, validUntilMs });
     const notes = Array.from(replies.values(), (reply) => ("note" in reply ? reply.note : undefined));
@@ -69,7 +72,7 @@ export class Leases {
     const sequence: [number, number] = [bootEpoch, ++this.#notesSet];
     const body = () => ({ name, id, text, sequence, keepMs });
     const { verdict } = await quorum.poll({ operation: "setNote", body, judge: judgeSetNote });
-    if (verdict === "refused") throw new MeshError("ABORTED", `The lease of lock ${name} has ended`);
+    if (verdict === "refused") throw new MeshError("ABORTED", `The lease on lock ${name} has ended`);
     if (verdict === "full")
       throw new MeshError("RESOURCE_EXHAUSTED", "The lock voters have no room for more notes");
   }

@@ -88,8 +88,9 @@ export class Quorum {
 }
 
 function undecided({ majority, replies, set }: Round<unknown>): MeshError {
-  const answered = `${replies.size} of ${set.voters.length} lock voters answered`;
-  const problem = replies.size < majority ? `Only ${answered}` : `${answered}, but no majority agrees yet`;
+  const answered = `${replies.size} of ${set.voters.length} lock voters responded`;
+  const problem =
+    replies.size < majority ? `Only ${answered}` : `${answered}, but a majority has not agreed yet`;
   return new MeshError("UNAVAILABLE", `${problem}. See: pictl locks voters`, {
     retryAfterMs: RETRY_AFTER_MS,
   });

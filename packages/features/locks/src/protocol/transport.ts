@@ -117,12 +117,12 @@ export class Transport {
     const { answerLocally, clock, network } = this.#components;
     if (node === network.self) {
       return unlessLate(clock, timeoutMs, answerLocally(request), () =>
-        Promise.reject(new MeshError("DEADLINE_EXCEEDED", "This node's disk does not respond")),
+        Promise.reject(new MeshError("DEADLINE_EXCEEDED", "This node's disk is not responding")),
       );
     }
     const payload = await network.request(node, LOCKS_METHOD, encodeJson(request), { timeoutMs });
     const reply = readPayload(replyEnvelopeSchema, payload);
-    if (reply === undefined) throw new MeshError("UNAVAILABLE", "The reply is invalid");
+    if (reply === undefined) throw new MeshError("UNAVAILABLE", "A lock voter sent an invalid response");
     return reply;
   }
 }

@@ -61,7 +61,7 @@ describe("the journal", () => {
     expect(existsSync(await written())).toBe(false);
   });
 
-  it("ignores a torn last write, and does not append behind it", async () => {
+  it("ignores a torn final write, and does not append after it", async () => {
     const path = await written("one", "two");
     appendFileSync(path, '1234abcd [["key","thr');
     const storage = new JournalStorage({ path });
@@ -72,7 +72,7 @@ describe("the journal", () => {
   });
 
   it.each([[["one"]], [["zero", "one", "two"]]])(
-    "reports other damage, and starts afresh: %j",
+    "reports any other corruption, and starts empty: %j",
     async (values) => {
       const path = await written(...values);
       writeFileSync(path, readFileSync(path, "utf8").replace("one", "0ne"));
@@ -83,7 +83,7 @@ describe("the journal", () => {
     },
   );
 
-  it("does not grow without end", async () => {
+  it("stays bounded in size", async () => {
     const path = await written(...Array.from({ length: 12 }, () => "x".repeat(100_000)));
     expect(statSync(path).size).toBeLessThan(500_000);
   });

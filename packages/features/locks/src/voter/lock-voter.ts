@@ -187,7 +187,7 @@ export class LockVoter {
   #requireOwnGeneration(token: number): void {
     const { first, last } = tokenRange(this.#components.state.header.set?.generation ?? 0);
     if (token < first || token > last - TOKEN_RESERVE) {
-      throw new MeshError("OUT_OF_RANGE", "The token is outside the range of this set of voters");
+      throw new MeshError("OUT_OF_RANGE", "The fencing token is out of range for this set of voters");
     }
   }
 }

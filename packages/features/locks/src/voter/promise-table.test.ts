@@ -3,7 +3,7 @@ import { PromiseTable } from "./promise-table.ts";
 
 const terms = (token: number) => ({ id: `lease-${token}`, token, holder: "", ttlMs: 1_000 });
 
-it("keeps a promise for longer than its holder counts on it", () => {
+it("keeps a promise slightly longer than the lease's TTL", () => {
   const table = new PromiseTable(0, [], 0);
   table.grant("door", terms(1), 0);
   expect(table.grant("door", terms(2), 1_009)).toBe(false);
@@ -11,19 +11,19 @@ it("keeps a promise for longer than its holder counts on it", () => {
   expect(table.grant("door", terms(2), 1_010)).toBe(true);
 });
 
-it("ignores a request that its own release has overtaken", () => {
+it("ignores a request that arrives after its own release", () => {
   const table = new PromiseTable(0, [], 0);
   table.release("door", "lease-1");
   expect(table.grant("door", terms(1), 0)).toBe(false);
 });
 
-it("ignores a request that its revocation has overtaken", () => {
+it("ignores a request that arrives after its revocation", () => {
   const table = new PromiseTable(0, [], 0);
   table.revoke("door", 7);
   expect(table.grant("door", terms(7), 0)).toBe(false);
 });
 
-it("adopts a lease only if it has granted none since its report", () => {
+it("does not adopt a lease if it has granted another since its report", () => {
   const table = new PromiseTable(0, [], 0);
   const reported = table.highestToken("door");
   table.grant("door", terms(2), 0);
@@ -31,7 +31,7 @@ it("adopts a lease only if it has granted none since its report", () => {
   expect(table.adopt("door", terms(1), reported, 0)).toBe(false);
 });
 
-it("refuses a used token after it has forgotten the lock's name", () => {
+it("rejects an old token even after the lock's entry has been evicted", () => {
   const table = new PromiseTable(0, [], 0);
   table.grant("door", terms(7), 0);
   for (let index = 0; index < 5_000; index++) table.release(`other-${index}`, "lease");

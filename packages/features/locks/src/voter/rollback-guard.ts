@@ -6,7 +6,7 @@ import type { Progress } from "../protocol/messages.ts";
 import type { LockTiming } from "../protocol/timing.ts";
 import type { Transport } from "../protocol/transport.ts";
 import { isNewer, MAX_VOTERS, nodesOf, type SetId } from "../protocol/voter-set.ts";
-import type { Concession } from "./concession.ts";
+import type { SupersededLeaseReporter } from "./superseded-lease-reporter.ts";
 import type { VoterState } from "./voter-state.ts";
 
 /** Short enough for a request that arrives meanwhile to be answered in time. A later answer still counts. */
@@ -17,7 +17,7 @@ export interface RollbackGuardComponents
   readonly self: NodeId;
   readonly known: KnownSet;
   readonly transport: Pick<Transport, "gather" | "worthAsking">;
-  readonly concession: Pick<Concession, "announce">;
+  readonly leaseReporter: Pick<SupersededLeaseReporter, "announce">;
   readonly state: VoterState;
 }
 
@@ -68,7 +68,7 @@ export class RollbackGuard {
     const { logger, state } = this.#components;
     if (!this.#isOldCopy || !state.isRestored) return;
     if (!this.#isOnlyVoter()) {
-      logger.warn({}, "This node started from a copy of its card, so the lock voter's data was discarded");
+      logger.warn({}, "This node booted from a copy of its SD card, so the lock voter's data was discarded");
       state.discard();
     } else if (!this.#hasSkippedTokens) {
       this.#hasSkippedTokens = true;
@@ -78,17 +78,17 @@ export class RollbackGuard {
 
   /** @param seen this voter's progress, as the witness last saw it. @param set the witness's, if it has said so */
   noteSeen(seen: Progress | undefined, witness: NodeId, set?: SetId): void {
-    const { concession, known, logger, state } = this.#components;
+    const { leaseReporter, known, logger, state } = this.#components;
     if (seen === undefined || !state.wasRolledBack(seen)) return;
     if (this.#isOnlyVoter() && !isNewer(set, known.current)) {
       logger.error(
         { witness },
-        "The disk has lost writes of the only lock voter, so grants wait for all leases",
+        "The only lock voter's disk lost writes, so no locks will be granted until all leases have expired",
       );
       state.outwait(seen, this.#timing.maxTtlMs);
     } else {
-      logger.error({ witness }, "The disk has lost writes of the lock voter, so its data was discarded");
-      if (this.#isOnlyVoter()) concession.announce();
+      logger.error({ witness }, "The lock voter's disk lost writes, so its data was discarded");
+      if (this.#isOnlyVoter()) leaseReporter.announce();
       state.discard();
     }
   }

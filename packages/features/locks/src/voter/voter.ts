@@ -10,16 +10,19 @@ import {
 } from "../protocol/messages.ts";
 import type { LockTiming } from "../protocol/timing.ts";
 import { isNewer, isSameSet, type SetId } from "../protocol/voter-set.ts";
-import { Concession, type ConcessionComponents } from "./concession.ts";
 import { LockVoter, type VoterListener } from "./lock-voter.ts";
 import { RollbackGuard, type RollbackGuardComponents } from "./rollback-guard.ts";
 import { SetVoter } from "./set-voter.ts";
+import {
+  SupersededLeaseReporter,
+  type SupersededLeaseReporterComponents,
+} from "./superseded-lease-reporter.ts";
 import { VoterState, type VoterStateComponents } from "./voter-state.ts";
 
 interface VoterComponents
   extends VoterStateComponents,
-    Omit<RollbackGuardComponents, "concession" | "state"> {
-  readonly transport: ConcessionComponents["transport"] & RollbackGuardComponents["transport"];
+    Omit<RollbackGuardComponents, "leaseReporter" | "state"> {
+  readonly transport: SupersededLeaseReporterComponents["transport"] & RollbackGuardComponents["transport"];
   readonly foreign: ForeignLeases;
   readonly listener: VoterListener;
   readonly hasMet: (node: NodeId) => boolean;
@@ -32,7 +35,7 @@ export class Voter {
   readonly #state: VoterState;
   readonly #locks: LockVoter;
   readonly #sets: SetVoter;
-  readonly #concession: Concession;
+  readonly #leaseReporter: SupersededLeaseReporter;
   readonly #guard: RollbackGuard;
   readonly #subscriptions = new Subscriptions();
   /** Resolves when this voter may cast its first vote. */
@@ -48,9 +51,9 @@ export class Voter {
     this.#state = new VoterState(components, timing);
     this.#locks = new LockVoter({ ...components, state: this.#state });
     this.#sets = new SetVoter({ ...components, state: this.#state });
-    this.#concession = new Concession({ ...components, state: this.#state });
+    this.#leaseReporter = new SupersededLeaseReporter({ ...components, state: this.#state });
     this.#guard = new RollbackGuard(
-      { ...components, concession: this.#concession, state: this.#state },
+      { ...components, leaseReporter: this.#leaseReporter, state: this.#state },
       timing,
     );
   }
@@ -62,7 +65,7 @@ export class Voter {
 
   /** Begins the check that comes before the first vote, so that no request has to wait for it later. */
   start(): void {
-    this.#subscriptions.add(this.#components.known.observe(() => this.#concession.check()));
+    this.#subscriptions.add(this.#components.known.observe(() => this.#leaseReporter.check()));
     this.#load().catch((error: unknown) =>
       this.#components.logger.warn({ error }, "Could not read the lock voter's data"),
     );
@@ -98,18 +101,21 @@ export class Voter {
     const { clock, logger } = this.#components;
     this.#isStopped = true;
     this.#subscriptions.end();
-    this.#concession.stop();
+    this.#leaseReporter.stop();
     this.#locks.stop();
     if (!this.#isLoaded) return;
     try {
       await unlessLate(clock, this.#timing.requestTimeoutMs, this.#state.close(), async () => {});
     } catch (error) {
-      logger.warn({ error }, "Could not store the locks, so this voter will wait at its next start");
+      logger.warn(
+        { error },
+        "Could not store the locks, so this voter will wait for leases to expire at its next start",
+      );
     }
   }
 
   #requireRunning(): void {
-    if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
+    if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is shutting down");
   }
 
   /** @throws MeshError UNAVAILABLE once the sender has given up */
@@ -133,7 +139,7 @@ export class Voter {
         const { next, set } = this.#state.header;
         this.#isLoaded = true;
         this.#components.known.learn(next ?? set);
-        if (!this.#isStopped) this.#concession.check();
+        if (!this.#isStopped) this.#leaseReporter.check();
         this.#guard.applyOldCopy();
         if (!this.#isStopped) this.#locks.sweep();
         void this.#check();
@@ -183,7 +189,7 @@ export class Voter {
         return reply;
       }
       default:
-        throw new MeshError("UNIMPLEMENTED", "This peer does not know that lock operation");
+        throw new MeshError("UNIMPLEMENTED", "This peer does not support that lock operation");
     }
   }
 }

@@ -25,7 +25,7 @@ const merged = (...promises: readonly (readonly PromiseReport[])[]) =>
     2,
   ).promises;
 
-it("keeps the lease of a majority renewable, despite a failed attempt with a higher token", () => {
+it("keeps a majority's lease renewable, despite a failed attempt with a higher token", () => {
   expect(merged([promise(1, 500)], [promise(2, 100)], [promise(1, 900)])).toEqual([promise(1, 900)]);
 });
 
@@ -37,16 +37,19 @@ it("lets a lease without a majority block its lock, but not be renewed", () => {
 it.each([
   ["one change", () => merged([promise(1, 500)], [promise(2, 100)])],
   ["two changes", () => merged(merged([promise(1, 500)], [promise(2, 100)]), [promise(1, 900)])],
-])("keeps a lock blocked if one of several such leases is released after %s of voters", (_, promises) => {
-  for (const released of ["lease-1", "lease-2"]) {
-    const table = new PromiseTable(2, promises(), 0);
-    table.release("door", released);
-    expect(table.grant("door", promise(3, 0), 99)).toBe(false);
-    expect(table.grant("door", promise(3, 0), 1_000)).toBe(true);
-  }
-});
+])(
+  "keeps a lock blocked if only one of several minority leases is released after %s of voters",
+  (_, promises) => {
+    for (const released of ["lease-1", "lease-2"]) {
+      const table = new PromiseTable(2, promises(), 0);
+      table.release("door", released);
+      expect(table.grant("door", promise(3, 0), 99)).toBe(false);
+      expect(table.grant("door", promise(3, 0), 1_000)).toBe(true);
+    }
+  },
+);
 
-it("recovers until a majority has forgotten nothing", () => {
+it("stays in recovery until a majority of the voters has recovered", () => {
   const recovery = (...times: readonly number[]) =>
     mergeSnapshots(
       times.map((recoveryMs) => snapshot({ recoveryMs })),

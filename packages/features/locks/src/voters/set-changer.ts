@@ -92,7 +92,8 @@ export class SetChanger {
     // Any member may know a newer set than this peer.
     await transport.gather(this.#aliveMembers(), { operation: "status", set: known.current, body: {} });
     if (await this.#hasMajority()) {
-      const message = "A majority of the lock voters works, and replaces lost voters by itself";
+      const message =
+        "A majority of the lock voters is available, and will replace lost voters automatically";
       throw new MeshError("FAILED_PRECONDITION", message);
     }
     const current = known.current;
@@ -100,7 +101,7 @@ export class SetChanger {
     if (generation > MAX_GENERATION) {
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `The lock voters can be forced only ${MAX_GENERATION} times`,
+        `The lock voters can be reset at most ${MAX_GENERATION} times`,
       );
     }
     const voters = await this.#enlist(current, [], this.#aliveMembers());
@@ -141,7 +142,7 @@ export class SetChanger {
     const missing = missingToFound(members, founders, replies);
     if (missing !== undefined) {
       const names = missing.slice(0, 5).map((node) => membership.nameOf(node));
-      const message = `The first use of locks needs more nodes. Unreachable, or of an older version: ${names.join(", ")}`;
+      const message = `Setting up locks needs more nodes. These are not responding, or run an older version: ${names.join(", ")}`;
       throw new MeshError("UNAVAILABLE", message);
     }
     const voters = await this.#enlist(undefined, [], [...replies.keys()]);

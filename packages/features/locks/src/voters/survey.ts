@@ -50,14 +50,14 @@ function situationText(size: number, seated: number, waitMs: number | undefined)
   if (size === 0) return "The voters are chosen when the first lock is used.";
   if (waitMs === undefined) {
     return (
-      `Locks are unavailable: ${seated} of ${size} voters work, and ${majorityOf(size)} must. ` +
-      "If the missing ones are gone for good, “pictl locks reset-voters” forces a new set."
+      `Locks are unavailable: ${seated} of ${size} voters are working, but at least ${majorityOf(size)} must be. ` +
+      "If the missing voters are permanently lost, run “pictl locks reset-voters” to force a new set."
     );
   }
   if (waitMs > 0)
-    return `Grants resume in ${Math.ceil(waitMs / 1_000)} s, when all earlier leases have run out.`;
+    return `Grants resume in ${Math.ceil(waitMs / 1_000)} s, when all earlier leases have expired.`;
   const spare = seated - majorityOf(size);
   return spare === 0
-    ? "Locks work, but stop if a voter fails."
-    : `Locks work, and survive the failure of ${spare} ${spare === 1 ? "voter" : "voters"}.`;
+    ? "Locks are available, but cannot tolerate a voter failure."
+    : `Locks are available, and can tolerate the failure of ${spare} ${spare === 1 ? "voter" : "voters"}.`;
 }

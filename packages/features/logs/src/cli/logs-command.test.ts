@@ -12,9 +12,9 @@ it.each([
 
 it.each([
   [{ source: "k3s", unit: "ssh" }, "only apply to the journal"],
-  [{ source: "kernel", unit: "ssh" }, "has no --unit"],
+  [{ source: "kernel", unit: "ssh" }, "--unit does not apply to the kernel log"],
   [{ level: "warn", priority: "err" }, "either --level or --priority"],
   [{ boot: "last" }, "--boot must be a whole number"],
-])("pictl logs refuses %j", (flags, problem) => {
+])("pictl logs rejects %j", (flags, problem) => {
   expect(() => queryOf(flags)).toThrow(problem);
 });

@@ -68,7 +68,7 @@ function logs(args: readonly string[], { terminal, withMesh }: CommandEnvironmen
     const chosen = all.filter(({ id, kind }) => (ids.length > 0 ? ids.includes(id) : kind === "peer"));
     const nodes = chosen.filter(({ membership }) => ids.length > 0 || membership.state === "alive");
     const offline = chosen.filter((node) => !nodes.includes(node)).map(({ name }) => name);
-    if (offline.length > 0) terminal.note(`Offline, so not shown: ${plainText(offline.join(", "))}\n`);
+    if (offline.length > 0) terminal.note(`Skipping nodes that are down: ${plainText(offline.join(", "))}\n`);
     const { showJournal, showLogs } = await import("./show-logs.ts");
     return (isJournal ? showJournal : showLogs)(
       mesh,
@@ -97,9 +97,10 @@ export function queryOf(given: { readonly [Flag in FilterFlag]?: string | undefi
       throw new UsageError("--unit, --priority, --until and --boot only apply to the journal");
     return { isJournal: false, query: withoutUndefined({ ...common, source, level }) };
   }
-  if (source === KERNEL_UNIT && unit !== undefined) throw new UsageError("The kernel log has no --unit");
+  if (source === KERNEL_UNIT && unit !== undefined)
+    throw new UsageError("--unit does not apply to the kernel log");
   if (level !== undefined && priority !== undefined)
-    throw new UsageError("Give either --level or --priority");
+    throw new UsageError("Specify either --level or --priority");
   // journalctl's -1 is accepted too.
   const bootsAgo = wholeNumber("boot", boot?.replace(/^-/, ""));
   const query = {

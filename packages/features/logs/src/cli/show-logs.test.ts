@@ -41,7 +41,7 @@ const shown: LogRequest = {
 const away = new MeshError("UNAVAILABLE", "porch is off");
 
 describe("the logs of several nodes", () => {
-  it("are put in order, with what errors say and without what would steer the terminal", async () => {
+  it("are merged in time order, with control characters removed", async () => {
     const { client } = clientOf({
       a: [
         { items: [entry(1, "one"), entry(3, "three\u001b[2J", { err: { message: "full", stack: "at x" } })] },
@@ -57,7 +57,7 @@ describe("the logs of several nodes", () => {
     );
   });
 
-  it("go on without a node that is away, which is said once", async () => {
+  it("keep streaming while a node is down, and report that only once", async () => {
     const { asked, client } = clientOf({
       a: [{ items: [entry(1, "one")] }, {}, { items: [entry(4, "four")], missed: true }],
       b: [away, away, { items: [entry(2, "two")] }],
@@ -70,11 +70,11 @@ describe("the logs of several nodes", () => {
     });
     expect(await showLogs(client, { ...shown, isFollowed: true }, terminal)).toBe(130);
     expect(printed.join("")).toMatch(/one[^]*two[^]*four/);
-    expect(notes).toEqual(["porch: porch is off\n", "Some lines of kitchen were left out\n"]);
+    expect(notes).toEqual(["porch: porch is off\n", "Some lines from kitchen were skipped\n"]);
     expect(asked.at(-2)).toEqual({ id: "a", after: "1.1", limit: 1_000 });
   });
 
-  it("are an error when nobody answers", async () => {
+  it("fail with an error if no node responds", async () => {
     const { client } = clientOf({ a: [away], b: [away] });
     await expect(showLogs(client, shown, testTerminal().terminal)).rejects.toBe(away);
     const nobody = showLogs(client, { ...shown, nodes: [] }, testTerminal().terminal);
@@ -83,7 +83,7 @@ describe("the logs of several nodes", () => {
 });
 
 describe("the journals of several nodes", () => {
-  it("are searched further back, with a node of an older version reported", async () => {
+  it("are searched across pages, and a node that is too old is reported", async () => {
     const item = {
       time: entry(1, "").time,
       priority: "err",

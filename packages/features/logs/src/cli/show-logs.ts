@@ -79,7 +79,7 @@ async function show<Entry extends { readonly time: string }>(
   // The error of a single node is the command's own.
   if (nodes.length > 1 || errors.length === 0) report(first);
   if (errors.length === nodes.length) {
-    throw errors.at(-1) ?? new MeshError("NOT_FOUND", "There is no node that has a log");
+    throw errors.at(-1) ?? new MeshError("NOT_FOUND", "There are no nodes to read logs from");
   }
   print(first.entries.slice(-(query.limit ?? DEFAULT_ENTRIES)));
   if (first.entries.length === 0) terminal.note("No log entries match\n");

@@ -52,7 +52,13 @@ export const journalQuerySchema = z.strictObject({
   boot: z.coerce.number().int().min(-1_000).max(0).optional().describe("0 is this boot, -1 the one before"),
   after: cursorSchema.optional().describe("The `cursor` of an earlier response; shows newer entries"),
   before: cursorSchema.optional().describe("The `older` of an earlier response; shows older entries"),
-  limit: z.coerce.number().int().min(1).max(1_000).default(200).describe("The most entries to show"),
+  limit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(1_000)
+    .default(200)
+    .describe("The maximum number of entries to show"),
 });
 export type JournalQuery = z.output<typeof journalQuerySchema>;
 
@@ -89,9 +95,9 @@ export const followJournal = procedure({
   ...common,
   name: "journal.follow",
   summary: "Follow the systemd journal or the kernel log of a node",
-  description: "A slow reader gets the newest entries, and `coalesced` counts those that it lost.",
+  description: "A slow reader gets the newest entries, and `coalesced` counts those that it missed.",
   input: z.strictObject({
-    id: nodeIdSchema.optional().describe("The node; by default the one that is asked"),
+    id: nodeIdSchema.optional().describe("The node; by default the one that receives the request"),
     ...filterShape,
     ...pollSchema.shape,
   }),

@@ -56,7 +56,7 @@ export const logQuerySchema = z.strictObject({
   search: z.string().min(1).max(200).optional().describe("Text to search for, ignoring case"),
   after: z
     .string()
-    .regex(/^[\w;=.-]{1,300}$/, "must be the cursor of an earlier answer")
+    .regex(/^[\w;=.-]{1,300}$/, "must be a cursor from an earlier response")
     .optional()
     .describe("The cursor of an earlier response; shows only newer entries"),
   limit: z.coerce

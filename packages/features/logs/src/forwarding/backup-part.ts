@@ -15,7 +15,7 @@ export function forwardingBackupPart(
 ): BackupPart<ForwardingSettings> {
   return {
     name: "log-forwarding",
-    description: "Forwarding of logs to a syslog server",
+    description: "Log forwarding to a syslog server",
     schema: forwardingSettingsSchema,
     save: async () => (await current()) ?? undefined,
     async compare(saved, { calls, context }) {

@@ -26,7 +26,7 @@ export function checkpointFile(path: string, logger: Logger): CheckpointStore {
         saved = await ifThere(readFile(path, "utf8"));
         return saved === undefined ? undefined : checkpointSchema.parse(JSON.parse(saved));
       } catch (error) {
-        logger.warn({ error }, "Could not read how far logs were forwarded; starting with new lines");
+        logger.warn({ error }, "Could not read the log forwarding position; starting with new lines");
         return undefined;
       }
     },
@@ -37,7 +37,7 @@ export function checkpointFile(path: string, logger: Logger): CheckpointStore {
         await writePrivateFile(path, text);
         saved = text;
       } catch (error) {
-        logger.warn({ error }, "Could not save how far logs were forwarded");
+        logger.warn({ error }, "Could not save the log forwarding position");
       }
     },
   };

@@ -66,7 +66,7 @@ function digestOf({ revision, settings }: Omit<Decision, "signature">): string {
 function checkAuthority({ ca, transport }: ForwardingSettings): void {
   if (ca === undefined) return;
   const refusal = (problem: string) => new MeshError("INVALID_ARGUMENT", `ca: ${problem}`);
-  if (transport !== "tls") throw refusal("needs the transport tls");
+  if (transport !== "tls") throw refusal("requires the tls transport");
   if (ca.includes("PRIVATE KEY")) throw refusal("must not contain a private key");
   const certificates = ca.match(CERTIFICATE) ?? [];
   if (certificates.length === 0 || !certificates.every(isCertificate)) {

@@ -58,7 +58,7 @@ describe("a forwarder", () => {
     expect(forwarder.status).toMatchObject({ state: "forwarding", problem: null, sent: 3, lost: 0 });
   });
 
-  it("sends again what was in flight when the link failed silently", async () => {
+  it("resends lines that were in flight when the connection failed silently", async () => {
     const { clock, forwarder, server, write } = await setUp();
     server.state = "losing";
     write("in flight");
@@ -69,7 +69,7 @@ describe("a forwarder", () => {
     expect(server.received).toEqual(["s: in flight", "s: own warning"]);
   });
 
-  it("reads no further while the server takes nothing", async () => {
+  it("stops reading the journal while the server is not accepting data", async () => {
     const { clock, server, write } = await setUp();
     server.state = "blocked";
     write(...Array.from({ length: 1_000 }, String));
@@ -77,7 +77,7 @@ describe("a forwarder", () => {
     expect(server.writes).toBe(1);
   });
 
-  it("tells the server and the user how many lines left the journal unsent", async () => {
+  it("reports how many lines were rotated out of the journal before they were sent", async () => {
     const { clock, forwarder, server, write } = await setUp({}, 2);
     server.crash();
     await clock.advance(0);
@@ -95,7 +95,7 @@ describe("a forwarder", () => {
   });
 });
 
-it("a frame follows RFC 5424, and counts bytes", () => {
+it("formats a frame according to RFC 5424, with its length in bytes", () => {
   const record = {
     timeMs: 0,
     facility: 4,

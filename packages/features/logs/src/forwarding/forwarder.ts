@@ -104,7 +104,7 @@ export class Forwarder {
       this.#state = "retrying";
       this.#problem = problemOf(error);
       // The peer's log is forwarded too. One line per outage cannot feed the next failure.
-      if (++this.#failures === 1) logger.warn({ problem: this.#problem }, "Cannot forward logs; retrying");
+      if (++this.#failures === 1) logger.warn({ problem: this.#problem }, "Could not forward logs; retrying");
       await sleep(clock, backoffMs(this.#failures, BACKOFF, random), signal).catch(() => undefined);
     }
   }
@@ -183,7 +183,7 @@ export class Forwarder {
       await sleep(clock, SETTLE_MS, signal);
       if (!isNew) continue;
       this.#confirmed = progress;
-      if (this.#failures > 0) logger.info({}, "Forwarding logs again");
+      if (this.#failures > 0) logger.info({}, "Log forwarding resumed");
       this.#failures = 0;
     }
   }
@@ -200,7 +200,7 @@ export class Forwarder {
         most = acknowledged;
         progressMs = clock.monotonic();
       } else if (clock.monotonic() - progressMs >= STALL_MS) {
-        throw new MeshError("UNAVAILABLE", "The server has stopped taking lines");
+        throw new MeshError("UNAVAILABLE", "The server has stopped accepting log lines");
       }
       await sleep(clock, SETTLE_MS, signal);
     }

@@ -71,7 +71,7 @@ function setUp() {
 }
 
 describe("log forwarding", () => {
-  it("follows the settings, and sends nothing from the time when it was off", async () => {
+  it("follows the settings, and never sends lines written while it was off", async () => {
     const { clock, log, records, server, start } = setUp();
     const forwarding = await start();
     await forwarding.change(to("a"), admin);
@@ -101,8 +101,12 @@ describe("log forwarding", () => {
   });
 
   it.each([
-    ["sends nothing after a start if it was turned off meanwhile", null, []],
-    ["sends the lines of a start only to the server that was set meanwhile", to("b"), ["b: starting"]],
+    ["sends nothing if it was turned off while the node was down", null, []],
+    [
+      "sends startup lines only to the new server if it changed while the node was down",
+      to("b"),
+      ["b: starting"],
+    ],
   ])("%s", async (_, settings, received) => {
     const { clock, log, server, start } = setUp();
     const first = await start();
@@ -129,7 +133,7 @@ describe("log forwarding", () => {
     expect(await forwarding.status()).toMatchObject({ state: "unverified" });
   });
 
-  it("does not go back to an older decision, even after a restart", async () => {
+  it("does not roll back to older settings, even after a restart", async () => {
     const { log, records, server, start } = setUp();
     const first = await start();
     await first.change(to("old"), admin);
@@ -183,8 +187,8 @@ describe("log forwarding", () => {
       "ca: must be one or more certificates",
     ],
     ["tls", "-----BEGIN PRIVATE KEY-----", "ca: must not contain a private key"],
-    ["tcp", "anything", "ca: needs the transport tls"],
-  ] as const)("refuses a wrong CA for %s, and changes nothing", async (transport, ca, problem) => {
+    ["tcp", "anything", "ca: requires the tls transport"],
+  ] as const)("rejects an invalid CA for %s, and changes nothing", async (transport, ca, problem) => {
     const { records, start } = setUp();
     await expect((await start()).change({ host: "a", transport, ca }, admin)).rejects.toThrow(problem);
     expect(records.all()).toEqual([]);

@@ -42,7 +42,7 @@ export class Forwarding {
     this.#components = components;
     this.#reconciler = new Reconciler(clock, () =>
       this.#reconcile().catch((error: unknown) => {
-        logger.warn({ error }, "Could not apply the settings for log forwarding");
+        logger.warn({ error }, "Could not apply the log forwarding settings");
         this.#reconciler.retryLater();
       }),
     );
@@ -90,7 +90,7 @@ export class Forwarding {
     const isIgnoring =
       this.#decision === undefined && this.#components.records.all().some(({ settings }) => settings);
     return isIgnoring
-      ? idleStatus("unverified", "This node cannot verify who made the settings. Save them again")
+      ? idleStatus("unverified", "This node cannot verify who saved the settings. Save them again")
       : idleStatus("off");
   }
 

@@ -15,7 +15,7 @@ export async function nodeStatuses(
   call: CallContext,
 ): Promise<NodeStatus[]> {
   async function statusOf(node: NodeId): Promise<ForwarderStatus> {
-    if (node !== nodes.self && !nodes.isAlive(node)) return idleStatus("unknown", "It is offline");
+    if (node !== nodes.self && !nodes.isAlive(node)) return idleStatus("unknown", "The node is down");
     try {
       return await calls.call(inspectForwarder, { node }, { ...call, timeoutMs: TIMEOUT_MS });
     } catch (error) {

@@ -48,7 +48,7 @@ export const connectSyslog: ConnectSyslog = async (settings, signal) => {
   signal.addEventListener("abort", onAbort);
   socket.on("error", close);
   socket.on("end", () => close(new MeshError("UNAVAILABLE", "The server closed the connection")));
-  socket.on("timeout", () => close(new MeshError("UNAVAILABLE", "The server did not answer")));
+  socket.on("timeout", () => close(new MeshError("UNAVAILABLE", "The server did not respond")));
   socket.setTimeout(CONNECT_TIMEOUT_MS);
   // A server has nothing to say, but its closing is only noticed while the socket is read.
   socket.resume();

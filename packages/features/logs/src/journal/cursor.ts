@@ -15,7 +15,7 @@ export function fromJournaldCursor(cursor: string): string {
 
 /** @throws MeshError INVALID_ARGUMENT */
 export function toJournaldCursor(cursor: string): string {
-  if (!isCursor(cursor)) throw new MeshError("INVALID_ARGUMENT", "This is not a cursor of the journal");
+  if (!isCursor(cursor)) throw new MeshError("INVALID_ARGUMENT", "Invalid journal cursor");
   const values = cursor.split(".");
   return FIELDS.map((field, index) => `${field}=${values[index] ?? ""}`).join(";");
 }

@@ -14,7 +14,7 @@ function parse(data: Buffer, chunkBytes: number): Record<string, string>[] {
 }
 
 describe("ExportParser", () => {
-  it("reads text and binary fields, wherever the chunks end", () => {
+  it("reads text and binary fields, regardless of chunk boundaries", () => {
     const entries = [
       { A: "grün=x", B: "" },
       { MESSAGE: "one\n\n_PID=1\n", C: "3" },
@@ -23,7 +23,7 @@ describe("ExportParser", () => {
     for (let size = 1; size <= data.length; size++) expect(parse(data, size)).toEqual(entries);
   });
 
-  it.each([7, 4_096, 1_000_000])("cuts huge values in chunks of %i bytes, and reads on", (size) => {
+  it.each([7, 4_096, 1_000_000])("truncates huge values when reading chunks of %i bytes", (size) => {
     const full = "x".repeat(MAX_VALUE_BYTES);
     const data = exportedEntry({
       TEXT: full.repeat(5),
@@ -37,12 +37,12 @@ describe("ExportParser", () => {
 describe("recordOf", () => {
   const record = (fields: Record<string, string>) => recordOf(new Map(Object.entries(fields)));
 
-  it("lets only systemd speak for another unit", () => {
+  it("trusts the UNIT field only from systemd", () => {
     expect(record({ _PID: "1", UNIT: "ssh.service", _SYSTEMD_UNIT: "init.scope" }).unit).toBe("ssh.service");
     expect(record({ _PID: "9", UNIT: "ssh.service", _SYSTEMD_UNIT: "a.service" }).unit).toBe("a.service");
   });
 
-  it("replaces what a program got wrong", () => {
+  it("replaces invalid fields with safe values", () => {
     expect(record({ PRIORITY: "9", SYSLOG_FACILITY: "DHCP4", SYSLOG_IDENTIFIER: "a\nb" })).toMatchObject({
       severity: 6,
       facility: 1,

@@ -67,7 +67,7 @@ describe("reading the journal", () => {
     expect((await read({ search: ".*" })).items).toEqual([]);
   });
 
-  it("gives a slow reader the newest entries, and counts those that it lost", async () => {
+  it("gives a slow reader the newest entries, and counts those that it missed", async () => {
     const { read, write } = setUp();
     const { cursor } = await read();
     write(250);
@@ -84,7 +84,7 @@ describe("reading the journal", () => {
     expect(await read({ after: cursor })).toMatchObject({ items: { length: 126 }, skipped: 74 });
   });
 
-  it("interrupts a long search, and goes on from there", async () => {
+  it("pauses a long search, and resumes it from the cursor", async () => {
     const { finish, read, write, written } = setUp(1_000);
     written.write({ message: "needle" });
     write(250);
@@ -94,7 +94,7 @@ describe("reading the journal", () => {
     expect([textsOf(second.items), second.older]).toEqual([["needle"], null]);
   });
 
-  it("runs one scan at a time, refuses a crowd, and leaves nothing running", async () => {
+  it("runs one scan at a time, and rejects excess requests", async () => {
     const { clock, finish, read, scans, write } = setUp(1_000);
     write(1);
     const results = await finish(Promise.allSettled(Array.from({ length: 40 }, () => read())), 8_000);
@@ -103,7 +103,7 @@ describe("reading the journal", () => {
     expect([scans.most, scans.running, clock.pendingTimers]).toEqual([1, 0, 0]);
   });
 
-  it("names a cursor that is wrong", async () => {
+  it("names the field of an invalid cursor", async () => {
     const { follow, read } = setUp();
     await expect(read({ before: "abc" })).rejects.toThrow("before: must be a cursor");
     await expect(read({ after: "0", before: "0" })).rejects.toThrow("after: cannot be combined");
@@ -112,7 +112,7 @@ describe("reading the journal", () => {
 });
 
 describe("following the journal", () => {
-  it("starts now, and delivers a burst in full to a reader that keeps up", async () => {
+  it("starts at the end, and delivers a whole burst to a reader that keeps up", async () => {
     const { finish, follow, write } = setUp();
     write(2);
     const start = await follow();
@@ -124,7 +124,7 @@ describe("following the journal", () => {
     expect(first.coalesced + second.coalesced).toBe(0);
   });
 
-  it("counts what a reader loses that has fallen behind", async () => {
+  it("counts the entries that a lagging reader misses", async () => {
     const { clock, follow, write } = setUp();
     const { cursor } = await follow();
     write(10);
@@ -133,7 +133,7 @@ describe("following the journal", () => {
     expect([textsOf(changes), coalesced]).toEqual([["8", "9", "10"], 7]);
   });
 
-  it("looks once a second while nothing happens", async () => {
+  it("polls once a second while idle", async () => {
     const { finish, follow, scans } = setUp();
     expect((await finish(follow("0", 5_000), 5_000)).changes).toEqual([]);
     expect(scans.total).toBe(4);

@@ -42,7 +42,7 @@ export class JournalReader {
   readonly #journal: Journal;
   readonly #queue = new SerialQueue({
     maxWaiting: MAX_WAITING,
-    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many people are reading this node's journal"),
+    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many clients are reading this node's journal"),
   });
 
   constructor(clock: Clock, journal: Journal) {
@@ -98,7 +98,7 @@ export class JournalReader {
   async #inTurn<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const timeout = new AbortController();
     const timer = this.#clock.setTimer(
-      () => timeout.abort(new MeshError("UNAVAILABLE", "This node's journal did not answer in time")),
+      () => timeout.abort(new MeshError("UNAVAILABLE", "Reading this node's journal timed out")),
       TIMEOUT_MS,
     );
     try {

@@ -12,7 +12,8 @@ import type { Journal, JournalRecord, JournalScan } from "./journal.ts";
 const SYSTEM_DIRECTORIES = ["/run/log/journal", "/var/log/journal"];
 const NO_JOURNAL =
   "This node has no systemd journal, as is usual in a container. The peer's own log is still available";
-const NO_ACCESS = "The peer may not read this node's journal. It needs the group systemd-journal";
+const NO_ACCESS =
+  "The peer is not allowed to read this node's journal. It must be in the systemd-journal group";
 const MAX_COMPLAINT_CHARACTERS = 500;
 /** Room for about 20,000 units. */
 const MAX_UNITS_CHARACTERS = 1_000_000;

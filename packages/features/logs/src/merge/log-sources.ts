@@ -84,9 +84,9 @@ export function omissionText(
   name: string,
   { isIncomplete, skipped }: Pick<SourcePage<unknown>, "isIncomplete" | "skipped">,
 ): string | undefined {
-  if (isIncomplete) return `The search of ${name} stopped early. Narrow it by unit, priority or time`;
+  if (isIncomplete) return `The search on ${name} stopped early. Narrow it by unit, priority or time`;
   if (skipped === 0) return undefined;
   return skipped === 1
-    ? `1 line of ${name} was left out`
-    : `${skipped ?? "Some"} lines of ${name} were left out`;
+    ? `1 line from ${name} was skipped`
+    : `${skipped ?? "Some"} lines from ${name} were skipped`;
 }

@@ -72,7 +72,7 @@ export function describeJournalContract(name: string, make: () => Promise<Journa
       expect(found.slice(-3)).toEqual(["under-voltage", "listening", "booting"]);
     });
 
-    it("continues next to a cursor, even if the filter leaves out its record", async () => {
+    it("resumes from a cursor, even if the filter excludes its record", async () => {
       const cursor = all[2]?.cursor;
       expect(await messages({ cursor })).toEqual(MESSAGES.slice(3));
       expect(await messages({ cursor, direction: "backward" })).toEqual(["listening", "booting"]);
@@ -83,7 +83,7 @@ export function describeJournalContract(name: string, make: () => Promise<Journa
       await expect(messages({ cursor: "1.2" })).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
     });
 
-    it("knows its records and units", async () => {
+    it("reports which cursors and units exist", async () => {
       expect(await journal.has(all[1]?.cursor ?? "", never)).toBe(true);
       expect(await journal.has(`${"f".repeat(32)}.1.${"f".repeat(32)}.1.1.1`, never)).toBe(false);
       expect((await journal.units(never)).toSorted()).toEqual(["cron.service", "ssh.service"]);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { REPORT_FILE, readDoctorFlags } from "./doctor-report.ts";
 
 it.each(["--jumper GPIO23,24", "--jumper=GPIO23,24", "--jumper GPIO23 24", "--jumper GPIO23, 24"])(
-  "reads %s",
+  "parses %s",
   (flag) => {
     expect(readDoctorFlags(`${flag} pi-a`.split(" "))).toEqual({
       jumper: { from: "GPIO23", to: "24" },

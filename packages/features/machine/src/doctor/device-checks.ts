@@ -35,7 +35,7 @@ export async function checkDevices(machine: ExaminedMachine): Promise<Finding> {
   }
   if (closed.length === 0) return ok(`The peer can use ${paths.join(", ")}.`);
   return failed(
-    `The peer may not open ${closed.join(", ")}.`,
+    `The peer has no permission to open ${closed.join(", ")}.`,
     "Fix its groups first. Then install the Debian package for its udev rules, and run: sudo udevadm trigger",
   );
 }
@@ -89,7 +89,7 @@ export function checkInterfaces({ interfaces }: ExaminedMachine): Finding {
   const isPending = ({ active, afterRestart }: InterfaceState) => active !== afterRestart;
   if (!interfaces.some(isPending)) return ok(summary);
   return warning(
-    `${summary} Not yet as in config.txt: ${labels(isPending)}.`,
+    `${summary} Changed in config.txt but not applied yet: ${labels(isPending)}.`,
     "Restart the machine. If that does not help, look in config.txt for another overlay that uses the same pins.",
   );
 }

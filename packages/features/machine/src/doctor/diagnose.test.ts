@@ -91,9 +91,9 @@ describe("diagnose", () => {
     expect(await notOk()).toEqual([]);
   });
 
-  it("says which settings the peer has chosen for its memory", async () => {
+  it("reports which memory settings the peer has chosen", async () => {
     expect((await diagnose(machine)).checks.find(({ name }) => name === "Memory")?.detail).toBe(
-      "The peer may use 436 MB, and has the settings for a small machine.",
+      "The peer may use 436 MB, and runs with the settings for a small machine.",
     );
   });
 
@@ -159,7 +159,7 @@ describe("diagnose", () => {
     expect(await notOk()).toMatchObject([{ name, status, fix: expect.stringContaining(fix) }]);
   });
 
-  it("does not take kernel modules for missing when systemd hides them from the peer", async () => {
+  it("does not report kernel modules as missing when systemd hides them from the peer", async () => {
     const read = machine.access.read.bind(machine.access);
     const hiding = (path: string) =>
       path.startsWith("/lib/") ? Promise.reject(new Error("EACCES")) : read(path);
@@ -168,7 +168,7 @@ describe("diagnose", () => {
     expect(await notOk()).toEqual([]);
   });
 
-  it("names the program that has taken the port of a stopped peer", async () => {
+  it("names the program that is using a stopped peer's port", async () => {
     stopPeer();
     outputs.set("ss", 'tcp LISTEN 0 511 0.0.0.0:8080 0.0.0.0:* users:(("nginx",pid=7,fd=6))\n');
     expect(await notOk()).toMatchObject([{ detail: expect.stringContaining("8080 is in use by nginx") }]);
@@ -181,7 +181,7 @@ describe("diagnose", () => {
     ]);
   });
 
-  it("does not present the computer behind a simulated board as that board", async () => {
+  it("does not report the host computer's details for a simulated board", async () => {
     change({ board: { ...BOARD, simulated: true } });
     const diagnosis = await diagnose(machine);
     const made = diagnosis.checks.filter(({ status }) => status !== "skipped").map(({ name }) => name);

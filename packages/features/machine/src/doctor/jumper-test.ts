@@ -51,7 +51,7 @@ const TRY_OTHERS = "Try two other pins. If they pass, one of these two is damage
  */
 export async function jumperTest(pins: TestPins, jumper: Jumper): Promise<readonly Check[]> {
   const [from, to] = [pins.parse(jumper.from), pins.parse(jumper.to)];
-  if (from === to) throw fieldError("Invalid jumper", "to", `must be another pin than GPIO${from}`);
+  if (from === to) throw fieldError("Invalid jumper", "to", `must be a pin other than GPIO${from}`);
   const findings = pins.isPwmOnly(to)
     ? await testPwmPin(pins, { from: to, to: from })
     : await (pins.isPwmOnly(from) ? testPwmPin : testPlainPins)(pins, { from, to });
@@ -142,7 +142,7 @@ async function testEdges(pins: TestPins, wire: Wire): Promise<Finding> {
   const detail = `GPIO${wire.to} saw ${length} of ${2 * PULSES} edges.`;
   return length === 2 * PULSES
     ? ok(detail)
-    : failed(detail, `Check that the jumper sits firmly. ${TRY_OTHERS}`);
+    : failed(detail, `Check that the jumper is firmly seated. ${TRY_OTHERS}`);
 }
 
 async function testPwm(pins: TestPins, wire: Wire, method: "hardware" | "software"): Promise<Finding> {
@@ -157,7 +157,7 @@ async function testPwm(pins: TestPins, wire: Wire, method: "hardware" | "softwar
     method === "hardware"
       ? "Check the PWM overlay in config.txt. Up to the Pi 3, also set dtparam=audio=off there."
       : "Repeat the test when the machine is less busy, or use hardware PWM.";
-  if (signal === undefined) return failed(`No ${method} PWM from GPIO${wire.from} arrived.`, fix);
+  if (signal === undefined) return failed(`No ${method} PWM signal was received from GPIO${wire.from}.`, fix);
   const detail = `Sent ${signalText(PWM)} by ${method} PWM, and measured ${signalText(signal)}.`;
   const isClose = (key: keyof Signal) => Math.abs(signal[key] - PWM[key]) <= PWM_TOLERANCE[key];
   return isClose("frequencyHz") && isClose("dutyCycle") ? ok(detail) : failed(detail, fix);

@@ -11,7 +11,7 @@ export async function checkWifiPowerSaving({ access }: ExaminedMachine): Promise
   for (const adapter of adapters) {
     if (!(await outputOf(access, "iw", "dev", adapter, "get", "power_save")).endsWith(": on")) continue;
     return warning(
-      `Power saving is on for ${adapter}. The node answers slowly, and may be reported as failed.`,
+      `Power saving is on for ${adapter}. The node responds slowly, and may be reported as down.`,
       "Run: sudo nmcli connection modify PROFILE wifi.powersave 2, and reconnect. `nmcli connection` lists the profiles.",
     );
   }
@@ -37,7 +37,7 @@ export async function checkPorts({ access, peer }: ExaminedMachine): Promise<Fin
     return busy === undefined
       ? failed("The peer is not running. Its ports are free.", "`pi-controller status` shows why.")
       : failed(
-          `The peer does not answer, and port ${busy.port} is in use by ${busy.program ?? "a program"}.`,
+          `The peer is not responding, and port ${busy.port} is in use by ${busy.program ?? "a program"}.`,
           "Stop that program, or change port or mesh-port in /etc/pi-controller/config.yaml.",
         );
   }

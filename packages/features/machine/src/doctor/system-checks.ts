@@ -18,7 +18,7 @@ export function checkPowerSupply({ sample }: ExaminedMachine): Finding {
   if (isLow === undefined) return skipped("This machine does not report its voltage.");
   if (isLow) return failed("The voltage is too low.", fix);
   if (sample?.throttling?.underVoltageOccurred)
-    return warning("The voltage has been too low since the boot.", fix);
+    return warning("The voltage was too low at some point since boot.", fix);
   return ok("The voltage is normal.");
 }
 
@@ -73,7 +73,7 @@ export async function checkDisk({ access, peer }: ExaminedMachine): Promise<Find
 export function checkMemory({ peer }: ExaminedMachine): Finding {
   const { limitBytes, name } = peer.memory;
   const settings = name === "small" ? "the settings for a small machine" : "the normal settings";
-  const detail = `The peer may use ${Math.round(limitBytes / 1e6)} MB, and has ${settings}.`;
+  const detail = `The peer may use ${Math.round(limitBytes / 1e6)} MB, and runs with ${settings}.`;
   if (limitBytes >= LOW_MEMORY_BYTES) return ok(detail);
   return warning(detail, "Raise the memory limit of its service or container to 200 MB or more.");
 }

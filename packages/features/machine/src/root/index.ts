@@ -17,7 +17,7 @@ export const machineActions = defineRootActions(
     protectSystem: rootAction({
       effect: "write",
       input: z.boolean(),
-      inputName: "protection of the system",
+      inputName: "system protection setting",
       run: protectSystem,
     }),
     /** The state of the GPIO header's interfaces; empty on a machine without a config.txt. */

@@ -43,7 +43,7 @@ describe("interfaces in config.txt", () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it("turns each one on and off below the user's lines, with parameters before overlays", async () => {
+  it("writes each switch below the user's lines, with parameters before overlays", async () => {
     for (const name of interfaceNames) await set(name, true);
     expect(await configured()).toEqual(interfaceNames);
     expect(await linesAfter(STOCK)).toEqual([
@@ -58,7 +58,7 @@ describe("interfaces in config.txt", () => {
     ]);
   });
 
-  it("keeps a copy, and writes nothing when nothing changes", async () => {
+  it("keeps a backup copy, and writes nothing when nothing changes", async () => {
     await set("spi", false);
     expect([await files.read(CONFIG), await files.exists(BACKUP)]).toEqual([STOCK, false]);
     await set("spi", true);
@@ -66,7 +66,7 @@ describe("interfaces in config.txt", () => {
     expect(await files.read(BACKUP)).toBe(STOCK);
   });
 
-  it("tells what is on now from what is on after a restart", async () => {
+  it("distinguishes the current state from the state after a restart", async () => {
     await write("/sys/class/spi_master/spi0", "");
     await set("spi", false);
     await set("i2c", true);
@@ -140,6 +140,6 @@ describe("interfaces in config.txt", () => {
     await expect(set("can" as InterfaceName, true)).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
     await files.remove(CONFIG);
     expect(await host.interfaces()).toEqual([]);
-    await expect(set("spi", true)).rejects.toThrow("no config.txt");
+    await expect(set("spi", true)).rejects.toThrow("no Raspberry Pi config.txt");
   });
 });

@@ -55,7 +55,7 @@ export async function configureInterface(
   { name, enabled }: InterfaceChange,
 ): Promise<boolean> {
   const config = await readConfig(access);
-  if (config === undefined) throw refusal("This machine has no config.txt, as a Raspberry Pi does");
+  if (config === undefined) throw refusal("This machine has no Raspberry Pi config.txt");
   const { model, path, text } = config;
   const setting = interfaceSetting(name, model);
   const current = isEnabledBy(await linesInEffect(access, config, text), setting);

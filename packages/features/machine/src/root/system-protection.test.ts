@@ -11,7 +11,7 @@ const COMMAND_LINE = "/boot/firmware/cmdline.txt";
 const INIT = "init=/usr/lib/pi-controller-read-only-root/init";
 const PROBLEM = "/run/pi-controller-read-only-root";
 
-describe("the protection of the system partition", () => {
+describe("system partition protection", () => {
   let root: string;
   let files: LocalFiles;
   let access: RootAccess;
@@ -35,7 +35,7 @@ describe("the protection of the system partition", () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it("is chosen in the card's file, and counts from the next start on", async () => {
+  it("is written to the card's file, and takes effect at the next boot", async () => {
     await files.write(SETTINGS, "name: pi-a\r\n#read-only-root: yes\r\n", 0o644);
     const off = { available: true, protected: false, afterRestart: false, problem: null };
     expect(await systemProtection(access)).toEqual(off);
@@ -47,7 +47,7 @@ describe("the protection of the system partition", () => {
     expect(await systemProtection(access)).toEqual(off);
   });
 
-  it("says whether the machine has started with it, or why not", async () => {
+  it("reports whether it is active, or why not", async () => {
     await files.write(COMMAND_LINE, `root=/dev/sda2 ${INIT}`, 0o644);
     await files.write("/.pi-controller/system/usr", "", 0o644);
     await files.write("/.pi-controller/data/whole", "", 0o644);
@@ -66,7 +66,7 @@ describe("the protection of the system partition", () => {
     expect(await systemProtection(access)).toMatchObject({ protected: false, afterRestart: false });
   });
 
-  it("passes on what was wrong with the file, and refuses machines without a card", async () => {
+  it("reports errors in the file, and refuses machines without a card", async () => {
     takeSettings = () =>
       files.write(
         "/boot/firmware/pi-controller-errors.txt",

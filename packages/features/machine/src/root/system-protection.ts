@@ -46,7 +46,7 @@ export async function protectSystem(access: RootAccess, wanted: boolean): Promis
   if (place === undefined || !(await access.exists(PROTECTION_SCRIPT))) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      "This machine does not start from a card as Raspberry Pi OS lays it out, so its system partition cannot be protected",
+      "This machine does not boot from a card with the Raspberry Pi OS layout, so its system partition cannot be protected",
     );
   }
   const path = await settingsFile(access, place);
@@ -54,7 +54,7 @@ export async function protectSystem(access: RootAccess, wanted: boolean): Promis
   if (before?.includes("\0") || before?.includes("\ufffd")) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${path} is not in UTF-8: save it as that, or write ${SETTING} there yourself`,
+      `${path} is not in UTF-8: save it as UTF-8, or add ${SETTING} to it yourself`,
     );
   }
   const text = withCardSetting(before ?? "", SETTING, wanted ? "yes" : "no");
@@ -73,7 +73,7 @@ export async function protectSystem(access: RootAccess, wanted: boolean): Promis
   }
   throw new MeshError(
     "FAILED_PRECONDITION",
-    problem || `${path} could not be taken over: see the log of ${CARD_UNIT}`,
+    problem || `${path} could not be applied: see the log of ${CARD_UNIT}`,
   );
 }
 

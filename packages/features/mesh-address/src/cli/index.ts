@@ -2,7 +2,7 @@ import { command, type FeatureCli, marked } from "@pi-controller/cli-kit";
 import { getMeshAddress, removeMeshAddress, setMeshAddress } from "../contract/index.ts";
 
 const NO_ADDRESS =
-  "The mesh has no virtual address, at which a node that is on would answer. To set a free one of your network: " +
+  "The mesh has no virtual address. To set one, choose an unused address in your network: " +
   "pictl mesh-address set --address 192.168.1.50";
 
 export const cli: FeatureCli = {
@@ -21,7 +21,7 @@ export const cli: FeatureCli = {
       example: "192.168.1.50",
       problems: ({ nodes }) =>
         nodes.every(({ state }) => state === "off")
-          ? ["The address is saved, but no node can answer at it"]
+          ? ["The address was saved, but no node can serve it"]
           : [],
     }),
     command(removeMeshAddress, { verb: "delete" }),

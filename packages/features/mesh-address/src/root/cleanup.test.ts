@@ -5,8 +5,8 @@ import { addressActions } from "./index.ts";
 
 describe("a node that has left its mesh", () => {
   it.each([
-    ["gives up the virtual address", true, [[null]]],
-    ["asks nothing of root if it shares no address", false, []],
+    ["releases the virtual address", true, [[null]]],
+    ["does not call the root helper if it shares no address", false, []],
   ])("%s", async (_title, isShared, calls) => {
     const host = { sharesAddress: async () => isShared, shareAddress: vi.fn() };
     await addressActions.cleanUp((() => host) as unknown as RootClientFactory, silentLogger);

@@ -6,7 +6,7 @@ import { addressActions } from "./index.ts";
 export const contractSuite: ContractSuite = (machine) => {
   const host = machine.rootClient(addressActions);
 
-  it("takes its turn at an address that it shares with others", async () => {
+  it("configures a virtual address that it shares with other machines", async () => {
     const shared = {
       address: "10.99.0.77",
       interface: "eth0",

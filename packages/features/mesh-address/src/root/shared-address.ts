@@ -30,7 +30,7 @@ export async function shareAddress(access: RootAccess, shared: SharedAddress | n
   if ((await access.run("keepalived", ["--version"])).exitCode === NOT_FOUND_EXIT_CODE) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      "A virtual address needs keepalived, which this machine lacks: sudo apt install keepalived",
+      "A virtual address needs keepalived, which is not installed on this machine: sudo apt install keepalived",
     );
   }
   const texts = [

@@ -19,7 +19,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
   [0x8b, "it is shutting down"],
   [0x8e, "another client has connected with this node's client id"],
   [0x95, "a message is larger than it allows"],
-  [0x97, "its quota is exceeded"],
+  [0x97, "its quota has been exceeded"],
   [0x9a, "it does not support retained messages"],
 ]);
 
@@ -31,26 +31,26 @@ export function brokerError(message: string): MeshError {
 export function describeCause(cause: unknown): string {
   const code = reasonCodeOf(cause);
   if (code === undefined) return describeNetworkError(cause);
-  return REASONS.get(code) ?? `it answered with reason code 0x${code.toString(16)}`;
+  return REASONS.get(code) ?? `it returned reason code 0x${code.toString(16)}`;
 }
 
 /** @param cause undefined if the broker closed the connection without a word */
 export function describeConnectFailure({ password, settings }: BrokerAccess, cause: unknown): string {
   if (BAD_LOGIN.includes(reasonCodeOf(cause) ?? 0)) {
-    if (password !== undefined) return "it rejects the user name or password";
+    if (password !== undefined) return "it rejected the user name or password";
     return settings.userName === undefined
       ? "it requires a user name and password"
       : "it requires a password";
   }
   if (cause === undefined || errorCode(cause) === "ECONNRESET") {
     const hint = brokerAddress(settings.url).isTls
-      ? "If this port has no TLS, use mqtt://"
-      : "If this port has TLS, use mqtts://";
+      ? "If this port does not use TLS, use mqtt://"
+      : "If this port uses TLS, use mqtts://";
     return `it closed the connection. ${hint}`;
   }
   const text = describeCause(cause);
   const isUntrusted = /self-signed|not signed by a trusted/.test(text);
-  return isUntrusted ? `${text}. Give the certificate of the authority that signed it` : text;
+  return isUntrusted ? `${text}. Provide the certificate of the CA that signed it` : text;
 }
 
 function reasonCodeOf(cause: unknown): number | undefined {

@@ -51,7 +51,7 @@ export async function connectBroker(options: ConnectOptions): Promise<BrokerSess
   const refused = (what: string) => async (error: unknown) => {
     throw socket.destroyed
       ? await closed
-      : brokerError(`The broker refuses ${what}: ${describeCause(error)}`);
+      : brokerError(`The broker rejected ${what}: ${describeCause(error)}`);
   };
 
   await whileOpen(new Promise((resolve) => client.once("connect", resolve)));
@@ -60,13 +60,15 @@ export async function connectBroker(options: ConnectOptions): Promise<BrokerSess
     closed,
     publish(topic, payload, { retain }) {
       if (socket.writableLength > MAX_BUFFERED_BYTES)
-        fail(new Error("the broker does not read what is sent"));
+        fail(new Error("the broker has stopped reading messages"));
       if (socket.writable) client.publish(topic, payload, { retain });
     },
     probe: (topic) =>
       whileOpen(client.publishAsync(topic, "", { qos: 1 }).catch(refused(`messages to ${topic}`))),
     subscribe: (filter) =>
-      whileOpen(client.subscribeAsync(filter, { qos: 0, rap: true }).catch(refused(`to send ${filter}`))),
+      whileOpen(
+        client.subscribeAsync(filter, { qos: 0, rap: true }).catch(refused(`the subscription to ${filter}`)),
+      ),
     close: () => void client.end(),
   };
 }

@@ -19,7 +19,7 @@ export async function openSession(
   const topics = new Topics(options.settings);
   const failed = new AbortController();
   const timer = clock.setTimer(
-    () => failed.abort(new Error(`it did not answer within ${timeoutMs / 1_000} seconds`)),
+    () => failed.abort(new Error(`it did not respond within ${timeoutMs / 1_000} seconds`)),
     timeoutMs,
   );
   try {

@@ -50,7 +50,7 @@ async function overviewText({ connection, nodes }: MqttOverview, width: number |
       ...(lastRefusal === null
         ? []
         : [
-            `${name} refused a command for ${lastRefusal.device} at ${lastRefusal.at}: ${lastRefusal.reason}`,
+            `${name} rejected a command for ${lastRefusal.device} at ${lastRefusal.at}: ${lastRefusal.reason}`,
           ]),
     ])
     .map((line) => `${plainText(line)}\n`)

@@ -11,8 +11,8 @@ const current = { ...applyChange(undefined, first, mesh), lacksPassword: false }
 const apply = (change: MqttChange) =>
   applyChange(current, parseInput(setMqtt.input, change, "connection"), mesh);
 
-describe("a change", () => {
-  it("keeps what it leaves out, including the password", () => {
+describe("a change to the MQTT connection", () => {
+  it("keeps omitted settings, including the password", () => {
     expect(apply({ role: "monitor" })).toEqual({
       settings: {
         ...{ url: "mqtts://broker", userName: "pis", role: "monitor" },
@@ -28,7 +28,7 @@ describe("a change", () => {
     { userName: "other" },
     { caCertificate },
     { brokerPassword: null },
-  ])("drops the password if it could go to somebody else (%#)", (change) => {
+  ])("drops the password if it could be sent to a different party (%#)", (change) => {
     expect(apply(change).password).toBeUndefined();
   });
 
@@ -40,14 +40,14 @@ describe("a change", () => {
     [{ url: "mqtt://pis:hunter2@broker" }, "url: must not contain a user name or password"],
     [{ baseTopic: "home/#" }, "baseTopic: must be letters"],
     [{ role: "ghost" }, "role: must be an existing role"],
-    [{ userName: null, brokerPassword: "x" }, "userName: must be given"],
-    [{ url: "mqtt://broker", caCertificate }, "caCertificate: needs a URL"],
+    [{ userName: null, brokerPassword: "x" }, "userName: is required"],
+    [{ url: "mqtt://broker", caCertificate }, "caCertificate: requires a URL"],
     [{ caCertificate: caCertificate.slice(0, 200) }, "caCertificate: must be a complete certificate"],
     [
       { caCertificate: `${caCertificate}\n-----BEGIN PRIVATE KEY-----` },
       "caCertificate: must not contain a private key",
     ],
-  ])("is refused with the name of the wrong field (%#)", (change, message) => {
+  ])("is rejected with the name of the invalid field (%#)", (change, message) => {
     expect(() => apply(change)).toThrow(message);
   });
 });

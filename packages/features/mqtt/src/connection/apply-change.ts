@@ -27,10 +27,10 @@ export function applyChange(
 ): BrokerAccess {
   const settings = mergeSettings(current?.settings, change, mesh.meshName);
   if (!mesh.hasRole(settings.role))
-    throw invalid("role", `must be an existing role, but ${settings.role} is not`);
+    throw invalid("role", `must be an existing role, but ${settings.role} was not found`);
   if (settings.caCertificate !== undefined) {
     if (!brokerAddress(settings.url).isTls)
-      throw invalid("caCertificate", "needs a URL that starts with mqtts://");
+      throw invalid("caCertificate", "requires a URL that starts with mqtts://");
     parseCertificate(settings.caCertificate);
   }
   if (
@@ -39,19 +39,19 @@ export function applyChange(
     isSameLogin(current.settings, settings)
   ) {
     if (current.lacksPassword)
-      throw invalid("brokerPassword", "must be given, as this node has not received it");
+      throw invalid("brokerPassword", "is required, because this node has not received the current password");
     return { settings, password: current.password };
   }
   const password = change.brokerPassword ?? undefined;
   if (password !== undefined && settings.userName === undefined) {
-    throw invalid("userName", "must be given together with a password");
+    throw invalid("userName", "is required with a password");
   }
   return { settings, password };
 }
 
 function mergeSettings(before: MqttSettings | undefined, change: MqttChange, meshName: string): MqttSettings {
   const url = change.url ?? before?.url;
-  if (url === undefined) throw invalid("url", "must be given, such as mqtt://broker.local");
+  if (url === undefined) throw invalid("url", "is required, for example mqtt://broker.local");
   const keptCertificate = brokerAddress(url).isTls ? before?.caCertificate : undefined;
   const { caCertificate = keptCertificate, userName = before?.userName } = change;
   return {

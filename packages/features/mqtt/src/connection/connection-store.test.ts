@@ -55,8 +55,8 @@ function createMesh() {
   return { answers, clock, denied, record, records, start };
 }
 
-describe("the connection", () => {
-  it("reaches a node that joins later, though the document has no password", async () => {
+describe("the MQTT connection", () => {
+  it("reaches a node that joins later, without putting the password in the document", async () => {
     const { record, start } = createMesh();
     await (await start("a")).set(access, admin);
     const b = await start("b");
@@ -64,7 +64,7 @@ describe("the connection", () => {
     expect(JSON.stringify(record())).not.toContain(access.password);
   });
 
-  it("waits for a node that has the right password", async () => {
+  it("retries fetching the password after receiving a wrong one", async () => {
     const { answers, clock, start } = createMesh();
     const a = await start("a");
     await a.set(access, admin);
@@ -85,7 +85,7 @@ describe("the connection", () => {
     expect((await start("a")).current()).toMatchObject(access);
   });
 
-  it("ignores a record that no user has signed, and says so", async () => {
+  it("ignores and reports a record that no user has signed", async () => {
     const { record, records, start } = createMesh();
     const a = await start("a");
     await a.set(access, admin);
@@ -107,7 +107,7 @@ describe("the connection", () => {
     },
   );
 
-  it("stays removed when a member puts the old record back, and the password is forgotten", async () => {
+  it("stays removed when a member writes the old record back", async () => {
     const { record, records, start } = createMesh();
     const a = await start("a");
     await a.set(access, admin);

@@ -97,27 +97,27 @@ export const setMqtt = procedure({
     url: urlSchema
       .optional()
       .describe("The broker, such as mqtt://broker.local, or mqtts://broker.local for TLS"),
-    userName: credentialSchema.nullish().describe("The user name at the broker"),
-    brokerPassword: credentialSchema.nullish().describe("The password at the broker"),
+    userName: credentialSchema.nullish().describe("The user name for the broker"),
+    brokerPassword: credentialSchema.nullish().describe("The password for the broker"),
     caCertificate: caCertificateSchema
       .nullish()
       .describe("The certificate of your own authority in PEM format, instead of the public ones"),
     role: roleNameSchema
       .optional()
-      .describe(`The role that decides what is published and may be operated; at first ${DEFAULT_ROLE}`),
+      .describe(`The role that decides what is published and may be operated; initially ${DEFAULT_ROLE}`),
     discoveryPrefix: topicSchema
       .optional()
-      .describe(`Home Assistant's discovery prefix; at first ${DEFAULT_DISCOVERY_PREFIX}`),
+      .describe(`Home Assistant's discovery prefix; initially ${DEFAULT_DISCOVERY_PREFIX}`),
     baseTopic: topicSchema
       .optional()
-      .describe(`The start of all state and command topics; at first ${defaultBaseTopic("MESH")}`),
+      .describe(`The prefix of all state and command topics; initially ${defaultBaseTopic("MESH")}`),
     skipTest: z.boolean().optional().describe("Save it even if this node cannot connect now"),
   }),
   output: mqttConnectionSchema,
   right: { verb: "update", resource: "mqtt" },
   idempotency: "none",
   errors: ["FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "The test of the connection failed" },
+  meanings: { FAILED_PRECONDITION: "The connection test failed" },
   http: { method: "PUT", path },
 });
 export type MqttChange = z.infer<typeof setMqtt.input>;

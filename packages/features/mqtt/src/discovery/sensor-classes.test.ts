@@ -11,7 +11,7 @@ it.each([
   ["count", "total", "mm", undefined],
   ["a0", "gauge", "kWh", undefined],
   ["rate", "gauge", "L/min", "volume_flow_rate"],
-] as const)("gives the %s %s in %s the class %s", (name, type, unit, expected) => {
+] as const)("maps the %s %s in %s to the device class %s", (name, type, unit, expected) => {
   expect(sensorClass({ name, type, unit })).toBe(expected);
 });
 
@@ -25,6 +25,6 @@ it.each([
   ["mWh", "mWh"],
   ["MW", "MW"],
   ["eggs", "eggs"],
-])("spells the unit %s as %s", (typed, standard) => {
+])("normalizes the unit %s to %s", (typed, standard) => {
   expect(standardUnit(typed)).toBe(standard);
 });

@@ -1,5 +1,5 @@
 import { ageText, type Column, marked } from "@pi-controller/cli-kit";
-import type { NodeView } from "@pi-controller/schema";
+import { membershipStateLabels, type NodeView } from "@pi-controller/schema";
 
 export const nodeColumns: readonly Column<NodeView>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -28,7 +28,8 @@ export const usageColumns: readonly Column<NodeView>[] = [
   { title: "Name", of: ({ name }) => name },
   {
     title: "State",
-    of: ({ activity, board, membership }) => marked(activity ?? membership.state, board?.simulated),
+    of: ({ activity, board, membership }) =>
+      marked(activity ?? membershipStateLabels[membership.state], board?.simulated),
   },
   { title: "CPU", of: ({ metrics }) => share(metrics.value?.cpuUsage) },
   { title: "Load", of: ({ metrics }) => metrics.value?.load[0]?.toFixed(2) },
@@ -39,7 +40,7 @@ export const usageColumns: readonly Column<NodeView>[] = [
 
 function nodeState({ activity, kind, machines = [], membership }: NodeView): string {
   if (kind === "manual") return "no peer";
-  const state = activity ?? membership.state;
+  const state = activity ?? membershipStateLabels[membership.state];
   return machines.length > 1 ? `${state} (copied card)` : state;
 }
 

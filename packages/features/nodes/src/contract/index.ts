@@ -89,7 +89,7 @@ export const updateNode = procedure({
 
 export const removeNode = procedure({
   name: "nodes.remove",
-  summary: "Remove a node from the list, whether it is reachable or not",
+  summary: "Remove a node from the list, even if it is down",
   input: nodeInputSchema,
   output: z.null(),
   returns: "The node is removed",

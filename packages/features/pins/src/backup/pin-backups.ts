@@ -120,7 +120,7 @@ function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPar
 
 /** A context for a user who has not logged in. It carries no evidence, so it works only on this node. */
 function onBehalfOf({ userId, userName }: Holder, correlationId: string): CallContext {
-  const refuse = () => Promise.reject(new MeshError("PERMISSION_DENIED", "Nobody has logged in"));
+  const refuse = () => Promise.reject(new MeshError("PERMISSION_DENIED", "Not logged in"));
   return {
     requester: { userName, userId, refusal: () => undefined },
     correlationId: correlationId.slice(0, 64),

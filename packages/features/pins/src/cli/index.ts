@@ -97,5 +97,7 @@ export const cli: FeatureCli = {
 };
 
 function unconfirmedNodes({ unconfirmed }: z.infer<typeof stopAllPins.output>): readonly string[] {
-  return unconfirmed.map((node) => `${node} has not confirmed this. It follows as soon as it can be reached`);
+  return unconfirmed.map(
+    (node) => `${node} has not confirmed this. It will apply the change as soon as it reconnects`,
+  );
 }

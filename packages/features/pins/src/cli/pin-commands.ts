@@ -111,6 +111,6 @@ function printPin(
 function unknownLevel({ nodeName, resource }: GpioView): MeshError {
   return new MeshError(
     "UNAVAILABLE",
-    `The level of ${resource} is unknown, because ${nodeName} does not answer`,
+    `The level of ${resource} is unknown, because ${nodeName} is not responding`,
   );
 }

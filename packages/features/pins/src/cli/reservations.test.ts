@@ -16,7 +16,7 @@ it.each([
   [false, "held"],
   [true, "queued"],
 ])(
-  "with prefersQueue %s, a pin that the user waits for means the reservation %s",
+  "with prefersQueue %s, resolves a pin that the user is queued for to the reservation %s",
   async (prefersQueue, id) => {
     const reservations = new Reservations({
       mesh,

@@ -78,7 +78,9 @@ export class Reservations {
     const mode = modeFor(value);
     const reserved = await mesh.call(reservePin, { node, resource, mode, ttlMs: null, purpose: "pictl" });
     const name = plainText(reserved.nodeName);
-    terminal.note(`You hold ${resource} of ${name} now, until: pictl pins release ${name} ${resource}\n`);
+    terminal.note(
+      `You now hold ${resource} of ${name}. To release it: pictl pins release ${name} ${resource}\n`,
+    );
     return reserved;
   }
 }

@@ -37,8 +37,8 @@ export const stopAllPins = procedure({
   summary: "Stop all outputs of all nodes",
   description:
     "Every output goes to its safe state, and stays there until the stop is cleared and the output is " +
-    "written again. Unreachable nodes are listed in `unconfirmed`, and stop as soon as they are " +
-    "reachable. I2C and SPI devices without a safe transaction stay as they are, and are listed in " +
+    "written again. Nodes that are down or not responding are listed in `unconfirmed`, and stop as soon as they " +
+    "reconnect. I2C and SPI devices without a safe transaction stay as they are, and are listed in " +
     "`unprotected`. The body is optional.",
   input: stopRequestSchema,
   output: stopListSchema,

@@ -32,7 +32,7 @@ export const writePin = procedure({
   summary: "Set the level of a pin, or its PWM",
   description:
     "The pin's owner checks the token at the moment of the write. With `applyWithinMs`, a write to an " +
-    "offline owner is deferred, and applied if the owner returns in that time and the lease is still " +
+    "owner that is down is deferred, and applied if the owner returns in that time and the lease is still " +
     "valid.",
   input: gpioWriteSchema.extend(reservationFields),
   output: gpioViewSchema,
@@ -43,7 +43,7 @@ export const writePin = procedure({
     body: gpioWriteSchema,
     otherwise: {
       status: 202,
-      returns: "The owner is offline, and gets the value when it is back",
+      returns: "The owner is down, and gets the value when it is back",
       applies: ({ pending }) => pending !== null,
     },
   },

@@ -21,18 +21,18 @@ function errorOf(decision: Decision): MeshError {
 const held = (changes: Partial<ReservationRecord> = {}, rest: Partial<Entry> = {}) =>
   entryOf(1, { state: "granted", ...changes }, rest);
 
-describe("decide, about what is free", () => {
-  it("grants it", () => {
+describe("decide, for a free resource", () => {
+  it("grants the request", () => {
     expect(decide(ledgerOf(), asked(1), noLimits)).toEqual({ kind: "grant", preempted: [] });
   });
 
-  it("grants a second device of a bus beside the first", () => {
+  it("grants a second device on the same bus", () => {
     const one = entryOf(1, { state: "granted" }, { claims: claimsOf("i2c-1:0x48", "gpio:2/i2c-1") });
     const other = { ...asked(2), claims: claimsOf("i2c-1:0x49", "gpio:2/i2c-1") };
     expect(decide(ledgerOf(one), other, noLimits).kind).toBe("grant");
   });
 
-  it("lets nobody pass one that waits for a part of it with the same priority", () => {
+  it("does not overtake a queued request of equal priority that needs the same channel", () => {
     const output = held({ resource: "GPIO18" });
     const waiter = entryOf(2, {}, { claims: claimsOf("gpio:18", "pwm:pwm0") });
     const ledger = ledgerOf(output, waiter);
@@ -49,8 +49,8 @@ describe("decide, about what is free", () => {
   });
 });
 
-describe("decide, about what is taken", () => {
-  it("names holder, name, purpose and the end of the lease, and when to try again", () => {
+describe("decide, for a reserved resource", () => {
+  it("reports the holder, name, purpose, lease end and retry time", () => {
     const ledger = ledgerOf(
       held({ name: "garden-pump", purpose: "waters tomatoes", ttlMs: 60_000 }, { endsAtMs: 30_000 }),
     );
@@ -63,13 +63,13 @@ describe("decide, about what is taken", () => {
     );
   });
 
-  it("says so when it stands until it is released", () => {
+  it("reports that a reservation without a lease lasts until it is released", () => {
     const error = errorOf(decide(ledgerOf(held()), asked(2), noLimits));
     expect(error.message).toMatch(/^GPIO18 is reserved by alice until released\./);
     expect(error.details).toEqual({});
   });
 
-  it("names the channel when it is not the pin that is taken", () => {
+  it("names the PWM channel when the conflict is over the channel", () => {
     const ledger = ledgerOf(held({ resource: "GPIO12" }, { claims: claimsOf("gpio:12", "pwm:pwm0") }));
     const other = { ...asked(2), claims: claimsOf("gpio:18", "pwm:pwm0") };
     expect(errorOf(decide(ledger, other, noLimits)).message).toMatch(
@@ -77,7 +77,7 @@ describe("decide, about what is taken", () => {
     );
   });
 
-  it("puts one who may wait behind those of the same priority and above, and before all others", () => {
+  it("queues a request behind those of equal or higher priority", () => {
     const ledger = ledgerOf(held(), entryOf(2, { priority: 5 }), entryOf(3), entryOf(4, { priority: -5 }));
     const waiter = asked(5, { priority: 0 }, { mayWait: true });
     expect(decide(ledger, waiter, noLimits)).toEqual({ kind: "wait", position: 3 });
@@ -89,7 +89,7 @@ describe("decide, about what is taken", () => {
 describe("preemption", () => {
   const agreed = { preemptible: true, priority: 1 } as const;
 
-  it("takes all that is in the way from those who agreed and have a lower priority", () => {
+  it("evicts all conflicting preemptible holders of lower priority", () => {
     const ledger = ledgerOf(
       entryOf(
         2,
@@ -106,13 +106,13 @@ describe("preemption", () => {
   });
 
   it.each([
-    ["none of them has agreed", { priority: 1 }, /does not allow preemption/],
+    ["a holder is not preemptible", { priority: 1 }, /does not allow preemption/],
     [
-      "one has the same priority",
+      "a holder has the same priority",
       { ...agreed, priority: 2 },
       /Its priority is 2: preemption needs a higher one/,
     ],
-  ])("takes none when %s", (_case, firm, message) => {
+  ])("evicts nobody when %s", (_case, firm, message) => {
     const ledger = ledgerOf(
       held(agreed),
       entryOf(2, { state: "granted", ...firm }, { claims: claimsOf("pwm:pwm0") }),
@@ -125,11 +125,11 @@ describe("preemption", () => {
     expect(decide(ledger, { ...other, mayWait: true }, noLimits).kind).toBe("wait");
   });
 
-  it("happens only when it is asked for", () => {
+  it("happens only on request", () => {
     expect(decide(ledgerOf(held(agreed)), asked(3, { priority: 2 }), noLimits).kind).toBe("refuse");
   });
 
-  it("does not pass one who waits with the same priority", () => {
+  it("does not overtake a queued request of equal priority", () => {
     const ledger = ledgerOf(held(agreed), entryOf(2, { priority: 2 }));
     const same = asked(3, { priority: 2 }, { preempt: true });
     expect(decide(ledger, same, noLimits).kind).toBe("refuse");
@@ -153,7 +153,7 @@ describe("limits", () => {
     ["i2cDevices", { ...garden, resource: "i2c-1:0x48", mode: modeOf({ kind: "i2c" }) }, 1],
     ["spiDevices", { ...garden, resource: "spi-0.0", mode: modeOf({ kind: "spi" }) }, 1],
     ["powerMilliwatts", { ...garden, ...other, powerMilliwatts: 1 }, 1],
-  ])("refuse what goes over the quota %s, with all its numbers", (name, changes, cost) => {
+  ])("reject a request that exceeds the quota %s, with limit and usage", (name, changes, cost) => {
     const limits = quota({ [name]: 3 }, { ...noUsage, [name]: 3 });
     const error = errorOf(decide(ledgerOf(), asked(2, changes, { mayWait: true }), limits));
     expect(error.code).toBe("RESOURCE_EXHAUSTED");
@@ -165,7 +165,7 @@ describe("limits", () => {
     expect(decide(ledgerOf(), asked(2, { ...changes, namespace: "home" }), limits).kind).toBe("grant");
   });
 
-  it("count what is held here and elsewhere, and not what is waited for", () => {
+  it("count local and remote grants, but not queued requests", () => {
     const ledger = ledgerOf(held(garden), entryOf(2, garden), entryOf(3, { ...garden, priority: -1 }));
     const elsewhere = { ...noUsage, pins: 1 };
     expect(decide(ledger, asked(4, { ...garden, ...other }), quota({ pins: 3 }, elsewhere)).kind).toBe(
@@ -183,13 +183,13 @@ describe("limits", () => {
     );
   });
 
-  it("let a tenant that is over one quota have what that quota does not concern", () => {
+  it("allow a tenant over one quota to reserve resources of other kinds", () => {
     const ledger = ledgerOf(held({ ...garden, powerMilliwatts: 50 }));
     const limits = quota({ powerMilliwatts: 20 });
     expect(decide(ledger, asked(2, { ...garden, ...other }), limits).kind).toBe("grant");
   });
 
-  it("keep the power budget of the board over all tenants, and name the field", () => {
+  it("enforce the board's power budget across tenants, and name the field", () => {
     const ledger = ledgerOf(held({ powerMilliwatts: 100.1 }));
     const limits = quota({}, noUsage, 165);
     const change = { ...garden, ...other, powerMilliwatts: 65 };
@@ -201,7 +201,7 @@ describe("limits", () => {
     expect(decide(ledger, asked(2, { ...change, powerMilliwatts: 64.9 }), limits).kind).toBe("grant");
   });
 
-  it("do not count what the one in the way will give back", () => {
+  it("do not count what a preempted holder will release", () => {
     const ledger = ledgerOf(held({ ...garden, preemptible: true, priority: -1, powerMilliwatts: 160 }));
     const limits = quota({ pins: 1 }, noUsage, 165);
     const change = { ...garden, powerMilliwatts: 165 };
@@ -209,18 +209,18 @@ describe("limits", () => {
     expect(decide(ledger, asked(2, change, { preempt: true }), limits).kind).toBe("grant");
   });
 
-  it("hold up nobody but the tenant they concern", () => {
+  it("do not let a tenant over quota block others", () => {
     const ledger = ledgerOf(entryOf(1, { ...garden, priority: 9 }));
     const limits = quota({ pins: 0 });
     expect(decide(ledger, asked(2), limits)).toEqual({ kind: "grant", preempted: [] });
   });
 });
 
-describe("bounds", () => {
+describe("capacity limits", () => {
   const many = (count: number, changes: (number: number) => Partial<ReservationRecord>) =>
     Array.from({ length: count }, (_, index) => entryOf(index + 10, changes(index)));
 
-  it("keep a line from growing without end, and leave the other lines alone", () => {
+  it("cap the length of one queue without affecting other queues", () => {
     const other = entryOf(2, { state: "granted", resource: "GPIO4" });
     const waiters = many(MOST_WAITING_FOR_ONE, (index) => ({ namespace: `tenant-${index}` }));
     const ledger = ledgerOf(held(), other, ...waiters);
@@ -231,16 +231,16 @@ describe("bounds", () => {
     expect(decide(ledger, asked(999, { resource: "GPIO4" }, { mayWait: true }), noLimits).kind).toBe("wait");
   });
 
-  it("keep a node from having more reservations than it can look after", () => {
+  it("cap the number of reservations on a node", () => {
     const devices = many(MOST_RESERVATIONS, (index) => ({ state: "granted", resource: `GPIO${index}` }));
     const full = ledgerOf(...devices);
     expect(errorOf(decide(full, asked(999, { resource: "GPIO999" }), noLimits))).toMatchObject({
       code: "RESOURCE_EXHAUSTED",
-      message: "This node has reached its limit of reservations: limit 256, used 256, requested 1",
+      message: "This node has reached its reservation limit: limit 256, used 256, requested 1",
     });
   });
 
-  it("leave each tenant as much room as it takes from the others", () => {
+  it("let a tenant take at most half of the remaining capacity", () => {
     const entries = [held({ namespace: "other" })];
     /** Lets tenants ask until they are refused, and says how much each of them got. */
     const fill = (namespaces: readonly string[], resource: (number: number) => string) =>
@@ -252,7 +252,7 @@ describe("bounds", () => {
           if (decision.kind === "refuse") {
             expect(decision.error).toMatchObject({
               code: "RESOURCE_EXHAUSTED",
-              message: expect.stringContaining(`of namespace ${namespace}, to keep room`),
+              message: expect.stringContaining(`for namespace ${namespace}, to leave room`),
             });
             return got;
           }
@@ -264,7 +264,7 @@ describe("bounds", () => {
     expect(fill(["four", "five"], (number) => `GPIO${number + 100}`)).toEqual([100, 50]);
   });
 
-  it("do not stand in the way of one who takes another's place", () => {
+  it("do not block a request that preempts another", () => {
     const devices = many(MOST_RESERVATIONS - 1, (index) => ({
       state: "granted",
       resource: `GPIO${index + 40}`,
@@ -275,7 +275,7 @@ describe("bounds", () => {
   });
 });
 
-it("decides by the record that is shown, and keeps none of it", () => {
+it("decide does not modify the ledger", () => {
   const ledger = ledgerOf(held());
   const before = structuredClone(ledger);
   decide(

@@ -66,7 +66,7 @@ function outOfRoom(
     .map(({ record }) => record);
   const full = noRoom(MOST_RESERVATIONS, all, namespace);
   if (full !== undefined) {
-    return new MeshError("RESOURCE_EXHAUSTED", `This node has reached its limit of reservations${full}`);
+    return new MeshError("RESOURCE_EXHAUSTED", `This node has reached its reservation limit${full}`);
   }
   if (!waits) return undefined;
   const line = all.filter((record) => record.state === "waiting" && record.resource === resource);
@@ -81,7 +81,7 @@ function noRoom(limit: number, present: readonly ReservationRecord[], namespace:
   if (used >= limit) return `: limit ${limit}, used ${used}, requested 1`;
   const mine = present.filter((record) => record.namespace === namespace).length;
   if (mine < limit - used) return undefined;
-  return ` of namespace ${namespace}, to keep room for others: limit ${mine}, used ${mine}, requested 1`;
+  return ` for namespace ${namespace}, to leave room for others: limit ${mine}, used ${mine}, requested 1`;
 }
 
 const MOST_NAMED = 3;

@@ -14,8 +14,8 @@ import {
 import { compareTokens } from "./token.ts";
 
 /** On a failure fast-check prints the seed and the shortest life that fails. */
-describe("a board over a random life", () => {
-  it("has one holder of each thing, keeps limits and the order in line, and leaves nothing idle", () => {
+describe("a board under random requests", () => {
+  it("maintains exclusivity, limits and queue order, and leaves no wanted pin idle", () => {
     const lives = fc.array(step, { minLength: 1, maxLength: 80, size: "max" });
     fc.assert(
       fc.property(lives, (steps) => live(steps)),
@@ -23,7 +23,7 @@ describe("a board over a random life", () => {
     );
   });
 
-  it("gives it in the end to everyone who has the patience, in their order", () => {
+  it("eventually grants every queued request, in priority order", () => {
     const priorities = fc.array(fc.integer({ min: -100, max: 100 }), { minLength: 1, maxLength: 40 });
     fc.assert(
       fc.property(priorities, (list) => {

@@ -3,14 +3,14 @@ import { claimsOf, entryOf, ledgerOf } from "../testing/ledger.fixture.ts";
 import { conflictOf, holdersInTheWay } from "./ledger.ts";
 
 describe("claims", () => {
-  it("conflict on one key, and name what they conflict on", () => {
+  it("conflict on the same key, which is reported", () => {
     expect(conflictOf(claimsOf("gpio:18", "pwm:pwm0"), claimsOf("gpio:12", "pwm:pwm0"))?.key).toBe(
       "pwm:pwm0",
     );
     expect(conflictOf(claimsOf("gpio:18"), claimsOf("gpio:12"))).toBeUndefined();
   });
 
-  it("stand beside each other only when both share the same", () => {
+  it("are compatible only when both are shared by the same bus", () => {
     const bus = claimsOf("gpio:2/i2c-1");
     expect(conflictOf(bus, claimsOf("gpio:2/i2c-1"))).toBeUndefined();
     expect(conflictOf(bus, claimsOf("gpio:2/i2c-3"))).toBeDefined();
@@ -18,7 +18,7 @@ describe("claims", () => {
     expect(conflictOf(claimsOf("gpio:2"), bus)).toBeDefined();
   });
 
-  it("of those who wait are in nobody's way", () => {
+  it("of queued requests block nobody", () => {
     const holder = entryOf(1, { state: "granted" });
     const ledger = ledgerOf(holder, entryOf(2), entryOf(3, { state: "granted", resource: "GPIO4" }));
     expect(holdersInTheWay(ledger, claimsOf("gpio:18"))).toEqual([holder]);

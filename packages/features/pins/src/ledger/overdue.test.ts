@@ -3,23 +3,23 @@ import { entryOf, idOf, ledgerOf } from "../testing/ledger.fixture.ts";
 import { overdue } from "./overdue.ts";
 
 describe("overdue", () => {
-  it("ends a lease at the very moment when nothing of it is left", () => {
+  it("ends a lease exactly at its expiry time", () => {
     const ledger = ledgerOf(entryOf(1, { state: "granted" }, { endsAtMs: 1_000 }));
     expect(overdue(ledger, 999.9)).toEqual({ ended: [], nextMs: 1_000 });
     expect(overdue(ledger, 1_000)).toEqual({ ended: [{ id: idOf(1), reason: "expired" }], nextMs: null });
   });
 
-  it("lets stand what has no end", () => {
+  it("never ends a reservation without a lease", () => {
     const ledger = ledgerOf(entryOf(1, { state: "granted" }), entryOf(2));
     expect(overdue(ledger, Number.MAX_SAFE_INTEGER)).toEqual({ ended: [], nextMs: null });
   });
 
-  it("reports a request that waited too long as given up", () => {
+  it("reports a queued request that timed out", () => {
     const ledger = ledgerOf(entryOf(1, {}, { endsAtMs: 500 }));
     expect(overdue(ledger, 500).ended).toEqual([{ id: idOf(1), reason: "gave up waiting" }]);
   });
 
-  it("ends one that was not written for as long as its watchdog waits", () => {
+  it("ends a reservation that was not written within its watchdog timeout", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted", watchdogMs: 200 }, { endsAtMs: 5_000, lastWriteMs: 1_000 }),
     );
@@ -27,7 +27,7 @@ describe("overdue", () => {
     expect(overdue(ledger, 1_200).ended).toEqual([{ id: idOf(1), reason: "watchdog" }]);
   });
 
-  it("tells the reason that came first, however late it looks", () => {
+  it("reports the earliest reason, even when it is checked late", () => {
     const times = { endsAtMs: 1_000, lastWriteMs: 900 };
     const ledger = ledgerOf(
       entryOf(1, { state: "granted", watchdogMs: 200 }, times),
@@ -39,12 +39,12 @@ describe("overdue", () => {
     ]);
   });
 
-  it("does not watch one that waits: nobody can write it", () => {
+  it("does not apply the watchdog to a queued request", () => {
     const ledger = ledgerOf(entryOf(1, { watchdogMs: 200 }, { endsAtMs: 5_000 }));
     expect(overdue(ledger, 4_000)).toEqual({ ended: [], nextMs: 5_000 });
   });
 
-  it("looks again at the next of all that are still to come", () => {
+  it("schedules the next check for the earliest deadline", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted" }, { endsAtMs: 100 }),
       entryOf(2, { state: "granted" }, { endsAtMs: 900 }),

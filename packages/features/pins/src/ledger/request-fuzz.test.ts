@@ -107,8 +107,8 @@ function flat(input: unknown): object {
 }
 
 /** On a failure fast-check prints the seed and the smallest request that fails. */
-describe("a request for a reservation", () => {
-  it("that is garbage is refused by name of what is wrong, and never crashes", () => {
+describe("a fuzzed reservation request", () => {
+  it("is rejected with the invalid field's name if malformed, and never crashes", () => {
     fc.assert(
       fc.property(fc.oneof(garbage, spoilt), (input) => {
         const error = refusalOf(input);
@@ -118,7 +118,7 @@ describe("a request for a reservation", () => {
     );
   });
 
-  it("that is well formed is accepted, or refused for fields that do not go together", () => {
+  it("is accepted if well formed, unless its fields conflict", () => {
     fc.assert(
       fc.property(good, (input) => {
         const error = refusalOf(input);

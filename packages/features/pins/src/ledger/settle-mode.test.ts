@@ -11,12 +11,12 @@ const methodOf = (mode: GpioMode) => (mode.kind === "pwm" ? mode.method : undefi
 const channelOfGpio12 = { claims: claimsOf("gpio:12", "pwm:pwm0") };
 
 describe("settleMode", () => {
-  it("takes hardware where there is some, and software elsewhere", () => {
+  it("picks hardware PWM where available, and software PWM elsewhere", () => {
     expect(settleMode(ledgerOf(), rules, "GPIO18", auto)).toEqual({ ...auto, method: "hardware" });
     expect(methodOf(settleMode(ledgerOf(), rules, "GPIO17", auto))).toBe("software");
   });
 
-  it("takes software when another pin has the channel, or waits for it", () => {
+  it("picks software PWM when another pin holds or is queued for the channel", () => {
     for (const state of ["granted", "waiting"] as const) {
       const ledger = ledgerOf(entryOf(1, { state, resource: "GPIO12" }, channelOfGpio12));
       expect(methodOf(settleMode(ledger, rules, "GPIO18", auto))).toBe("software");
@@ -24,12 +24,12 @@ describe("settleMode", () => {
     }
   });
 
-  it("waits for hardware behind the reservation that has the pin with its channel", () => {
+  it("picks hardware PWM when the channel is held by the same pin's current reservation", () => {
     const ledger = ledgerOf(entryOf(1, { state: "granted" }, { claims: claimsOf("gpio:18", "pwm:pwm0") }));
     expect(methodOf(settleMode(ledger, rules, "GPIO18", auto))).toBe("hardware");
   });
 
-  it("leaves alone what was said, and what is no PWM", () => {
+  it("does not change an explicit method or a non-PWM mode", () => {
     const ledger = ledgerOf(entryOf(1, { state: "granted", resource: "GPIO12" }, channelOfGpio12));
     for (const mode of [modeOf({ kind: "pwm", method: "hardware" }), modeOf({ kind: "output" })]) {
       expect(settleMode(ledger, rules, "GPIO18", mode)).toBe(mode);

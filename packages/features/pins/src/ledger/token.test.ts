@@ -5,12 +5,12 @@ import { compareTokens, parseToken, tokenOf } from "./token.ts";
 const part = fc.nat({ max: 999_999_999_999_999 });
 
 describe("fencing tokens", () => {
-  it("order by boot epoch, then by sequence, as numbers and not as text", () => {
+  it("are ordered numerically by boot epoch, then by sequence", () => {
     const tokens = ["10.1", "9.99", "9.100", "10.0", "9.9"];
     expect(tokens.sort(compareTokens)).toEqual(["9.9", "9.99", "9.100", "10.0", "10.1"]);
   });
 
-  it("keep their parts and their order, however large they are", () => {
+  it("preserve their parts and order for very large values", () => {
     fc.assert(
       fc.property(part, part, part, part, (epoch, seq, otherEpoch, otherSeq) => {
         const [one, other] = [tokenOf(epoch, seq), tokenOf(otherEpoch, otherSeq)];
@@ -22,7 +22,7 @@ describe("fencing tokens", () => {
   });
 
   it.each(["", "1", "1.", ".1", "1.2.3", "01.2", "-1.2", "1.2 ", "1e3.4", "1.1234567890123456"])(
-    "are not read from %j",
+    "cannot be parsed from %j",
     (text) => {
       expect(() => parseToken(text)).toThrow(
         expect.objectContaining({
@@ -38,7 +38,7 @@ describe("fencing tokens", () => {
     [1, 1.5],
     [1, Number.NaN],
     [1e15, 1],
-  ])("are not made of %d and %d", (epoch, seq) => {
+  ])("cannot be created from %d and %d", (epoch, seq) => {
     expect(() => tokenOf(epoch, seq)).toThrow(RangeError);
   });
 });

@@ -12,7 +12,7 @@ export interface TokenParts {
 export function tokenOf(bootEpoch: number, seq: number): FencingToken {
   const token = `${bootEpoch}.${seq}`;
   if (!fencingTokenSchema.safeParse(token).success) {
-    throw new RangeError(`${token} cannot be a fencing token`);
+    throw new RangeError(`${token} is not a valid fencing token`);
   }
   return token;
 }

@@ -28,42 +28,42 @@ const i2c = { resource: "i2c-1:0x48", mode: { kind: "i2c" } };
 
 describe("validateRequest", () => {
   it.each([
-    ["a level after the end of an input", { ...input, onExpire: "high" }, ["onExpire"]],
-    ["a level after the end of a device", { ...i2c, onExpire: "low" }, ["onExpire"]],
-    ["a watchdog over an input", { ...input, watchdogMs: 100 }, ["watchdogMs"]],
-    ["a watchdog over a device", { ...i2c, watchdogMs: 100 }, ["watchdogMs"]],
-    ["an input's value to be kept", { ...input, keep: true }, ["keep"]],
+    ["an onExpire level for an input", { ...input, onExpire: "high" }, ["onExpire"]],
+    ["an onExpire level for a bus device", { ...i2c, onExpire: "low" }, ["onExpire"]],
+    ["a watchdog for an input", { ...input, watchdogMs: 100 }, ["watchdogMs"]],
+    ["a watchdog for a bus device", { ...i2c, watchdogMs: 100 }, ["watchdogMs"]],
+    ["keep for an input", { ...input, keep: true }, ["keep"]],
     [
-      "several at once",
+      "several problems at once",
       { ...input, keep: true, onExpire: "low", watchdogMs: 60 },
       ["onExpire", "watchdogMs", "keep"],
     ],
-  ])("refuses %s, and names the field", (_case, changes, fields) => {
+  ])("rejects %s, and names the field", (_case, changes, fields) => {
     expect(fieldsOf(changes)).toEqual(fields);
   });
 
   it.each([
-    ["no end of the term, and a line to wait in", { ttlMs: null, waitMs: 1_000 }],
-    ["preemption, or else a wait", { preempt: true, waitMs: 1_000 }],
+    ["a queued request without a lease", { ttlMs: null, waitMs: 1_000 }],
+    ["preemption together with a wait", { preempt: true, waitMs: 1_000 }],
     ["a watchdog within the lease", { ttlMs: 1_000, watchdogMs: 999 }],
     ["a watchdog longer than a lease that is renewed", { ttlMs: 1_000, watchdogMs: 30_000 }],
-    ["a watchdog over what has no end", { ttlMs: null, watchdogMs: 3_600_000 }],
-    ["an input that stays as it is", { ...input, onExpire: "hold", keep: false }],
-    ["power that comes from elsewhere than the pin", { powerMilliwatts: 5_000 }],
+    ["a watchdog without a lease", { ttlMs: null, watchdogMs: 3_600_000 }],
+    ["onExpire hold for an input", { ...input, onExpire: "hold", keep: false }],
+    ["more power than a pin can supply", { powerMilliwatts: 5_000 }],
   ])("accepts %s", (_case, changes) => {
     expect(fieldsOf(changes)).toEqual([]);
   });
 });
 
 describe("keepOf", () => {
-  it("keeps what stands until it is released, and what is told to", () => {
+  it("defaults to true only for reservations without a lease", () => {
     expect(keepOf(requestOf({ ttlMs: null }))).toBe(true);
     expect(keepOf(requestOf({ ttlMs: null, keep: false }))).toBe(false);
     expect(keepOf(requestOf({}))).toBe(false);
     expect(keepOf(requestOf({ keep: true }))).toBe(true);
   });
 
-  it("has nothing to keep of an input", () => {
+  it("is false for an input", () => {
     expect(keepOf(requestOf({ ...input, ttlMs: null }))).toBe(false);
   });
 });
@@ -78,7 +78,7 @@ describe("valueFits", () => {
     [{ kind: "input" }, { level: "high" }, "value"],
     [{ kind: "i2c" }, { level: "high" }, "value"],
     [{ kind: "spi" }, { dutyCycle: 1 }, "value"],
-  ] as const)("of %j and %j finds fault with %s", (mode, value, field) => {
+  ] as const)("for mode %j and value %j, reports the invalid field %s", (mode, value, field) => {
     const error = valueFits(modeOf(mode), value);
     expect(error?.details.fields?.map((problem) => problem.field)).toEqual(field && [field]);
     if (field !== undefined) expect(error?.code).toBe("INVALID_ARGUMENT");

@@ -11,17 +11,17 @@ const limitOf = (pins: number, boardMilliwatts: number | null = null): Limits =>
 });
 
 describe("nextInLine", () => {
-  it("gives nothing to nobody", () => {
+  it("returns nothing for an empty queue", () => {
     expect(nextInLine(ledgerOf(entryOf(1, { state: "granted" })), noLimits)).toEqual([]);
     expect(nextInLine(ledgerOf(), noLimits)).toEqual([]);
   });
 
-  it("takes the highest priority, then who came first, whatever their order in memory", () => {
+  it("orders by priority, then by arrival, regardless of the order in memory", () => {
     const ledger = ledgerOf(entryOf(4), entryOf(3, { priority: 1 }), entryOf(2, { priority: 1 }), entryOf(1));
     expect(nextInLine(ledger, noLimits)).toEqual([idOf(2)]);
   });
 
-  it("gives to several at once what does not conflict", () => {
+  it("grants several non-conflicting requests at once", () => {
     const share = (address: string) => ({ claims: claimsOf(`i2c-1:${address}`, "gpio:2/i2c-1") });
     const ledger = ledgerOf(
       entryOf(1, {}, share("0x48")),
@@ -32,7 +32,7 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, noLimits)).toEqual([idOf(1), idOf(3), idOf(4)]);
   });
 
-  it("keeps for the first what is free already, until it can have all of it", () => {
+  it("holds free resources for the first request until all that it needs are free", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted" }),
       entryOf(2, {}, { claims: claimsOf("gpio:18", "pwm:pwm0") }),
@@ -43,7 +43,7 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, noLimits)).toEqual([idOf(5)]);
   });
 
-  it("lets a request that its tenant's quota holds back hold up neither its own line nor others", () => {
+  it("does not let a request over its quota block any queue", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted", namespace: "garden", resource: "GPIO4" }),
       entryOf(2, { namespace: "garden", priority: 5 }),
@@ -54,13 +54,13 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, limitOf(2))).toEqual([idOf(2), idOf(4)]);
   });
 
-  it("counts what it has just given against the quota of the next", () => {
+  it("counts each new grant against the quota for the next request", () => {
     const garden = { namespace: "garden" } as const;
     const ledger = ledgerOf(entryOf(1, garden), entryOf(2, { ...garden, resource: "GPIO4" }), entryOf(3));
     expect(nextInLine(ledger, limitOf(1))).toEqual([idOf(1)]);
   });
 
-  it("keeps the power budget, and gives to others what is left of it", () => {
+  it("enforces the power budget, and grants requests that fit the remainder", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted", resource: "GPIO4", powerMilliwatts: 100 }),
       entryOf(2, { powerMilliwatts: 100 }),
@@ -69,7 +69,7 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, limitOf(9, 165))).toEqual([idOf(3)]);
   });
 
-  it("asks once for what each tenant holds elsewhere, however many of its requests wait", () => {
+  it("looks up each tenant's remote usage once, however many requests it has queued", () => {
     const asked: string[] = [];
     const limits: Limits = {
       quotaOf: (namespace) => ({ namespace, pins: 1 }),

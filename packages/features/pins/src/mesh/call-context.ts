@@ -13,7 +13,7 @@ export function remaining(context: CallContext, clock: Pick<Clock, "monotonic">)
   const untilMs = clock.monotonic() + context.timeoutMs;
   return () => {
     const leftMs = untilMs - clock.monotonic();
-    if (leftMs <= 0) throw new MeshError("DEADLINE_EXCEEDED", `Not done within ${context.timeoutMs} ms`);
+    if (leftMs <= 0) throw new MeshError("DEADLINE_EXCEEDED", `Timed out after ${context.timeoutMs} ms`);
     return withTimeout(context, leftMs);
   };
 }

@@ -45,8 +45,8 @@ function squares(frequencyHz: number): void {
   for (const pin of PINS) mesh.peer(1).simulation.pins.square(pin, frequencyHz);
 }
 
-describe("following the pins of a node", () => {
-  it("tells of edges as the kernel saw them, to readers at any peer", async () => {
+describe("watching a node's pins", () => {
+  it("delivers edges as the kernel reported them to watchers on any node", async () => {
     const readers = [0, 1, 2].map((at) => follow(at));
     await mesh.run(500);
     mesh.peer(1).simulation.pins.set(17, "high");
@@ -67,7 +67,7 @@ describe("following the pins of a node", () => {
     }
   });
 
-  it("loses and counts none of 1,000 edges a second on 8 pins", async () => {
+  it("delivers 1,000 edges a second on 8 pins without loss", async () => {
     const there = follow(1);
     const elsewhere = follow(0);
     await mesh.run(500);
@@ -81,7 +81,7 @@ describe("following the pins of a node", () => {
     expect([there.coalesced(), elsewhere.coalesced()]).toEqual([0, 0]);
   });
 
-  it("goes on over an interruption, and counts what nobody kept", async () => {
+  it("resumes after an interruption, and counts the dropped changes", async () => {
     const there = follow(1);
     const { messages, changes, coalesced } = follow(0);
     await mesh.run(500);
@@ -103,7 +103,7 @@ describe("following the pins of a node", () => {
     expect(changes().length + coalesced()).toBe(there.changes().length);
   });
 
-  it("goes on when the node has started again", async () => {
+  it("resumes after the node restarts", async () => {
     const { messages, changes } = follow(0);
     await mesh.run(500);
     mesh.kill(1);
@@ -118,7 +118,7 @@ describe("following the pins of a node", () => {
     expect(changes()).toMatchObject([{ gpio: 17, level: "high" }]);
   });
 
-  it("tells nobody of pins that they may not watch, nor of others than they asked for", async () => {
+  it("delivers only changes of pins that were requested and may be watched", async () => {
     const toms = follow(0, { node: nodeIdOf(1) }, "tom");
     const one = follow(0, { node: nodeIdOf(1), id: buttons[1]?.id ?? "" });
     const home = follow(0, { node: nodeIdOf(1), namespace: "home" });
@@ -136,7 +136,7 @@ describe("following the pins of a node", () => {
     expect(gpios(own)).toEqual([]);
   });
 
-  it("is refused at once for who may not, for what is no reservation, and for strangers", async () => {
+  it("fails immediately without the right, or for an invalid id or unknown node", async () => {
     const refused = (query: object, name?: string) => {
       expect(() => follow(0, query, name)).toThrow();
       try {

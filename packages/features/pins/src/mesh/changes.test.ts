@@ -43,8 +43,8 @@ async function served() {
   return made;
 }
 
-describe("waiting for changes of another node", () => {
-  it("ends with the first one, as its owner told it", async () => {
+describe("long-polling another node for changes", () => {
+  it("returns the first change as its owner reported it", async () => {
     const { poll, feed, clock, finish } = await served();
     const polling = poll();
     await clock.advance(1_000);
@@ -56,7 +56,7 @@ describe("waiting for changes of another node", () => {
     expect(clock.monotonic() - startedMs).toBeLessThanOrEqual(20);
   });
 
-  it("gathers those that come one after the other", async () => {
+  it("batches consecutive changes", async () => {
     const { poll, feed, clock, finish } = await served();
     const polling = poll({ gatherMs: 20 });
     for (let count = 0; count < 10; count++) {
@@ -66,7 +66,7 @@ describe("waiting for changes of another node", () => {
     expect((await finish(polling)).changes.length).toBeGreaterThanOrEqual(9);
   });
 
-  it("goes on where it was, and counts what was overwritten meanwhile", async () => {
+  it("resumes at the cursor, and counts overwritten changes", async () => {
     const { poll, feed, finish } = await served();
     const { cursor } = await finish(poll({ cursor: undefined, waitMs: 0 }));
     for (let count = 0; count < 5_000; count++) feed.add(changeOf({ gpio: count % 2 }));
@@ -83,7 +83,7 @@ describe("waiting for changes of another node", () => {
     expect(seen + coalesced).toBe(5_000);
   });
 
-  it("ends empty when the time is over", async () => {
+  it("returns no changes on timeout", async () => {
     const { poll, clock, finish } = await served();
     const startedMs = clock.monotonic();
     const batch = await finish(poll({ waitMs: 300 }));
@@ -91,7 +91,7 @@ describe("waiting for changes of another node", () => {
     expect(clock.monotonic() - startedMs).toBeLessThan(400);
   });
 
-  it("ends at once, here and there, when nobody waits any more", async () => {
+  it("ends on both nodes as soon as it is cancelled", async () => {
     const { poll, clock, finish, feed } = await served();
     let readers = 0;
     const observe = feed.observe.bind(feed);
@@ -113,7 +113,7 @@ describe("waiting for changes of another node", () => {
     expect(readers).toBe(0);
   });
 
-  it("tells of no pin that the user may not watch, even when its own peer forgets to ask", async () => {
+  it("is filtered by the owner to the pins that the user may watch", async () => {
     const { poll, feed, finish } = await served();
     const cursor = feed.cursor();
     feed.add(changeOf({ namespace: "plant", gpio: 1 }));
@@ -133,7 +133,7 @@ describe("waiting for changes of another node", () => {
     expect(await finish(refusalOf(poll({}, liar)))).toContain("PERMISSION_DENIED");
   });
 
-  it("is refused beyond so many readers of one node, until one of them ends", async () => {
+  it("is rejected while the node's reader limit is reached", async () => {
     const { poll, clock, feed, finish } = await served();
     const waiting = Array.from({ length: 64 }, () => poll());
     await clock.advance(50);
@@ -154,16 +154,16 @@ describe("waiting for changes of another node", () => {
   };
   it.each(
     Object.entries({
-      "no JSON": new TextEncoder().encode("?"),
+      "that is not JSON": new TextEncoder().encode("?"),
       "without a filter": { ...good, filter: undefined },
       "with a wait of years": { ...good, waitMs: 1e12 },
       "with a negative limit": { ...good, limit: -1 },
-      "with half a limit": { ...good, limit: 1.5 },
-      "with a cursor of kilobytes": { ...good, cursor: "x".repeat(1_000) },
-      "with more ids than it takes": { ...good, filter: { namespace: null, ids: Array(101).fill(id) } },
-      "with ids that are none": { ...good, filter: { namespace: null, ids: ["__proto__"] } },
+      "with a fractional limit": { ...good, limit: 1.5 },
+      "with an oversized cursor": { ...good, cursor: "x".repeat(1_000) },
+      "with too many ids": { ...good, filter: { namespace: null, ids: Array(101).fill(id) } },
+      "with invalid ids": { ...good, filter: { namespace: null, ids: ["__proto__"] } },
     }),
-  )("is refused when it is asked for %s", async (_name, payload) => {
+  )("rejects a request %s", async (_name, payload) => {
     const { network, finish } = await served();
     const bytes = payload instanceof Uint8Array ? payload : encodeJson(payload);
     const asked = network.request(OWNER, CHANGES_METHOD, bytes, { timeoutMs: 1_000 });
@@ -171,7 +171,7 @@ describe("waiting for changes of another node", () => {
   });
 
   it.each(["", "nonsense", "9.9.9", "1.-1.0", "1.1e9.0", "1.0.0.0"])(
-    "begins anew at the cursor %j of another life",
+    "starts afresh for the unknown cursor %j",
     async (cursor) => {
       const { network, finish } = await served();
       const bytes = encodeJson({ ...good, cursor: cursor === "" ? null : cursor });
@@ -184,8 +184,8 @@ describe("waiting for changes of another node", () => {
   );
 });
 
-describe("a node that is believed dead", () => {
-  it("is waited for no longer, though its connection stands", async () => {
+describe("a node that is down", () => {
+  it("is no longer polled, even if its connection is still open", async () => {
     const { poll, clock, believe, finish } = await served();
     const refused = refusalOf(poll());
     await clock.advance(200);
@@ -196,29 +196,29 @@ describe("a node that is believed dead", () => {
   });
 });
 
-describe("an answer with changes", () => {
+describe("a response with changes", () => {
   const { type: _, node: __, ...change } = changeOf();
   it.each(
     Object.entries({
-      "no JSON": new TextEncoder().encode("?"),
-      null: null,
-      "without a cursor": { changes: [], coalesced: 0 },
-      "more changes than were asked for": { cursor: "1", changes: Array(101).fill(change), coalesced: 0 },
-      "of a reservation of another node": {
+      "is not JSON": new TextEncoder().encode("?"),
+      "is null": null,
+      "has no cursor": { changes: [], coalesced: 0 },
+      "has more changes than requested": { cursor: "1", changes: Array(101).fill(change), coalesced: 0 },
+      "names another node's reservation": {
         cursor: "1",
         changes: [{ ...change, reservation: reservationIdOf("node-other-0001", ULID) }],
         coalesced: 0,
       },
-      "a negative count": { cursor: "1", changes: [], coalesced: -1 },
-      "a level that there is not": { cursor: "1", changes: [{ ...change, level: "maybe" }], coalesced: 0 },
+      "has a negative count": { cursor: "1", changes: [], coalesced: -1 },
+      "has an invalid level": { cursor: "1", changes: [{ ...change, level: "maybe" }], coalesced: 0 },
     }),
-  )("is not taken when it is %s", async (_name, answer) => {
+  )("is rejected if it %s", async (_name, answer) => {
     const { answerWith, finish, poll } = await fixture();
     answerWith(answer, CHANGES_METHOD);
-    expect(await finish(refusalOf(poll({ waitMs: 0 })))).toMatch(/^UNAVAILABLE .*no answer/);
+    expect(await finish(refusalOf(poll({ waitMs: 0 })))).toMatch(/^UNAVAILABLE .*sent an invalid response/);
   });
 
-  it("is of the node that gave it, whatever it says", async () => {
+  it("is attributed to its sender, whichever node it names", async () => {
     const { answerWith, finish, poll } = await fixture();
     const lie = { ...change, node: "node-other-0001", type: "gpio.state.changed" };
     answerWith({ cursor: "1", changes: [lie], coalesced: 0 }, CHANGES_METHOD);

@@ -27,8 +27,8 @@ async function reserve(resource: string, kind: string) {
 
 const write = (grant: object, level: string) => ({ op: "write", writes: [{ ...grant, value: { level } }] });
 
-describe("the requests of a channel", () => {
-  it("run in order, and an invalid one fails alone", async () => {
+describe("channel requests", () => {
+  it("run in order, and an invalid one does not affect the others", async () => {
     const [led, button] = [await reserve("GPIO17", "output"), await reserve("GPIO27", "input")];
     const read = { op: "read", ids: [led.id, button.id] };
     machine.simulation.pins.set(27, "high");
@@ -53,7 +53,7 @@ describe("the requests of a channel", () => {
     ]);
   });
 
-  it("each pass the guard", async () => {
+  it("are each checked by the guard", async () => {
     const led = await reserve("GPIO17", "output");
     const read = { op: "read", ids: [led.id] };
     const stranger = user("eve", ({ namespace }) => namespace === "default");
@@ -69,7 +69,7 @@ describe("the requests of a channel", () => {
     expect(await ask([read])).toEqual(["ABORTED"]);
   });
 
-  it("reach bus devices, and wait for the next call after many bytes or a slow transfer", async () => {
+  it("reach bus devices, and defer the rest to the next call after a large or slow transfer", async () => {
     const [sensor, converter] = [await reserve("i2c-1:0x48", "i2c"), await reserve("spi-0.0", "spi")];
     const spi = (bytes: readonly number[]) => ({ op: "spi", ...converter, transfers: [{ bytes }] });
     const i2c = { op: "i2c", ...sensor, operations: [{ op: "read", length: 1 }] };

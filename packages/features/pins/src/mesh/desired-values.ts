@@ -72,7 +72,10 @@ export class DesiredValues {
     const { documents, now, clock, settings } = this.#components;
     const record = documents.node(node).collection(reservationsCollection).get(id);
     if (record === undefined) {
-      throw new MeshError("NOT_FOUND", "The node is unreachable, and the reservation is not known here");
+      throw new MeshError(
+        "NOT_FOUND",
+        "The node is not responding, and this node does not know the reservation",
+      );
     }
     const { requester } = context;
     demandRight(requester, "update", record.namespace, id);
@@ -94,7 +97,7 @@ export class DesiredValues {
     }
     const retryAfterMs = this.#rate.take(id, clock.monotonic());
     if (retryAfterMs > 0) {
-      const message = "Too many values are waiting for offline nodes: try again later";
+      const message = "Too many values are queued for nodes that are down: try again later";
       throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs });
     }
     // The owner checks the deadline against its own clock.
@@ -116,7 +119,7 @@ export class DesiredValues {
     if (now(node) >= nowMs + applyWithinMs) {
       throw new MeshError(
         "DEADLINE_EXCEEDED",
-        "The node is unreachable, and the value expired while it was being saved",
+        "The node is not responding, and the value expired while it was being saved",
       );
     }
     return record;

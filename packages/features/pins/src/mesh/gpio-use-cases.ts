@@ -3,11 +3,11 @@ import { pollFeed } from "@pi-controller/procedures";
 import type { GpioUseCases } from "../use-cases.ts";
 import { wantedChanges } from "./call-context.ts";
 import { DesiredValues } from "./desired-values.ts";
-import { HeardPins } from "./heard-pins.ts";
 import { limitSettings } from "./limit-settings.ts";
 import { nodeDescriptions } from "./node-descriptions.ts";
 import { ownerOf } from "./owner-of.ts";
 import { pinOwner } from "./owner-procedures.ts";
+import { PinStateCache } from "./pin-state-cache.ts";
 import { writeBatch, writePin } from "./pin-writes.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 import { ReservationViews } from "./reservation-views.ts";
@@ -18,7 +18,7 @@ export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
   const { clock, feed, procedures } = components;
   const nodeOf = (id: ReservationId) => ownerOf(components, id);
   const desired = new DesiredValues(components);
-  const views = new ReservationViews({ ...components, desired, heard: new HeardPins({ clock }) });
+  const views = new ReservationViews({ ...components, desired, stateCache: new PinStateCache({ clock }) });
   const writing = { ...components, desired, nodeOf, views };
   return {
     list: (query, context) => views.list(query, context),

@@ -37,7 +37,7 @@ async function begin(): Promise<{
 }
 
 describe("a hostile member", () => {
-  it("stops nobody with a record that is not signed", async () => {
+  it("cannot trigger an emergency stop with an unsigned record", async () => {
     const { mesh, pump, token } = await begin();
     const stop = { cause: "user", by: "ada", reason: "", since: "2026-01-01T00:00:00.000Z" } as const;
     const forged = mesh.peer(2).documents.mesh.collection(stopsCollection);
@@ -51,7 +51,7 @@ describe("a hostile member", () => {
     );
   });
 
-  it("has no value shown as waiting that the owner never looks at", async () => {
+  it("cannot make a value for another node appear as pending", async () => {
     const { mesh, pump, token } = await begin();
     const left = {
       id: pump.id,
@@ -70,7 +70,7 @@ describe("a hostile member", () => {
     expect((await mesh.finish(gpio.get(pump.id, contextOf()))).pending).toBeNull();
   });
 
-  it("that hashes to another node's prefix gets nothing that is meant for that one's pins", () => {
+  it("cannot receive another node's requests through an id prefix collision", () => {
     const prefixes = new Map<string, string>();
     let twins: readonly [string, string] | undefined;
     for (let index = 0; twins === undefined; index++) {
@@ -102,7 +102,7 @@ describe("a hostile member", () => {
     expect(ownerWith([one, other], one)).toBe(one);
   });
 
-  it("shows none of another node's reservations as its own", async () => {
+  it("cannot list another node's reservations as its own", async () => {
     const { mesh, pump } = await begin();
     const copy = { ...recordOf(nodeIdOf(1)), id: pump.id, resource: "GPIO4" };
     await mesh.endOwner(2);
@@ -115,8 +115,8 @@ describe("a hostile member", () => {
   });
 });
 
-describe("values that are left for an owner that is away", () => {
-  it("are withdrawn by a later write that the owner has done", async () => {
+describe("deferred values", () => {
+  it("are withdrawn by a later successful write", async () => {
     const { mesh } = await begin();
     const { documents, settings } = mesh.peer(0);
     const id = reservationIdOf(OWNER, ULID);
@@ -149,7 +149,7 @@ describe("values that are left for an owner that is away", () => {
     expect(desired.get(id)).toBeUndefined();
   });
 
-  it("are not written to all cards of the mesh as fast as somebody can ask", async () => {
+  it("are rate-limited, because every node writes them to its card", async () => {
     const { mesh, pump, token } = await begin();
     const { gpio } = mesh.peer(0);
     mesh.kill(1);

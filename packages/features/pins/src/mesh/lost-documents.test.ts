@@ -7,7 +7,7 @@ describe("a node that has lost its documents", () => {
   let mesh: GpioMesh;
   afterEach(() => mesh.dispose());
 
-  it("goes on with what it had granted as soon as others have told it, under the same id and token", async () => {
+  it("restores its grants from other nodes' copies, with the same ids and tokens", async () => {
     mesh = await startGpioMesh({ nodes: 2 });
     const request = reservationRequestSchema.parse({
       node: nodeIdOf(0),

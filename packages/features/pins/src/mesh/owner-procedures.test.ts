@@ -64,7 +64,7 @@ async function served() {
 }
 
 describe("a request to another node's pins", () => {
-  it.each(names)("does %s there, once, for who asks", async (name) => {
+  it.each(names)("runs %s on the owner once, as the caller", async (name) => {
     const { ask, owner, finish } = await served();
     const answer = await finish(ask(name));
     expect(owner.asked).toHaveLength(1);
@@ -80,7 +80,7 @@ describe("a request to another node's pins", () => {
     else expect(answer).toBeTruthy();
   });
 
-  it("brings all that was given, and the key of the whole", async () => {
+  it("forwards all arguments and the outer request's idempotency key", async () => {
     const { ask, owner, finish } = await served();
     const whole = contextOf("ada", { idempotencyKey: "the-same-again", isNested: true });
     await finish(ask("reserve", { request }, whole));
@@ -96,7 +96,7 @@ describe("a request to another node's pins", () => {
     expect(owner.asked[3]?.given).toEqual({ request: { reason: "" }, ofMesh: undefined });
   });
 
-  it("is refused for who proves nothing, before the owner hears of it", async () => {
+  it("is rejected without valid evidence, before it reaches the owner", async () => {
     const { ask, owner, finish } = await served();
     const context = contextOf("ada", { evidence: async () => "a lie" });
     expect(await finish(refusalOf(ask("write", asked.write, context)))).toMatch(
@@ -108,7 +108,7 @@ describe("a request to another node's pins", () => {
     expect(owner.asked).toEqual([]);
   });
 
-  it("that stops outputs is taken, however much waits for an owner whose disk hangs", async () => {
+  it("is accepted for an emergency stop, even behind a backlog on a hung disk", async () => {
     const { ask, owner, clock, finish } = await served();
     owner.before = () => new Promise(() => undefined);
     const calls = Array.from({ length: 200 }, () => refusalOf(ask("write")));
@@ -119,7 +119,7 @@ describe("a request to another node's pins", () => {
     expect(refusals.filter((refusal) => refusal.startsWith("RESOURCE_EXHAUSTED"))).toHaveLength(72);
   });
 
-  it("ends with what the owner throws, fields and all", async () => {
+  it("fails with the owner's error, including its fields", async () => {
     const { ask, owner, finish } = await served();
     owner.before = async () => {
       const fields = [{ field: "resource", message: "taken" }];
@@ -133,7 +133,7 @@ describe("a request to another node's pins", () => {
     });
   });
 
-  it("is taken hundreds of times a second from one node", async () => {
+  it("can be sent hundreds of times a second from one node", async () => {
     const { ask, finish } = await served();
     for (let round = 0; round < 50; round++) {
       const ends = await finish(Promise.all(Array.from({ length: 10 }, () => refusalOf(ask("write")))));
@@ -142,24 +142,24 @@ describe("a request to another node's pins", () => {
   });
 });
 
-describe("an answer of another node", () => {
+describe("a response from another node", () => {
   const results = {
-    "another reservation than was asked for": [{ id: elsewhere, observed }],
-    "fewer results than writes": [],
-    "more results than writes": [
+    "names the wrong reservation": [{ id: elsewhere, observed }],
+    "has fewer results than writes": [],
+    "has more results than writes": [
       { id, observed },
       { id, observed },
     ],
-    "an error code that there is not": [{ id, error: { code: "EVIL", detail: "" } }],
-    "a value that is none": [{ id, observed: { ...observed, level: "maybe" } }],
+    "has an unknown error code": [{ id, error: { code: "EVIL", detail: "" } }],
+    "has an invalid value": [{ id, observed: { ...observed, level: "maybe" } }],
   };
-  it.each(Object.entries(results))("is not taken when it is %s", async (_name, answer) => {
+  it.each(Object.entries(results))("is rejected if it %s", async (_name, answer) => {
     const { answerWith, ask, finish } = await fixture();
     answerWith(answer);
-    expect(await finish(refusalOf(ask("write")))).toMatch(/^UNAVAILABLE .*no answer/);
+    expect(await finish(refusalOf(ask("write")))).toMatch(/^UNAVAILABLE .*sent an invalid response/);
   });
 
-  it("is not taken with a reservation of some third node", async () => {
+  it("is rejected if it contains a third node's reservation", async () => {
     const other = ownedOf("node-other-0001");
     for (const [name, answer] of [
       ["reserve", other],

@@ -39,7 +39,7 @@ function ofOwner<Shape extends z.ZodRawShape, Output extends z.ZodType>(
 ) {
   return procedure({
     name: `pin-owner.${name}`,
-    summary: `Have the node with the pins do its part: ${name}`,
+    summary: `Run on the node that owns the pins: ${name}`,
     input: z.strictObject({ node: nodeIdSchema, ...shape }),
     output,
     right: "authenticated",

@@ -8,7 +8,7 @@ import { writeBatch } from "./pin-writes.ts";
 const IDS = ["1793e91c-01KDVDNA00ZY8KQDZEF4C74F2C", "2793e91c-01KDVDNA00ZY8KQDZEF4C74F2C"] as const;
 const OBSERVED = { kind: "digital", level: "high" };
 
-it("tells what was written when another node never answers, within the caller's time", async () => {
+it("returns partial results within the caller's deadline when a node never responds", async () => {
   const times: number[] = [];
   const call = async (
     _: unknown,

@@ -39,7 +39,7 @@ export async function writePin(
   }
   // The owner has answered, so it is reachable whatever the result.
   const [result] = results;
-  if (result === undefined) throw new MeshError("INTERNAL", "A write has no result");
+  if (result === undefined) throw new MeshError("INTERNAL", "No result was returned for a write");
   if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
   await desired.withdraw(id, node);
   // Build the response without another request if the owner's record is known here.
@@ -50,7 +50,7 @@ export async function writePin(
   }
   const [owned] = await procedures.call(pinOwner.list, { node, ids: [id] }, left());
   if (owned === undefined)
-    throw new MeshError("NOT_FOUND", "The value was set, but the reservation has ended since");
+    throw new MeshError("NOT_FOUND", "The value was set, but the reservation has since ended");
   return views.ofOwner(node, owned);
 }
 
@@ -96,7 +96,7 @@ function failed(id: ReservationId, error: unknown): WriteResult {
 }
 
 function shown(id: ReservationId, result: WriteResult | undefined): GpioBatchResult["results"][number] {
-  if (result === undefined) throw new MeshError("INTERNAL", "A write has no result");
+  if (result === undefined) throw new MeshError("INTERNAL", "No result was returned for a write");
   return "error" in result
     ? { id, ok: false, observed: null, error: result.error }
     : { id, ok: true, observed: result.observed, error: null };

@@ -14,13 +14,13 @@ import type { OwnedReservation } from "../owner/pin-owner.ts";
 import { gpioOf, parseResource, resourceText } from "../resources/resource-text.ts";
 import { mayIn, remaining, withTimeout } from "./call-context.ts";
 import type { DesiredValues } from "./desired-values.ts";
-import type { HeardPins } from "./heard-pins.ts";
 import { pinOwner } from "./owner-procedures.ts";
+import type { PinStateCache } from "./pin-state-cache.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 
 type Components = Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "documents" | "clock"> & {
   readonly desired: DesiredValues;
-  readonly heard: HeardPins;
+  readonly stateCache: PinStateCache;
 };
 
 type OwnerAnswer = ReadonlyMap<ReservationId, OwnedReservation>;
@@ -83,8 +83,8 @@ export class ReservationViews {
 
   /** Builds a view from the owner's live answer. */
   ofOwner(node: NodeId, { record, gpio, position, remainingMs, observed, asOf }: OwnedReservation): GpioView {
-    const { heard, nodes } = this.#components;
-    const current = heard.current(record.id, { observed, asOf }, nodes.stateOf(node));
+    const { stateCache, nodes } = this.#components;
+    const current = stateCache.current(record.id, { observed, asOf }, nodes.stateOf(node));
     return this.#view(node, record, { gpio, position, remainingMs, observed: current });
   }
 
@@ -94,19 +94,19 @@ export class ReservationViews {
    * @param records all of the node's records; looked up if omitted
    */
   ofRecord(node: NodeId, record: ReservationRecord, records = this.#recordsOf(node)): GpioView {
-    const { heard, nodes } = this.#components;
+    const { stateCache, nodes } = this.#components;
     return this.#view(node, record, {
       gpio: gpioOf(record.resource),
       position: positionIn(records, record),
       remainingMs: null,
-      observed: heard.unknown(record.id, nodes.stateOf(node)),
+      observed: stateCache.unknown(record.id, nodes.stateOf(node)),
     });
   }
 
   /** Builds a view from the owner's last record and the pin state that it has just reported. */
   ofWrite(node: NodeId, record: ReservationRecord, observed: Observed, asOf: string): GpioView {
-    const { heard, nodes } = this.#components;
-    const current = heard.current(record.id, { observed, asOf }, nodes.stateOf(node));
+    const { stateCache, nodes } = this.#components;
+    const current = stateCache.current(record.id, { observed, asOf }, nodes.stateOf(node));
     return { ...this.ofRecord(node, record), observed: current };
   }
 
@@ -172,7 +172,7 @@ function pageOf(
 ): { readonly items: readonly Placed[]; readonly total: number; readonly nextCursor: string | null } {
   const canonical = resource === undefined ? undefined : canonicalResource(resource);
   if (cursor !== undefined && !reservationIdSchema.safeParse(cursor).success) {
-    throw fieldError("Invalid query: cursor", "cursor", "must be the nextCursor of an earlier answer");
+    throw fieldError("Invalid query: cursor", "cursor", "must be the nextCursor of an earlier response");
   }
   const found = all.filter(
     ({ node: owner, record }) =>

@@ -38,8 +38,8 @@ function tokenOf({ token }: GpioView): string {
 const high = { level: "high" } as const;
 const low = { level: "low" } as const;
 
-describe("the pins of another node", () => {
-  it("are reserved, driven, seen, renewed and released as one's own", async () => {
+describe("another node's pins", () => {
+  it("can be reserved, written, read, renewed and released like local ones", async () => {
     const { peer, finish } = bound(await start(3));
     const { gpio } = peer(0);
     const granted = await finish(gpio.reserve(requestOf(1, "header:12", { name: "pump" }), contextOf()));
@@ -67,7 +67,7 @@ describe("the pins of another node", () => {
     expect(peer(1).simulation.pins.level(18)).toBe("low");
   });
 
-  it("are refused with the owner's own words, and fields", async () => {
+  it("fail with the owner's error message and fields", async () => {
     const { peer, finish } = bound(await start(2));
     const { gpio } = peer(0);
     const refused = async (resource: string, given?: object, name?: string) =>
@@ -80,7 +80,7 @@ describe("the pins of another node", () => {
     expect(await refused("GPIO18")).toContain("ALREADY_EXISTS");
   });
 
-  it("are reserved once, however often that is asked for with one key, when answers get lost", async () => {
+  it("are reserved only once when a request is retried with the same key", async () => {
     const { peer, finish, hub, run } = bound(await start(2));
     const context = contextOf("ada", { idempotencyKey: "reserve-once", timeoutMs: 1_000 });
     hub.cutOneWay(nodeIdOf(1), nodeIdOf(0));
@@ -97,7 +97,7 @@ describe("the pins of another node", () => {
     expect(await finish(refusalOf(other))).toMatch(/^INVALID_ARGUMENT .*Idempotency-Key/);
   });
 
-  it("have one holder when both sides of a partition ask for one", async () => {
+  it("have one holder when both sides of a partition request them", async () => {
     const { peer, finish, hub, run } = bound(await start(3));
     hub.partition([[nodeIdOf(0)], [nodeIdOf(1), nodeIdOf(2)]]);
     await run(30_000);
@@ -108,7 +108,7 @@ describe("the pins of another node", () => {
     expect(ends[1]).toBe("done");
   });
 
-  it("that nobody has are not found, and those of strangers neither", async () => {
+  it("return NOT_FOUND for an unknown reservation or node", async () => {
     const { peer, finish } = bound(await start(2));
     const { gpio } = peer(0);
     const nowhere = reservationIdOf("node-of-nobody", ULID);
@@ -123,7 +123,7 @@ describe("the pins of another node", () => {
   });
 });
 
-describe("the list of reservations", () => {
+describe("the reservation list", () => {
   async function filled() {
     const bounded = bound(await start(3));
     const { peer, finish, run } = bounded;
@@ -141,7 +141,7 @@ describe("the list of reservations", () => {
     return { ...bounded, list };
   }
 
-  it("is of all nodes, as each of them answers now", async () => {
+  it("includes the current state from all nodes", async () => {
     const { list } = await filled();
     const { items, total, nextCursor } = await list({});
     expect([total, nextCursor]).toEqual([4, null]);
@@ -149,7 +149,7 @@ describe("the list of reservations", () => {
     expect(items.every(({ remainingMs }) => remainingMs !== null && remainingMs > 0)).toBe(true);
   });
 
-  it("is found by what is asked for, and shows nobody what they may not see", async () => {
+  it("applies filters, and hides reservations that the user may not see", async () => {
     const { list } = await filled();
     const resources = async (query: object, context?: CallContext) =>
       (await list(query, context)).items.map(({ resource }) => resource).sort();
@@ -165,7 +165,7 @@ describe("the list of reservations", () => {
     expect(await refusalOf(list({ cursor: "../" }))).toMatch(/INVALID_ARGUMENT .*cursor/);
   });
 
-  it("comes page by page, each reservation once", async () => {
+  it("is paginated, with each reservation appearing once", async () => {
     const { list } = await filled();
     const seen: string[] = [];
     let cursor: string | undefined;
@@ -179,7 +179,7 @@ describe("the list of reservations", () => {
     expect(seen).toHaveLength(4);
   });
 
-  it("says what is not known of a node that is away, and what was heard last of it", async () => {
+  it("shows the state as unknown, with its last value, for a node that is down", async () => {
     const { list, kill, run, peer, finish } = await filled();
     await list({});
     kill(1);
@@ -203,7 +203,7 @@ describe("the list of reservations", () => {
     expect(never.items[0]?.observed).toMatchObject({ status: "unknown", asOf: null, lastValue: null });
   });
 
-  it("waits for no node that does not answer", async () => {
+  it("does not wait for a node that is not responding", async () => {
     const { peer, hub, run } = await filled();
     hub.pause(nodeIdOf(1));
     let isDone = false;
@@ -222,7 +222,7 @@ describe("the list of reservations", () => {
 });
 
 describe("a batch of writes", () => {
-  it("is made on many nodes, with a result each in the order of the writes", async () => {
+  it("spans several nodes, and returns the results in request order", async () => {
     const { peer, finish, kill, run } = bound(await start(3));
     const { gpio } = peer(0);
     const places = [
@@ -261,7 +261,7 @@ describe("a batch of writes", () => {
   });
 });
 
-describe("a value for a node that is away", () => {
+describe("a deferred value for a node that is down", () => {
   async function away() {
     const bounded = bound(await start(3));
     const { peer, finish, kill, run } = bounded;
@@ -278,7 +278,7 @@ describe("a value for a node that is away", () => {
     return { ...bounded, granted, write };
   }
 
-  it("waits in the mesh, is shown as such everywhere, and is written when the node returns", async () => {
+  it("is shown as pending on all nodes, and is written when the node returns", async () => {
     const { write, finish, peer, run, begin, connectAll, until, granted } = await away();
     const pending = await finish(write());
     expect(pending).toMatchObject({ observed: { status: "unknown" }, pending: { value: high } });
@@ -294,7 +294,7 @@ describe("a value for a node that is away", () => {
     expect(after).toMatchObject({ pending: null, observed: { value: high } });
   });
 
-  it("is kept only when that was asked for, by the holder, with the token that stands", async () => {
+  it("is stored only on request, for the holder with the current token", async () => {
     const { write, finish } = await away();
     expect(await finish(refusalOf(write({ applyWithinMs: undefined })))).toContain("UNAVAILABLE");
     expect(await finish(refusalOf(write({ token: "9.9" })))).toContain("ABORTED");
@@ -307,7 +307,7 @@ describe("a value for a node that is away", () => {
     expect(await finish(refusalOf(write({}, notSigned)))).toContain("cannot sign");
   });
 
-  it("is kept as well for one that just does not answer, unless it is known to be there", async () => {
+  it("is stored for an unresponsive node only once it is no longer considered up", async () => {
     const { peer, finish, hub, run } = bound(await start(2));
     const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), contextOf()));
     await run(1_000);
@@ -329,7 +329,7 @@ describe("a value for a node that is away", () => {
     expect(peer(0).documents.mesh.collection(desiredCollection).all()).toHaveLength(1);
   });
 
-  it("is not kept when its owner is there, and answers that its hardware fails", async () => {
+  it("is not stored when the owner responds with a hardware failure", async () => {
     const { peer, finish, run } = bound(await start(2));
     const request = reservationRequestSchema.parse({
       node: nodeIdOf(1),
@@ -350,7 +350,7 @@ describe("a value for a node that is away", () => {
     expect(await write()).toBe("done");
   });
 
-  it("is not written when it comes too late", async () => {
+  it("is not written if the node returns too late", async () => {
     const { write, finish, run, begin, connectAll, until, peer } = await away();
     await finish(write({ applyWithinMs: 2_000 }));
     await run(5_000);
@@ -360,7 +360,7 @@ describe("a value for a node that is away", () => {
     expect(peer(1).simulation.pins.level(18)).toBe("low");
   });
 
-  it("is refused when it has expired by the time it is saved", async () => {
+  it("is rejected if it expires while being saved", async () => {
     const { write, finish, stallDisk } = await away();
     stallDisk(0, 2_000);
     expect(await finish(refusalOf(write({ applyWithinMs: 1_000 })))).toContain(
@@ -368,7 +368,7 @@ describe("a value for a node that is away", () => {
     );
   });
 
-  it("is not written when a member has put it there that nobody signed for", async () => {
+  it("is not written if it is unsigned", async () => {
     const { granted, peer, begin, connectAll, until, finish, write } = await away();
     await finish(write({ value: low }));
     const honest = peer(2).documents.mesh.collection(desiredCollection);
@@ -392,7 +392,7 @@ describe("a value for a node that is away", () => {
 });
 
 describe("a hostile member", () => {
-  it("does not bring back what was left for a node earlier, over what was written since", async () => {
+  it("cannot replay an old deferred value over a newer write", async () => {
     const { peer, finish, run, kill, begin, connectAll, until } = bound(await start(3));
     const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), contextOf()));
     const { id } = granted;

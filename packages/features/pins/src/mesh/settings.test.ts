@@ -14,7 +14,7 @@ function requestOf(node: number, resource: string, given: object) {
 }
 
 describe("quotas", () => {
-  it("count what a tenant holds on all nodes, and are kept to by each of them", async () => {
+  it("count a tenant's usage across nodes, and are enforced by every node", async () => {
     mesh = await startGpioMesh({ nodes: 2 });
     const { gpio } = mesh.peer(0);
     const set = (namespace: string, pins: number) =>
@@ -35,7 +35,7 @@ describe("quotas", () => {
     expect(await mesh.finish(refusalOf(gpio.removeQuota("plant", contextOf())))).toContain("NOT_FOUND");
   });
 
-  it("are seen by those who may, in their own namespace, and set by nobody for their namespace alone", async () => {
+  it("are visible per namespace, but cannot be set with namespace rights alone", async () => {
     mesh = await startGpioMesh({ nodes: 1 });
     const { gpio } = mesh.peer(0);
     const set = (namespace: string, name: string) =>
@@ -56,7 +56,7 @@ describe("quotas", () => {
     }
   });
 
-  it("count only under their own namespace, and what nodes say of their own pins", async () => {
+  it("ignore records under the wrong namespace, and claims about another node's pins", async () => {
     mesh = await startGpioMesh({ nodes: 2 });
     const { gpio, documents } = mesh.peer(0);
     const { documents: hostile } = mesh.peer(1);
@@ -80,8 +80,8 @@ describe("quotas", () => {
   });
 });
 
-describe("the policy", () => {
-  it("is the same on all nodes, and does nothing until somebody sets it", async () => {
+describe("the safety policy", () => {
+  it("is the same on all nodes, and is inactive by default", async () => {
     mesh = await startGpioMesh({ nodes: 2 });
     const { gpio } = mesh.peer(0);
     const none = gpio.policy(contextOf());
@@ -102,8 +102,8 @@ describe("the policy", () => {
   });
 });
 
-describe("what a node can do", () => {
-  it("is as it answers, and as it did last when it is away", async () => {
+describe("a node's capabilities", () => {
+  it("come from the node, or from its last response while it is down", async () => {
     mesh = await startGpioMesh({ nodes: 3 });
     const { gpio } = mesh.peer(0);
     const granted = await mesh.finish(gpio.reserve(requestOf(1, "GPIO18", {}), contextOf()));
@@ -126,14 +126,14 @@ describe("what a node can do", () => {
     expect(away.header.find(({ gpio: bcm }) => bcm === 18)?.reservation).toBe(granted.id);
     const never = await of(1, 2);
     expect(never).toMatchObject({ status: "unknown", header: [], driver: "none" });
-    expect(never.problem).toContain("unreachable");
+    expect(never.problem).toContain("is down");
     expect(await mesh.finish(refusalOf(gpio.node("node-of-nobody", contextOf())))).toContain("NOT_FOUND");
     expect(await mesh.finish(refusalOf(gpio.node(nodeIdOf(1), contextOf("nemo"))))).toContain(
       "PERMISSION_DENIED",
     );
   });
 
-  it("is found out about its buses, too", async () => {
+  it("include scanning and using its buses remotely", async () => {
     mesh = await startGpioMesh({ nodes: 2 });
     const { gpio } = mesh.peer(0);
     const scan = await mesh.finish(gpio.scan(nodeIdOf(1), 1, contextOf()));

@@ -36,7 +36,7 @@ const stopAll = (index = 0) =>
   mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "smoke" }, contextOf()));
 const clearAll = (index = 0) => mesh.finish(mesh.peer(index).gpio.clear(null, contextOf()));
 
-describe("the answer to a stop", () => {
+describe("the response to an emergency stop", () => {
   const reserve = (index: number, terms: object, context = contextOf()) => {
     const request = { node: nodeIdOf(index), mode: { kind: "i2c" }, ttlMs: null, ...terms };
     return mesh.finish(mesh.peer(index).gpio.reserve(reservationRequestSchema.parse(request), context));
@@ -75,8 +75,8 @@ describe("the answer to a stop", () => {
   });
 });
 
-describe("a stop of all nodes", () => {
-  it("refuses a deferred write for an unreachable node, which would be driven once the stop is cleared", async () => {
+describe("a mesh-wide emergency stop", () => {
+  it("rejects deferred writes, which would be applied once the stop is cleared", async () => {
     mesh.hub.partition([[nodeIdOf(0), nodeIdOf(1)], [nodeIdOf(2)]]);
     await mesh.run(30_000);
     await stopAll();
@@ -87,7 +87,7 @@ describe("a stop of all nodes", () => {
     expect(await mesh.finish(refusalOf(deferred))).toContain("FAILED_PRECONDITION");
   });
 
-  it("makes every output safe, everywhere, before it is answered, and stands until it is cleared", async () => {
+  it("makes every output safe before it returns, and lasts until it is cleared", async () => {
     const answer = await stopAll();
     expect(levels()).toEqual(["low", "low", "low"]);
     expect(answer).toMatchObject({ mesh: [{ cause: "user", by: "ada", reason: "smoke" }], unconfirmed: [] });
@@ -111,7 +111,7 @@ describe("a stop of all nodes", () => {
     expect(levels()).toEqual(["high", "high", "high"]);
   });
 
-  it("names the node that has not confirmed it, which stops as soon as it hears of it", async () => {
+  it("lists an unconfirmed node, which stops as soon as it reconnects", async () => {
     mesh.hub.partition([[nodeIdOf(0), nodeIdOf(1)], [nodeIdOf(2)]]);
     await mesh.run(30_000);
     const answer = await stopAll();
@@ -123,7 +123,7 @@ describe("a stop of all nodes", () => {
     expect(await write(2)).toContain("FAILED_PRECONDITION");
   });
 
-  it("stops a node that was off when it starts again", async () => {
+  it("applies to a node that was off when it starts again", async () => {
     mesh.kill(2);
     await mesh.run(1_000);
     expect((await stopAll()).unconfirmed).toEqual([nodeIdOf(2)]);
@@ -135,7 +135,7 @@ describe("a stop of all nodes", () => {
     expect(await write(2)).toContain("FAILED_PRECONDITION");
   });
 
-  it("names in time who has not confirmed it to somebody who has little of it", async () => {
+  it("lists unconfirmed nodes within a short deadline", async () => {
     mesh.hub.pause(nodeIdOf(2));
     const stopping = mesh
       .peer(0)
@@ -144,7 +144,7 @@ describe("a stop of all nodes", () => {
     expect(levels()).toEqual(["low", "low", "high"]);
   });
 
-  it("waits for nobody who says nothing longer than it has to", async () => {
+  it("waits only about two seconds for an unresponsive node", async () => {
     mesh.hub.pause(nodeIdOf(2));
     let isDone = false;
     const stopping = stopAll().finally(() => {
@@ -159,7 +159,7 @@ describe("a stop of all nodes", () => {
     await mesh.until(() => levels().every((level) => level === "low"));
   });
 
-  it("is one stop, however often it is asked for with one key, at whatever peer", async () => {
+  it("is created once for one idempotency key, on whichever node it is repeated", async () => {
     const context = contextOf("ada", { idempotencyKey: "stop-everything" });
     for (const index of [0, 0, 1]) {
       await mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "" }, context));
@@ -168,7 +168,7 @@ describe("a stop of all nodes", () => {
     expect(mesh.peer(2).gpio.stops(contextOf()).mesh).toHaveLength(1);
   });
 
-  it("holds when it is asked for with a key that an earlier one had, which was cleared", async () => {
+  it("takes effect when it reuses the key of a cleared stop", async () => {
     const context = contextOf("ada", { idempotencyKey: "stop-everything" });
     for (const [index, other] of [
       [0, 1],
@@ -184,7 +184,7 @@ describe("a stop of all nodes", () => {
     }
   });
 
-  it("holds though an earlier one with its key was cleared where nobody here has heard of it", async () => {
+  it("stays active when an earlier stop with its key was cleared across a partition", async () => {
     const context = contextOf("ada", { idempotencyKey: "stop-everything" });
     await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, context));
     mesh.hub.partition([[nodeIdOf(0)], [nodeIdOf(1), nodeIdOf(2)]]);
@@ -197,7 +197,7 @@ describe("a stop of all nodes", () => {
     for (const node of [0, 1, 2]) expect(await write(node)).toContain("FAILED_PRECONDITION");
   });
 
-  it("does not fill the document, however often it is asked for", async () => {
+  it("does not bloat the document when it is repeated", async () => {
     for (let count = 0; count < 40; count++) await stopAll();
     expect(mesh.peer(0).gpio.stops(contextOf()).mesh.length).toBeLessThanOrEqual(32);
     expect(await write(0)).toContain("FAILED_PRECONDITION");
@@ -205,7 +205,7 @@ describe("a stop of all nodes", () => {
     expect(await write(0)).toBe("done");
   });
 
-  it("goes everywhere though the user can be authenticated here alone", async () => {
+  it("reaches all nodes even if only this node can authenticate the user", async () => {
     const context = contextOf("ada", {
       evidence: async () => {
         throw new Error("good for this node alone");
@@ -216,7 +216,7 @@ describe("a stop of all nodes", () => {
     await mesh.until(() => levels().every((level) => level === "low"));
   });
 
-  it("is for those who may", async () => {
+  it("is rejected without the required right", async () => {
     const { gpio } = mesh.peer(0);
     for (const name of ["mona", "tom", "nemo"]) {
       const stopped = gpio.stop(null, { reason: "" }, contextOf(name));
@@ -229,8 +229,8 @@ describe("a stop of all nodes", () => {
   });
 });
 
-describe("a stop of one node", () => {
-  it("is asked of that node, and leaves the others as they are", async () => {
+describe("an emergency stop of one node", () => {
+  it("affects only that node", async () => {
     const { gpio } = mesh.peer(0);
     const stopped = await mesh.finish(gpio.stop(nodeIdOf(1), { reason: "wet" }, contextOf()));
     expect(levels()).toEqual(["high", "low", "high"]);
@@ -244,7 +244,7 @@ describe("a stop of one node", () => {
     expect(await write(1)).toBe("done");
   });
 
-  it("does not end with one of all nodes", async () => {
+  it("is not cleared together with a mesh-wide stop", async () => {
     const { gpio } = mesh.peer(0);
     await mesh.finish(gpio.stop(nodeIdOf(1), { reason: "" }, contextOf()));
     await stopAll();
@@ -254,7 +254,7 @@ describe("a stop of one node", () => {
     expect(await write(1)).toContain("FAILED_PRECONDITION");
   });
 
-  it("cannot be asked of one that is away", async () => {
+  it("fails for a node that is down", async () => {
     mesh.kill(2);
     await mesh.run(1_000);
     const stopped = mesh.peer(0).gpio.stop(nodeIdOf(2), { reason: "" }, contextOf());

@@ -8,14 +8,14 @@ import type { Records } from "./records/records.ts";
 import type { Registry } from "./registry.ts";
 import type { PinChanges } from "./reporting/pin-changes.ts";
 import type { Reservation } from "./reservation.ts";
-import type { StandingStops } from "./stopping/standing-stops.ts";
+import type { ActiveStops } from "./stopping/active-stops.ts";
 import type { HardwareCalls } from "./writing/hardware-calls.ts";
 
 /** The owner's state and callbacks, on which the services in `OwnerParts` are built. */
 export interface BaseParts extends PinOwnerComponents, PinOwnerOptions {
   readonly registry: Registry;
   readonly records: Records;
-  readonly stops: StandingStops;
+  readonly stops: ActiveStops;
   readonly tokens: Tokens;
   readonly limits: Limits;
   readonly calls: HardwareCalls;

@@ -8,24 +8,24 @@ import { grantNext } from "./granting/granting.ts";
 import { risingIds } from "./granting/rising-ids.ts";
 import { tenantLimits } from "./granting/tenant-limits.ts";
 import { Tokens } from "./granting/tokens.ts";
-import { Endings } from "./leases/endings.ts";
 import { leaseExpiry } from "./leases/expiry.ts";
 import { LeaseFile } from "./leases/lease-file.ts";
 import { leaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
+import { ReservationReleaser } from "./leases/reservation-releaser.ts";
 import { ownerQueue } from "./owner-queue.ts";
 import { OwnerService } from "./owner-service.ts";
 import type { OwnerParts } from "./parts.ts";
 import { ModeRecords } from "./records/mode-records.ts";
 import { Records } from "./records/records.ts";
-import { Sealed } from "./records/sealing.ts";
+import { SealedCollection } from "./records/sealing.ts";
 import { Registry } from "./registry.ts";
 import { ChangeRing } from "./reporting/change-ring.ts";
 import { budgetedEvents } from "./reporting/events.ts";
 import { PinChanges } from "./reporting/pin-changes.ts";
 import type { Reservation } from "./reservation.ts";
 import { ownerRepairs } from "./restoring/repairs.ts";
-import { Safety } from "./stopping/safety.ts";
-import { StandingStops } from "./stopping/standing-stops.ts";
+import { ActiveStops } from "./stopping/active-stops.ts";
+import { SafeStateController } from "./stopping/safe-state-controller.ts";
 import { HardwareCalls } from "./writing/hardware-calls.ts";
 import { Pins } from "./writing/pins.ts";
 
@@ -44,7 +44,12 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   const queue = ownerQueue();
   const calls = new HardwareCalls({ clock });
   const records = new Records(components);
-  const stops = new StandingStops({ own, settings, stored, sealed: new Sealed(seal, stopsCollection) });
+  const stops = new ActiveStops({
+    own,
+    settings,
+    stored,
+    sealed: new SealedCollection(seal, stopsCollection),
+  });
   const tokens = new Tokens(components, options);
   const feed = new ChangeRing(String(options.bootEpoch));
   const changes = new PinChanges({ registry, ring: feed, clock }, options);
@@ -58,16 +63,16 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     pin.fault = message;
   };
   const enqueue = (change: () => Promise<void>) => {
-    queue.always(change).catch((error: unknown) => onError(error, "A change of a reservation has failed"));
+    queue.always(change).catch((error: unknown) => onError(error, "Failed to update a reservation"));
   };
   const onUnfinished = (): void => repairs.needed();
   const onFreed = (): Promise<void> => grantNext(parts);
 
   const leases = new LeaseFile({ snapshot: () => leaseSnapshot(parts), page: components.leasePage });
   const pins = new Pins({ hardware, calls, changes, clock, onFault });
-  const safety = new Safety({ hardware, calls, pins, changes, clock, logger, onFault });
-  const endings = new Endings({ registry, records, safety, events, logger, onUnfinished });
-  const expiry = leaseExpiry({ registry, clock, machineTime, endings, enqueue, onFreed });
+  const safety = new SafeStateController({ hardware, calls, pins, changes, clock, logger, onFault });
+  const releaser = new ReservationReleaser({ registry, records, safety, events, logger, onUnfinished });
+  const expiry = leaseExpiry({ registry, clock, machineTime, releaser, enqueue, onFreed });
   const notes = leaseNotes({ leases, expiry, clock, onError });
   let rules: ResourceRules | undefined;
   const parts: OwnerParts = {
@@ -82,7 +87,7 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     changes,
     pins,
     safety,
-    endings,
+    releaser,
     notes,
     modes: new ModeRecords({ clock, enqueue, notes, records, stops }),
     queue,

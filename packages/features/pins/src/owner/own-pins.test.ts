@@ -26,8 +26,8 @@ function opened(startOwner: (signal: AbortSignal) => Promise<void>) {
   return { done, pins };
 }
 
-describe("the pins of a peer", () => {
-  it("are left safe by their owner also when the peer stops in the middle of its start", async () => {
+describe("a peer's pins", () => {
+  it("are left safe when the peer shuts down during startup", async () => {
     const begun = Promise.withResolvers<void>();
     const goOn = Promise.withResolvers<void>();
     const { done, pins } = opened(async (signal) => {
@@ -44,7 +44,7 @@ describe("the pins of a peer", () => {
     expect(done).toEqual(["hardware starts", "owner starts", "owner stops", "hardware stops"]);
   });
 
-  it("are left safe when their owner cannot start, and callers are told why", async () => {
+  it("are left safe when their owner fails to start, and callers get the reason", async () => {
     const { done, pins } = opened(async () => {
       throw new MeshError("UNAVAILABLE", "The disk is broken");
     });
@@ -55,7 +55,7 @@ describe("the pins of a peer", () => {
     await own.stop();
   });
 
-  it("take an emergency stop and an alarm while their owner still waits to restore outputs", async () => {
+  it("accept an emergency stop and an alarm before outputs are restored", async () => {
     const restored = Promise.withResolvers<void>();
     const { done, pins } = opened(() => restored.promise);
     const own = new OwnPins({ open: async () => pins, logger: silentLogger });
@@ -67,7 +67,7 @@ describe("the pins of a peer", () => {
     await own.stop();
   });
 
-  it("are made safe when they are suspended, and then refuse everything, also after a start", async () => {
+  it("are made safe when suspended, and reject all requests even after a start", async () => {
     const { done, pins } = opened(async () => {});
     const own = new OwnPins({ open: async () => pins, logger: silentLogger });
     await own.start();
@@ -82,7 +82,7 @@ describe("the pins of a peer", () => {
     expect(done).toHaveLength(4);
   });
 
-  it("are made safe at the start of a peer that was suspended before, as after the machine was off", async () => {
+  it("are made safe at startup if the peer is already suspended", async () => {
     const { done, pins } = opened(async () => {});
     const own = new OwnPins({ open: async () => pins, logger: silentLogger });
     await own.suspend(new MeshError("FAILED_PRECONDITION", "There are two of us"));

@@ -26,7 +26,7 @@ export class OwnPins implements Service {
   readonly name = "pins";
   readonly #components: OwnPinsComponents;
   readonly #stopping = new AbortController();
-  #opening: Promise<OpenedPins> = Promise.reject(new MeshError("UNAVAILABLE", "This peer does not run"));
+  #opening: Promise<OpenedPins> = Promise.reject(new MeshError("UNAVAILABLE", "This peer is not running"));
   #opened: OpenedPins | undefined;
   /** Resolves when the owner begins to start: from then on it takes emergency stops. */
   readonly #starting = Promise.withResolvers<OpenedPins>();
@@ -49,12 +49,12 @@ export class OwnPins implements Service {
     this.#opening.catch((error: unknown) => {
       if (error === this.#suspension) return;
       if (this.#stopping.signal.aborted) return;
-      this.#components.logger.error({ error }, "Cannot use the pins of this machine");
+      this.#components.logger.error({ error }, "Failed to open this machine's pins");
     });
   }
 
   async stop(): Promise<void> {
-    await this.#close(new MeshError("UNAVAILABLE", "This peer stops"));
+    await this.#close(new MeshError("UNAVAILABLE", "This peer is shutting down"));
   }
 
   /** Marks the coming shutdown as part of a restart: see `OwnerService.stop`. */

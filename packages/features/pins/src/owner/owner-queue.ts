@@ -8,7 +8,7 @@ export function ownerQueue(): SerialQueue {
   const refusal = () =>
     new MeshError(
       "RESOURCE_EXHAUSTED",
-      "This node is overloaded with changes of reservations: try again in a moment",
+      "This node is overloaded with reservation changes: try again in a moment",
       { retryAfterMs: 1_000 },
     );
   return new SerialQueue({ maxWaiting: 1_000, refusal });

@@ -10,7 +10,7 @@ import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
 import { recordReconciler } from "./records/record-reconciler.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
-import { OldCard } from "./restoring/old-card.ts";
+import { OldCardRecovery } from "./restoring/old-card.ts";
 import type { Repairs } from "./restoring/repairs.ts";
 import { findGranted } from "./restoring/restoring.ts";
 import { EmergencyStops } from "./stopping/emergency-stops.ts";
@@ -44,7 +44,7 @@ export class OwnerService implements Service {
   readonly changes: ChangeFeed;
   readonly #parts: OwnerServiceParts;
   readonly #emergency: EmergencyStops;
-  readonly #oldCard: OldCard;
+  readonly #oldCard: OldCardRecovery;
   readonly #desired: ReturnType<typeof desiredWatch>;
   readonly #subscriptions = new Subscriptions();
   #isStarted = false;
@@ -57,7 +57,7 @@ export class OwnerService implements Service {
     // The lease file must not be overwritten before it has been read; `start` writes it when it is done.
     const note = async () => (this.#isReady ? parts.notes.now() : undefined);
     this.#emergency = new EmergencyStops({ ...parts, note });
-    this.#oldCard = new OldCard(parts, this.#emergency);
+    this.#oldCard = new OldCardRecovery(parts, this.#emergency);
     this.#desired = desiredWatch(parts, writes);
     this.owner = new OwnerRequests({
       ...parts,
@@ -75,7 +75,7 @@ export class OwnerService implements Service {
     const reconciler = recordReconciler(this.#parts);
     this.#isStarted = true;
     const snapshot = await this.#loadLeases();
-    await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
+    await this.#withStartTimeout("Checking the mesh-wide settings", settings.settled());
     stops.open(snapshot?.stops ?? [], snapshot?.lastStopMs);
     if (this.#emergency.heedsAlarms) {
       const alarms = await this.#withStartTimeout("Measuring this machine", this.#parts.alarms());
@@ -105,7 +105,7 @@ export class OwnerService implements Service {
     this.#desired.start();
     queue
       .always(this.#parts.onFreed)
-      .catch((error: unknown) => onError(error, "Could not grant who waits in line"));
+      .catch((error: unknown) => onError(error, "Failed to grant pins to queued requests"));
     await notes.now();
   }
 
@@ -152,9 +152,9 @@ export class OwnerService implements Service {
     repairs.stop();
     try {
       const inFlight = Promise.all([this.#desired.stop(), queue.always(() => this.#parts.modes.stop())]);
-      await within(clock, STOP_TIMEOUT_MS, "What is under way at the pins", inFlight);
+      await within(clock, STOP_TIMEOUT_MS, "Finishing pending pin operations", inFlight);
     } catch (error) {
-      onError(error, "Stopping without waiting any longer");
+      onError(error, "Shutting down without waiting for pending pin operations");
     }
     // Includes expired reservations whose pins could not be made safe so far.
     const ended = registry.all().filter(({ phase, ownsHardware }) => phase === "ended" && ownsHardware);
@@ -232,11 +232,14 @@ export class OwnerService implements Service {
         "No other node answered: restoring outputs without checking for a mesh-wide stop",
       );
     }
-    await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
+    await this.#withStartTimeout("Checking the mesh-wide settings", settings.settled());
     stops.look();
     stops.wasMissed = settings.lastReportedStopMs !== undefined && stops.current === undefined;
     if (stops.wasMissed)
-      logger.warn({}, "All outputs were stopped while this node was off: its own stay safe");
+      logger.warn(
+        {},
+        "A mesh-wide emergency stop occurred while this node was off: its outputs stay in their safe states",
+      );
   }
 
   /** @returns undefined if the work fails or takes too long; the start continues without it */
@@ -245,7 +248,7 @@ export class OwnerService implements Service {
     try {
       return await within(clock, START_TIMEOUT_MS, what, work);
     } catch (error) {
-      onError(error, "Restoring the pins without something that may stop them");
+      onError(error, "A startup safety check failed; restoring the pins without it");
       return undefined;
     }
   }
@@ -255,7 +258,7 @@ export class OwnerService implements Service {
     try {
       return await leases.load();
     } catch (error) {
-      onError(error, "Could not read when leases end: what was granted counts");
+      onError(error, "Failed to read lease expiry times; using the times of the original grants");
       return undefined;
     }
   }

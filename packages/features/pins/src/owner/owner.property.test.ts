@@ -27,10 +27,10 @@ interface Known {
 }
 
 /**
- * Says what each pin has to drive, and why: what the standing grant wants of it, or the safe state of what stood
- * there last. It knows nothing of how the owner works.
+ * A model of the level that each pin must drive: that of its active grant, or the safe state of the last grant
+ * that it had. It is independent of the owner's implementation.
  */
-class Explanation {
+class ExpectedLevels {
   readonly known = new Map<string, Known>();
   readonly pins = new Map<number, { id: string | null; drives: Driven }>();
   /** Those of grants that are over: nobody may ever write under one again. */
@@ -100,10 +100,10 @@ function safe(onExpire: OnExpire, held: Driven): Driven {
   return onExpire === "hold" ? held : onExpire;
 }
 
-/** One life of a machine with people who do what they like. */
-class Life {
+/** One machine, and users who make random requests to it. */
+class Scenario {
   readonly machine = new OwnerFixture();
-  readonly explanation = new Explanation();
+  readonly expectedLevels = new ExpectedLevels();
   readonly #random: Random;
   #highest = "0.0";
 
@@ -112,7 +112,7 @@ class Life {
   }
 
   async step(): Promise<void> {
-    const { machine, explanation } = this;
+    const { machine, expectedLevels } = this;
     const held = pick(this.#random, await machine.list());
     const action = randomInteger(this.#random, 20);
     if (action < 5) await this.#reserve();
@@ -123,24 +123,24 @@ class Life {
     else if (action === 13 && held !== undefined) await this.#transfer(held);
     else if (action === 14) {
       await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
-      explanation.follow(machine);
-      explanation.stopped();
+      expectedLevels.follow(machine);
+      expectedLevels.stopped();
     } else if (action === 15) {
       await machine.finish(machine.owner.clear(undefined, originOf()));
-      explanation.isStopped = false;
+      expectedLevels.isStopped = false;
     } else if (action === 16) await this.#restart();
     else await machine.run(pick(this.#random, [100, 500, 1_000]) ?? 0);
     await machine.settle();
-    explanation.follow(machine);
+    expectedLevels.follow(machine);
   }
 
   async check(): Promise<void> {
-    const { machine, explanation } = this;
+    const { machine, expectedLevels } = this;
     const granted = (await machine.list()).filter(({ record }) => record.state === "granted");
     for (const line of LINES) {
       const holders = granted.filter(({ gpio }) => gpio === line);
       expect(holders.length, `holders of GPIO${line}`).toBeLessThanOrEqual(1);
-      const pin = explanation.pins.get(line) ?? { id: null, drives: "input" };
+      const pin = expectedLevels.pins.get(line) ?? { id: null, drives: "input" };
       expect(holders[0]?.record.id ?? null, `who holds GPIO${line}`).toBe(pin.id);
       expect(machine.drives(line), `GPIO${line}`).toBe(pin.drives);
       const observed = holders[0]?.observed;
@@ -169,7 +169,7 @@ class Life {
     work.then(
       ({ record: { id, keep } }) => {
         // Known before its event is looked at.
-        this.explanation.known.set(id, {
+        this.expectedLevels.known.set(id, {
           id,
           line,
           by,
@@ -193,13 +193,13 @@ class Life {
     if (held === undefined || held.record.token === null) return;
     const level = pick(this.#random, ["low", "high"] as const) ?? "low";
     const result = await this.machine.write(held, level, originOf(held.record.holder.userName));
-    expect(result).toBe(this.explanation.isStopped ? "FAILED_PRECONDITION" : "ok");
-    this.explanation.follow(this.machine);
-    if (result === "ok") this.explanation.wrote(held.record.id, level);
+    expect(result).toBe(this.expectedLevels.isStopped ? "FAILED_PRECONDITION" : "ok");
+    this.expectedLevels.follow(this.machine);
+    if (result === "ok") this.expectedLevels.wrote(held.record.id, level);
   }
 
   async #writeStale(): Promise<void> {
-    const stale = pick(this.#random, this.explanation.stale);
+    const stale = pick(this.#random, this.expectedLevels.stale);
     if (stale === undefined) return;
     const result = await this.machine.write(stale.held, "high", originOf(stale.by));
     expect(["ABORTED", "NOT_FOUND"]).toContain(result);
@@ -208,7 +208,7 @@ class Life {
   async #release(held: OwnedReservation): Promise<void> {
     const by = held.record.holder.userName;
     await this.machine.release(held, originOf(by));
-    if (held.record.token !== null) this.explanation.stale.push({ held, by });
+    if (held.record.token !== null) this.expectedLevels.stale.push({ held, by });
   }
 
   async #renew(held: OwnedReservation): Promise<void> {
@@ -225,34 +225,34 @@ class Life {
     const { record } = await this.machine.finish(work);
     expect(compareTokens(record.token ?? "", this.#highest), "tokens rise").toBeGreaterThan(0);
     this.#highest = record.token ?? "";
-    this.explanation.stale.push({ held, by: holder.userName });
+    this.expectedLevels.stale.push({ held, by: holder.userName });
   }
 
   async #restart(): Promise<void> {
-    const { machine, explanation } = this;
+    const { machine, expectedLevels } = this;
     if (this.#random.next() < 0.5) await machine.end();
     else await machine.kill();
     if (this.#random.next() < 0.3) machine.reboot();
     await machine.begin();
-    explanation.follow(machine);
-    explanation.restarted();
+    expectedLevels.follow(machine);
+    expectedLevels.restarted();
   }
 }
 
-describe("an owner and people who do what they like", () => {
-  it("drives nothing that a standing grant or a safe state does not explain", async () => {
+describe("an owner under random requests", () => {
+  it("drives only levels that an active grant or a safe state explains", async () => {
     for (let seed = 1; seed <= RUNS; seed++) {
-      const life = new Life(seed);
-      await life.machine.begin();
+      const scenario = new Scenario(seed);
+      await scenario.machine.begin();
       try {
         for (let step = 0; step < STEPS; step++) {
-          await life.step();
-          await life.check();
+          await scenario.step();
+          await scenario.check();
         }
       } catch (error) {
         throw new Error(`With the seed ${seed}`, { cause: error });
       } finally {
-        await life.machine.cleanUp();
+        await scenario.machine.cleanUp();
       }
     }
   });

@@ -42,7 +42,7 @@ export class Reservation implements Entry {
   isChangingMode = false;
   /** The mode is not the granted one any more, so it is noted in the lease file. */
   hasChangedMode = false;
-  /** `StandingStops.halts` when it was requested; 0 if that was in an earlier run. */
+  /** `ActiveStops.halts` when it was requested; 0 if that was in an earlier run. */
   haltsBefore = 0;
   /** It is next in line, and only an emergency stop has kept it from being granted. */
   isHeldUpByStop = false;

@@ -59,17 +59,17 @@ export function busPins(
 export function turnOff(bus: string): string {
   if (bus.startsWith("uart-")) return `${turnOffUart(bus)}, and restart`;
   const parameter = parameters[bus];
-  const change = parameter === undefined ? "take out its dtoverlay" : `set dtparam=${parameter}=off`;
+  const change = parameter === undefined ? "remove its dtoverlay" : `set dtparam=${parameter}=off`;
   return `${change} in ${CONFIG} and restart`;
 }
 
 /** Depending on the model, the first two UARTs are enabled by default, by `enable_uart`, or by an overlay. */
 function turnOffUart(uart: string): string {
   const name = uart.replace("-", "");
-  if (name !== "uart0" && name !== "uart1") return `take out its dtoverlay in ${CONFIG}`;
+  if (name !== "uart0" && name !== "uart1") return `remove its dtoverlay in ${CONFIG}`;
   return (
-    `set enable_uart=0 and dtparam=${name}=off in ${CONFIG}, take out a dtoverlay=${name}-pi5 there ` +
-    "and console=serial0,115200 in cmdline.txt beside it"
+    `set enable_uart=0 and dtparam=${name}=off in ${CONFIG}, remove any dtoverlay=${name}-pi5 there, ` +
+    "remove console=serial0,115200 from cmdline.txt in the same folder"
   );
 }
 
@@ -80,7 +80,7 @@ export function turnOn({ buses }: Pick<Header, "buses">, bus: string, chipSelect
   const name = bus.replace("-", "");
   const overlay = `${bus.startsWith("spi-") ? `${name}-${chipSelects}cs` : name}${suffix}`;
   if (parameter === undefined) {
-    return `To turn it on, add its overlay, as dtoverlay=${overlay}, in ${CONFIG} and restart`;
+    return `To turn it on, add dtoverlay=${overlay} to ${CONFIG} and restart`;
   }
   const useSwitch = interfaceSwitch(bus.startsWith("spi-") ? "spi" : "i2c");
   return `To turn it on, ${useSwitch}, or set dtparam=${parameter}=on in ${CONFIG}. Then restart`;

@@ -41,7 +41,7 @@ export function pwmMethodsAt(
   throw refusal(
     "OUT_OF_RANGE",
     "mode.frequencyHz",
-    `The frequency must be ${ranges.join(" or ")} at GPIO${gpio}`,
+    `The frequency must be ${ranges.join(" or ")} on GPIO${gpio}`,
   );
 }
 
@@ -53,8 +53,8 @@ export function fixedPwmAt(gpio: number, outputs: readonly PwmOutput[] | undefin
 /** Explains why such a pin supports only PWM, and how to change that. */
 export function usedByPwm(gpio: number, { channel }: Pick<PwmOutput, "channel">): string {
   return (
-    `GPIO${gpio} is the pin of the PWM channel ${channel}, which is on: as anything else it would carry no PWM until ` +
-    "the next start. To use it otherwise, take out dtoverlay=pwm or pwm-2chan, or name another pin there, in " +
+    `GPIO${gpio} is assigned to the enabled PWM channel ${channel}, and any other mode would disable its PWM until ` +
+    "the next boot. To free it, remove dtoverlay=pwm or pwm-2chan, or give the overlay another pin, in " +
     "/boot/firmware/config.txt and restart"
   );
 }
@@ -72,15 +72,15 @@ function byHeader(gpio: number, header: Header): readonly Output[] {
 
 function impossible(gpio: number, { method }: PwmMode, header: Header): MeshError {
   if (method !== "hardware") {
-    const how = method === "auto" ? "PWM" : "PWM by software";
+    const how = method === "auto" ? "PWM" : "software PWM";
     return refusal("INVALID_ARGUMENT", "mode.method", `GPIO${gpio} has no ${how} on this node`);
   }
   if (header.pwm.some((pin) => pin.gpio === gpio)) {
     const how = "add dtoverlay=pwm-2chan with this pin to /boot/firmware/config.txt and restart";
-    const message = `The PWM of GPIO${gpio} is off: ${how}. For GPIO18 and GPIO19, you can also ${interfaceSwitch("pwm")}`;
+    const message = `PWM is turned off for GPIO${gpio}: ${how}. For GPIO18 and GPIO19, you can also ${interfaceSwitch("pwm")}`;
     return refusal("FAILED_PRECONDITION", "mode.method", message);
   }
   const pins = [...new Set(header.pwm.map((pin) => `GPIO${pin.gpio}`))];
-  const who = pins.length === 0 ? "no pin of this board has" : `use ${pins.join(", ")}`;
+  const who = pins.length === 0 ? "no pin on this board does" : `use ${pins.join(", ")}`;
   return refusal("INVALID_ARGUMENT", "mode.method", `GPIO${gpio} has no hardware PWM; ${who}`);
 }

@@ -55,8 +55,8 @@ function refused<Of>(fields: readonly string[], action: () => Of): Of | undefine
 }
 
 /** On a failure fast-check prints the seed. */
-describe("the rules of any board", () => {
-  it("make of a text one that stays as it is, or refuse it by the name of the field", () => {
+describe("the resource rules of any board", () => {
+  it("canonicalize a resource idempotently, or reject it and name the field", () => {
     fc.assert(
       fc.property(rules, text, (board, resource) => {
         const canonical = refused(["resource"], () => board.canonical(resource));
@@ -69,7 +69,7 @@ describe("the rules of any board", () => {
     );
   });
 
-  it("let nobody have twice what is claimed once", () => {
+  it("never allow two holders of an exclusive claim", () => {
     const fields = ["resource", "mode.kind", "mode.method", "mode.frequencyHz"];
     fc.assert(
       fc.property(rules, text, mode, text, mode, (board, one, oneMode, other, otherMode) => {

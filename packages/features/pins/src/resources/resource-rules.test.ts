@@ -31,7 +31,7 @@ function refusal(action: () => unknown): readonly [ErrorCode, string, string] {
   throw new Error("expected a refusal");
 }
 
-describe("canonical text", () => {
+describe("the canonical resource name", () => {
   const rules = rulesOf("pi-4");
   it.each([
     ["GPIO18", "GPIO18"],
@@ -43,7 +43,7 @@ describe("canonical text", () => {
     ["i2c-01:0x03", "i2c-1:0x03"],
     ["i2c-1:0x77", "i2c-1:0x77"],
     ["SPI-0.1", "spi-0.1"],
-  ])("of %s is %s, and of that itself", (text, canonical) => {
+  ])("of %s is %s, which is its own canonical form", (text, canonical) => {
     expect(rules.canonical(text)).toBe(canonical);
     expect(rules.canonical(canonical)).toBe(canonical);
   });
@@ -58,7 +58,7 @@ describe("canonical text", () => {
     ["pwm0", /must be a pin/],
     ["", /must be a pin/],
     ["GPIO18 ", /must be a pin/],
-  ])("is not made of %j", (text, message) => {
+  ])("is not defined for %j", (text, message) => {
     expect(refusal(() => rules.canonical(text))).toEqual([
       "INVALID_ARGUMENT",
       "resource",
@@ -67,10 +67,10 @@ describe("canonical text", () => {
   });
 });
 
-describe("claims of a pin", () => {
+describe("a pin's claims", () => {
   const rules = rulesOf("pi-4");
 
-  it("are the pin alone, and of hardware PWM its channel too", () => {
+  it("cover only the pin, plus its channel for hardware PWM", () => {
     expect(rules.claims("GPIO18", input)).toEqual(claimsOf("gpio:18"));
     expect(rules.claims("18", output)).toEqual(claimsOf("gpio:18"));
     expect(rules.claims("GPIO18", pwm("hardware"))).toEqual(claimsOf("gpio:18", "pwm:pwm0"));
@@ -79,18 +79,18 @@ describe("claims of a pin", () => {
     expect(rules.claims("GPIO17", pwm("auto"))).toEqual(claimsOf("gpio:17"));
   });
 
-  it("are those of hardware for auto that nobody has settled, where the pin has a channel", () => {
+  it("include the channel for the method auto if the pin has one", () => {
     expect(rules.claims("GPIO18", pwm("auto"))).toEqual(claimsOf("gpio:18", "pwm:pwm0"));
   });
 
-  it.each([i2c, spi])("are not had with mode $kind", (mode: GpioMode) => {
+  it.each([i2c, spi])("are rejected for mode $kind", (mode: GpioMode) => {
     expect(refusal(() => rules.claims("GPIO18", mode)).slice(0, 2)).toEqual([
       "INVALID_ARGUMENT",
       "mode.kind",
     ]);
   });
 
-  it.each(["GPIO0", "GPIO1"])("are refused for %s, which reads the EEPROM of HATs", (pin) => {
+  it.each(["GPIO0", "GPIO1"])("are rejected for %s, which is reserved for the HAT EEPROM", (pin) => {
     for (const family of ["pi-zero-2w", "pi-4", "pi-5"]) {
       expect(refusal(() => rulesOf(family).claims(pin, input))).toEqual([
         "FAILED_PRECONDITION",
@@ -101,14 +101,14 @@ describe("claims of a pin", () => {
   });
 });
 
-describe("buses that are on", () => {
+describe("enabled buses", () => {
   const rules = rulesOf("pi-4", { i2cBuses: [1, 20], spiDevices: ["0.0", "3.0"] });
 
   it.each([
     ["GPIO2", "i2c-1", "set dtparam=i2c_arm=off in /boot/firmware/config.txt and restart"],
     ["GPIO11", "spi-0", "set dtparam=spi=off in /boot/firmware/config.txt and restart"],
     ["GPIO8", "spi-0", "set dtparam=spi=off in /boot/firmware/config.txt and restart"],
-  ])("keep %s from all others, and say how to turn off %s", (pin, bus, how) => {
+  ])("block %s for other uses, and explain how to disable %s", (pin, bus, how) => {
     for (const mode of [input, output, pwm("software")]) {
       expect(
         refusal(() => rulesOf("pi-4", { i2cBuses: [1], spiDevices: ["0.0"] }).claims(pin, mode)),
@@ -119,8 +119,8 @@ describe("buses that are on", () => {
   it.each([
     ["pi-4", "uart-1", "GPIO14", "set enable_uart=0 and dtparam=uart1=off in /boot/firmware/config.txt"],
     ["pi-5", "uart-0", "GPIO15", "set enable_uart=0 and dtparam=uart0=off in /boot/firmware/config.txt"],
-    ["pi-4", "uart-3", "GPIO4", "take out its dtoverlay in /boot/firmware/config.txt, and restart"],
-  ])("of a %s are UARTs too: %s keeps %s from all others", (family, uart, pin, how) => {
+    ["pi-4", "uart-3", "GPIO4", "remove its dtoverlay in /boot/firmware/config.txt, and restart"],
+  ])("on a %s include %s, which blocks %s for other uses", (family, uart, pin, how) => {
     for (const mode of [input, output, pwm("software")]) {
       const refused = refusal(() => rulesOf(family, { uarts: [uart] }).claims(pin, mode));
       expect(refused.slice(0, 2)).toEqual(["FAILED_PRECONDITION", "resource"]);
@@ -129,11 +129,11 @@ describe("buses that are on", () => {
     expect(rulesOf(family, { uarts: ["uart-10"] }).claims(pin, output)).toHaveLength(1);
   });
 
-  it("leave alone the pin of a chip select that has no device", () => {
+  it("do not block an unused chip select pin", () => {
     expect(rules.claims("GPIO7", output)).toEqual(claimsOf("gpio:7"));
   });
 
-  it("leave their pins to others when they are off", () => {
+  it("free their pins when they are disabled", () => {
     expect(rulesOf("pi-4").claims("GPIO2", output)).toEqual(claimsOf("gpio:2"));
   });
 
@@ -144,7 +144,7 @@ describe("buses that are on", () => {
     );
   });
 
-  it("have their devices in no other mode", () => {
+  it("reject other modes for their devices", () => {
     expect(refusal(() => rules.claims("i2c-1:0x48", output)).slice(0, 2)).toEqual([
       "INVALID_ARGUMENT",
       "mode.kind",
@@ -161,7 +161,7 @@ describe("buses that are on", () => {
     ["spi-1.2", spi, /spi-1.2 is off.*dtoverlay=spi1-3cs/],
     ["i2c-20:0x50", i2c, /not on the header/],
     ["i2c-0:0x50", i2c, /used for the ID EEPROM/],
-  ])("do not give %s", (device, mode, message) => {
+  ])("do not include %s", (device, mode, message) => {
     expect(refusal(() => rules.claims(device, mode))).toEqual([
       "FAILED_PRECONDITION",
       "resource",
@@ -176,21 +176,21 @@ describe("buses that are on", () => {
     ["spi-2.1", spi, "dtoverlay=spi2-2cs-pi5,"],
     ["spi-5.0", spi, "dtoverlay=spi5-1cs-pi5,"],
     ["i2c-1:0x48", i2c, "dtparam=i2c_arm=on"],
-  ])("of a Pi 5 say of %s which overlay turns it on there", (device, mode, overlay) => {
+  ])("on a Pi 5 exclude %s, and the error names the overlay that enables it", (device, mode, overlay) => {
     expect(refusal(() => rulesOf("pi-5").claims(device, mode))[2]).toContain(overlay);
   });
 
-  it("of a Pi 5 do not give away the one that carries its boot firmware", () => {
+  it("on a Pi 5 exclude the one with the boot firmware", () => {
     const pi5 = rulesOf("pi-5", { i2cBuses: [1, 13], spiDevices: ["10.0"] });
     expect(refusal(() => pi5.claims("spi-10.0", spi))[2]).toMatch(/not on the header/);
     expect(refusal(() => pi5.claims("i2c-13:0x37", i2c))[2]).toMatch(/not on the header/);
   });
 
-  it("may be on the pins of the EEPROM when an overlay put them there", () => {
+  it("may use the EEPROM pins if an overlay put them there", () => {
     expect(rules.claims("spi-3.0", spi)).toContainEqual({ key: "gpio:1", share: "spi-3" });
   });
 
-  it("of a machine without a header give their devices, which claim nothing else", () => {
+  it("on a machine without a header offer devices that claim no pins", () => {
     const generic = resourceRules(headerOf({ family: "generic", gpioChips: [] }), {
       i2cBuses: [7],
       spiDevices: ["2.1"],
@@ -201,7 +201,7 @@ describe("buses that are on", () => {
   });
 });
 
-describe("ways to make a PWM signal", () => {
+describe("PWM methods", () => {
   const at = (line: number, method: PwmOutput["method"], minFrequencyHz: number, maxFrequencyHz: number) => ({
     line,
     method,
@@ -215,18 +215,18 @@ describe("ways to make a PWM signal", () => {
   };
   const rules = rulesOf("pi-4", board);
 
-  it("are hardware first, and by the header where the driver does not say", () => {
+  it("list hardware first, and fall back to the header if the driver reports none", () => {
     expect(rules.pwmMethods("GPIO18", pwm())).toEqual(["hardware", "software"]);
     expect(rulesOf("pi-4").pwmMethods("GPIO18", pwm())).toEqual(["hardware", "software"]);
     expect(rulesOf("pi-4").pwmMethods("GPIO17", pwm())).toEqual(["software"]);
   });
 
-  it("are the one that was asked for", () => {
+  it("are limited to the requested method", () => {
     expect(rules.pwmMethods("GPIO18", pwm("software"))).toEqual(["software"]);
     expect(rules.pwmMethods("GPIO18", pwm("hardware"))).toEqual(["hardware"]);
   });
 
-  it("are those that reach the frequency", () => {
+  it("are limited to those that support the frequency", () => {
     expect(rules.pwmMethods("GPIO18", pwm("auto", 0.5))).toEqual(["software"]);
     expect(rules.claims("GPIO18", pwm("auto", 0.5))).toEqual(claimsOf("gpio:18"));
     expect(rules.pwmMethods("GPIO18", pwm("auto", 50_000))).toEqual(["hardware"]);
@@ -239,12 +239,12 @@ describe("ways to make a PWM signal", () => {
 
   it.each([
     ["GPIO17", "INVALID_ARGUMENT", "GPIO17 has no hardware PWM; use GPIO12, GPIO13, GPIO18, GPIO19"],
-    ["GPIO13", "FAILED_PRECONDITION", expect.stringMatching(/GPIO13 is off: add dtoverlay=pwm/)],
-  ])("by hardware are refused for %s, with what would change that", (pin, code, message) => {
+    ["GPIO13", "FAILED_PRECONDITION", expect.stringMatching(/turned off for GPIO13: add dtoverlay=pwm/)],
+  ])("exclude hardware for %s, with advice in the error", (pin, code, message) => {
     expect(refusal(() => rules.claims(pin, pwm("hardware")))).toEqual([code, "mode.method", message]);
   });
 
-  it("are none where the driver has none", () => {
+  it("are empty if the driver has no PWM", () => {
     expect(refusal(() => rules.claims("GPIO4", pwm()))).toEqual([
       "INVALID_ARGUMENT",
       "mode.method",
@@ -252,19 +252,19 @@ describe("ways to make a PWM signal", () => {
     ]);
   });
 
-  it("are none of a device on a bus, nor of a pin that nobody can have", () => {
+  it("are empty for a bus device or an unavailable pin", () => {
     const on = rulesOf("pi-4", { i2cBuses: [1] });
     expect(refusal(() => on.pwmMethods("i2c-1:0x48", pwm()))[1]).toBe("mode.kind");
     expect(refusal(() => on.pwmMethods("GPIO2", pwm()))[0]).toBe("FAILED_PRECONDITION");
   });
 
-  it("are the channel alone at a pin that the machine gave to it, which is nothing else", () => {
+  it("are limited to hardware on a fixed-function pin, which allows no other mode", () => {
     const fixed = { ...at(18, "hardware", 0.1, 1_000_000), fixedFunction: true };
     const ofKernel = rulesOf("pi-4", {
       pwm: [fixed, at(18, "software", 0.1, 100), at(17, "software", 0.1, 100)],
     });
     const message = expect.stringMatching(
-      /^GPIO18 is the pin of the PWM channel pwm0.*dtoverlay=pwm.*config\.txt/,
+      /^GPIO18 is assigned to the enabled PWM channel pwm0.*dtoverlay=pwm.*config\.txt/,
     );
     for (const mode of [input, output]) {
       expect(refusal(() => ofKernel.claims("GPIO18", mode))).toEqual([

@@ -17,7 +17,7 @@ const stop: EmergencyStop = {
 };
 const quota: GpioQuota = { namespace: "default", pins: 1 };
 
-describe("settings of all nodes", () => {
+describe("mesh-wide settings", () => {
   let mesh: GpioMesh;
   beforeEach(async () => {
     mesh = await startGpioMesh({ nodes: 3 });
@@ -33,7 +33,7 @@ describe("settings of all nodes", () => {
     witness: null,
   });
 
-  it("are followed by all, and end for all, when somebody signs who may", async () => {
+  it("are applied and cleared on all nodes when an authorized user signs them", async () => {
     await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, contextOf()));
     await mesh.until(() => settingsAt(1).stops().length === 1);
     await mesh.finish(mesh.peer(1).gpio.clear(null, contextOf()));
@@ -42,7 +42,7 @@ describe("settings of all nodes", () => {
     expect(mesh.peer(0).documents.mesh.collection(stopsCollection).all()).toEqual([]);
   });
 
-  it("can be set by somebody whose login ends in a few seconds", async () => {
+  it("can be set by a user whose login expires in a few seconds", async () => {
     const ending = contextOf("ada", {
       signIntent: async (digest, validForMs) => {
         if (validForMs > 3_000) throw new MeshError("FAILED_PRECONDITION", "The login expires earlier");
@@ -54,7 +54,7 @@ describe("settings of all nodes", () => {
     await mesh.until(() => settingsAt(1).stops().length === 0);
   });
 
-  it("stand whatever a member deletes, changes, or signs in a wrong name", async () => {
+  it("survive a member deleting, altering or forging them", async () => {
     await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, contextOf()));
     await mesh.finish(mesh.peer(0).gpio.setQuota(quota, contextOf()));
     await mesh.until(() => settingsAt(1).stops().length === 1 && settingsAt(1).quotas().length === 1);
@@ -93,7 +93,7 @@ describe("settings of all nodes", () => {
     }
   });
 
-  it("do not go back to an older one that somebody kept, over a restart neither", async () => {
+  it("cannot be rolled back by replaying an older version, even across a restart", async () => {
     const set = (pins: number) => mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pins }, contextOf()));
     await set(100);
     const kept = mesh.peer(0).documents.mesh.collection(settingsCollection).get("quota/default");
@@ -108,7 +108,7 @@ describe("settings of all nodes", () => {
     await mesh.until(() => hostile().collection(settingsCollection).get("quota/default")?.version === 2);
   });
 
-  it("let stops that were cleared go, once no member can bring one back", async () => {
+  it("drop cleared stops once no member can bring them back", async () => {
     const stopOnce = async () => {
       await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, contextOf()));
       await mesh.until(() => settingsAt(1).stops().length === 1);
@@ -136,7 +136,7 @@ describe("settings of all nodes", () => {
     }
   });
 
-  it("can be a stop by a user who cannot sign, which a member witnesses", async () => {
+  it("accept a stop from a user who cannot sign, if a member witnesses it", async () => {
     const unable = contextOf("ada", {
       signIntent: () => Promise.reject(new Error("A stop pass signs nothing")),
     });
@@ -150,8 +150,8 @@ describe("settings of all nodes", () => {
   });
 });
 
-describe("settings of a mesh of one member", () => {
-  it("need no signature, and are signed along when there is one", async () => {
+describe("settings in a single-node mesh", () => {
+  it("need no signature, and are signed along with the next signed change", async () => {
     const mesh = await startGpioMesh({ nodes: 1 });
     const unable = contextOf("ada", {
       signIntent: () => Promise.reject(new MeshError("PERMISSION_DENIED", "A JWT signs nothing")),
@@ -178,7 +178,7 @@ describe("settings of a mesh of one member", () => {
   });
 });
 
-describe("settings of the first release", () => {
+describe("settings from the first release", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -208,7 +208,7 @@ describe("settings of the first release", () => {
     await machine.restart();
   }
 
-  it("go on counting after an update, and can be changed", async () => {
+  it("remain in effect after an upgrade, and can be changed", async () => {
     await updated();
     expect(machine.settings.stops()).toEqual([stop]);
     expect(machine.settings.quotas()).toEqual([quota]);
@@ -227,7 +227,7 @@ describe("settings of the first release", () => {
     expect(machine.settings.quotas()).toEqual([quota]);
   });
 
-  it("count no more when they are written after the update, over restarts neither", async () => {
+  it("are ignored if written after the upgrade, even across restarts", async () => {
     await updated();
     await machine.finish(
       legacy().transact((transaction) => {
@@ -245,7 +245,7 @@ describe("settings of the first release", () => {
     }
   });
 
-  it("count for nobody who has never had them, as a node that joins after the update", async () => {
+  it("are ignored by a node that never had them, such as one that joins later", async () => {
     await machine.finish(legacy().collection(quotasCollection).put("plant", { namespace: "plant", pins: 0 }));
     await machine.settle();
     await machine.restart();

@@ -15,8 +15,8 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
 import type { Seal } from "../owner/records/sealing.ts";
+import { EnforcedSettings } from "./enforced-settings.ts";
 import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";
-import { ObeyedSettings } from "./obeyed-settings.ts";
 import {
   accessTo,
   POLICY,
@@ -67,7 +67,7 @@ export class AgreedSettings implements Service {
   readonly name = "gpio settings";
   readonly #components: AgreedSettingsComponents;
   readonly #self: NodeId;
-  readonly #obeyed: ObeyedSettings;
+  readonly #enforced: EnforcedSettings;
   readonly #retirement: StopRetirement;
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
@@ -80,18 +80,16 @@ export class AgreedSettings implements Service {
   constructor(components: AgreedSettingsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
     this.#self = options.self;
-    this.#obeyed = new ObeyedSettings(components);
+    this.#enforced = new EnforcedSettings(components);
     this.#reconciler = new Reconciler(components.clock, () =>
       this.#check().catch((error: unknown) => {
-        components.logger.warn({ error }, "Could not check the settings of all nodes");
+        components.logger.warn({ error }, "Failed to check the mesh-wide settings");
         this.#reconciler.retryLater();
       }),
     );
     this.#checks = new VerificationBackoff({ ...components, onRetryDue: () => this.#reconciler.trigger() });
-    this.#retirement = stopRetirement(components, this.#obeyed);
-    this.#changes = new Emitter((error) =>
-      components.logger.error({ error }, "A listener to settings failed"),
-    );
+    this.#retirement = stopRetirement(components, this.#enforced);
+    this.#changes = new Emitter((error) => components.logger.error({ error }, "A settings listener failed"));
   }
 
   /** To be called when the documents are open, and before the network starts. */
@@ -116,10 +114,10 @@ export class AgreedSettings implements Service {
 
   /** Loads the settings from disk. Only the first call has an effect. */
   read(): void {
-    if (this.#obeyed.isRead) return;
-    this.#obeyed.read();
-    if (this.#obeyed.isMarked) return;
-    for (const setting of firstReleaseSettings(this.#components.mesh)) this.#obeyed.take(setting);
+    if (this.#enforced.isRead) return;
+    this.#enforced.read();
+    if (this.#enforced.isMarked) return;
+    for (const setting of firstReleaseSettings(this.#components.mesh)) this.#enforced.take(setting);
   }
 
   /** Resolves once the valid settings that the documents had at startup are in effect. Never rejects. */
@@ -155,7 +153,7 @@ export class AgreedSettings implements Service {
    */
   async confirmMissedStops(): Promise<void> {
     this.#areOutputsSettled = true;
-    if (this.#obeyed.releaseDeferred()) await this.#obeyed.save();
+    if (this.#enforced.releaseDeferred()) await this.#enforced.save();
   }
 
   quotas(): readonly GpioQuota[] {
@@ -211,7 +209,7 @@ export class AgreedSettings implements Service {
    */
   async putStop(stop: EmergencyStop, author?: Author): Promise<void> {
     const id = stopKey(stop.id);
-    const known = this.#obeyed.get(id);
+    const known = this.#enforced.get(id);
     const read = known && readSetting(known);
     // The same stop: it is active, or was cleared while it was being forwarded here.
     if (read?.kind === "stop" && read.stop.since === stop.since) {
@@ -231,7 +229,7 @@ export class AgreedSettings implements Service {
     for (const change of changes) settings.push(await this.#signed(change, author));
     if (settings.every(({ signature }) => signature !== null)) {
       // Also sign the unsigned settings that the author has rights to, so that nodes that join later accept them.
-      const unsigned = this.#obeyed
+      const unsigned = this.#enforced
         .all()
         .filter(({ id, signature, witness }) => {
           return signature === null && witness === null && !changes.some((change) => change.id === id);
@@ -243,7 +241,7 @@ export class AgreedSettings implements Service {
   }
 
   async #signed({ id, value }: Change, author: Author): Promise<Setting> {
-    const known = this.#obeyed.get(id)?.version ?? 0;
+    const known = this.#enforced.get(id)?.version ?? 0;
     // Must exceed the stop's own version, even if the local copy predates versioned stops.
     const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : known + 1;
     const setting = { id, value: plainValue(value), version };
@@ -266,25 +264,25 @@ export class AgreedSettings implements Service {
         putForFirstRelease(transaction, setting);
       }
     });
-    for (const setting of settings) this.#obeyed.take(setting);
+    for (const setting of settings) this.#enforced.take(setting);
     this.#changes.emit();
-    await this.#obeyed.save();
+    await this.#enforced.save();
   }
 
   async #check(): Promise<void> {
     // Mark first, so that a restart does not import these unsigned records, which anybody could have written.
-    if (firstReleaseSettings(this.#components.mesh).length > 0) await this.#obeyed.mark();
+    if (firstReleaseSettings(this.#components.mesh).length > 0) await this.#enforced.mark();
     const stored = this.#components.mesh.collection(settingsCollection);
     let isChanged = false;
     for (const setting of stored.all()) {
-      if (stored.get(setting.id) !== setting || !this.#obeyed.isNews(setting)) continue;
+      if (stored.get(setting.id) !== setting || !this.#enforced.isNews(setting)) continue;
       if (!this.#checks.isDue(setting)) continue;
       if (await this.#isGood(setting)) isChanged = this.#take(setting) || isChanged;
       else this.#checks.failed(setting);
     }
     if (isChanged) {
       this.#changes.emit();
-      await this.#obeyed.save();
+      await this.#enforced.save();
     }
     await this.#restore();
   }
@@ -296,17 +294,17 @@ export class AgreedSettings implements Service {
     // A request with an idempotency key reuses the id of an earlier stop.
     const isNewStop =
       read?.kind === "stop" && (known?.kind !== "stop" || known.stop.since !== read.stop.since);
-    if (!isNewStop) return this.#obeyed.take(setting);
+    if (!isNewStop) return this.#enforced.take(setting);
     this.#lastReportedStopMs = Math.max(this.#lastReportedStopMs ?? 0, Date.parse(read.stop.since));
     const isDeferred = !this.#areOutputsSettled && read.stop.clearedBy !== undefined;
-    return this.#obeyed.take(setting, { isDeferred });
+    return this.#enforced.take(setting, { isDeferred });
   }
 
   /** Rewrites settings that were deleted from the mesh document or replaced by older versions. */
   async #restore(): Promise<void> {
     const { logger, mesh } = this.#components;
     const stored = mesh.collection(settingsCollection);
-    const lost = this.#obeyed.all().filter((setting) => {
+    const lost = this.#enforced.all().filter((setting) => {
       const found = stored.get(setting.id);
       // Missing cleared stops are not rewritten: they are needed only to override an older version.
       if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
@@ -315,7 +313,7 @@ export class AgreedSettings implements Service {
     if (lost.length === 0) return;
     logger.warn(
       { settings: lost.map(({ id }) => id) },
-      "Settings of all nodes were taken out or set back: they still count",
+      "Mesh-wide settings were removed or rolled back in the document; restoring them",
     );
     await mesh.transact((transaction) => {
       for (const setting of lost) transaction.put(settingsCollection, setting.id, setting);
@@ -342,7 +340,7 @@ export class AgreedSettings implements Service {
 
   #refusal(setting: Setting, requester: Requester): string | undefined {
     const read = readSetting(setting);
-    return read === undefined ? "it makes no sense" : requester.refusal(accessTo(read));
+    return read === undefined ? "it is malformed" : requester.refusal(accessTo(read));
   }
 
   #witness(digest: string): string {
@@ -358,12 +356,12 @@ export class AgreedSettings implements Service {
   }
 
   #read(id: string): ReadSetting | undefined {
-    const setting = this.#obeyed.get(id);
+    const setting = this.#enforced.get(id);
     return setting && readSetting(setting);
   }
 
   #all(): readonly ReadSetting[] {
-    return this.#obeyed.all().flatMap((setting) => readSetting(setting) ?? []);
+    return this.#enforced.all().flatMap((setting) => readSetting(setting) ?? []);
   }
 }
 

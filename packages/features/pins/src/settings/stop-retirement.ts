@@ -1,6 +1,6 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { type Clock, type Logger, SingleTimer } from "@pi-controller/runtime";
-import type { ObeyedSettings } from "./obeyed-settings.ts";
+import type { EnforcedSettings } from "./enforced-settings.ts";
 import { type Setting, settingsCollection } from "./setting.ts";
 
 interface StopRetirementComponents {
@@ -26,13 +26,13 @@ export interface StopRetirement {
  */
 export function stopRetirement(
   { mesh, otherDocuments, clock, logger }: StopRetirementComponents,
-  obeyed: ObeyedSettings,
+  enforced: EnforcedSettings,
 ): StopRetirement {
   let running: Promise<void> = Promise.resolve();
   const timer = new SingleTimer(clock, () => {
     timer.set(EVERY_MS);
     running = retire().catch((error: unknown) =>
-      logger.warn({ error }, "Could not delete stops that were cleared"),
+      logger.warn({ error }, "Failed to delete cleared emergency stops"),
     );
   });
 
@@ -42,7 +42,7 @@ export function stopRetirement(
       const settings = document.collection(settingsCollection);
       return (id: string) => settings.get(id)?.version;
     });
-    const cleared = obeyed.cleared().filter(({ id, version }) => published.get(id)?.version === version);
+    const cleared = enforced.cleared().filter(({ id, version }) => published.get(id)?.version === version);
     const over = retiredStops(cleared, others);
     if (over.length > 0) {
       await mesh.transact((transaction) => {
@@ -53,8 +53,8 @@ export function stopRetirement(
         }
       });
     }
-    obeyed.forgetCleared((id) => published.get(id) !== undefined);
-    await obeyed.save();
+    enforced.forgetCleared((id) => published.get(id) !== undefined);
+    await enforced.save();
   }
 
   return {

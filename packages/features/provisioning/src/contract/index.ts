@@ -19,7 +19,7 @@ const sshFields = {
       "must be a fingerprint such as SHA256:…, as shown by `ssh-keygen -l`",
     )
     .optional()
-    .describe("Fingerprint of the machine's host key; if omitted, the answer reports it for you to verify"),
+    .describe("Fingerprint of the machine's host key; if omitted, the response reports it for you to verify"),
   userName: z
     .string()
     .regex(/^[^\s:\0]{1,64}$/, "must be a user of that machine, such as pi")

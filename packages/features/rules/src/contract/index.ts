@@ -35,7 +35,7 @@ export const createRule = procedure({
   summary: "Create a rule or a thermostat",
   description:
     "It runs on the node of its outputs, with your rights: you must be allowed to do everything that it does. Rules that " +
-    "would trigger each other in a circle are refused.",
+    "would trigger each other in a loop are refused.",
   input: ruleSpecSchema,
   output: ruleSchema,
   right: { verb: "create", resource: "rules" },

@@ -23,7 +23,7 @@ export function outputProblem(
   output: string,
 ): string | undefined {
   const { problem = "no reason given", reason, status } = devices.stateOf(output);
-  if (status === "stopped") return `An emergency stop holds ${output}`;
+  if (status === "stopped") return `${output} is blocked by an emergency stop`;
   if (reason?.source === "old-card") return `${output} is held off: ${reason.text}`;
   return status === "failed" ? `${output} has failed: ${problem}` : undefined;
 }

@@ -19,7 +19,7 @@ describe("a thermostat", () => {
   it.each([
     ["heat", ["on", "keep", "keep", "off"]],
     ["cool", ["off", "keep", "keep", "on"]],
-  ] as const)("that has to %s switches at the ends of its band", async (mode, expected) => {
+  ] as const)("that has to %s switches at the edges of its band", async (mode, expected) => {
     const home = await homeWith({ mode });
     const wanted: unknown[] = [];
     for (const reading of [19, 19.1, 20.9, 21]) {
@@ -29,7 +29,7 @@ describe("a thermostat", () => {
     expect(wanted).toEqual(expected);
   });
 
-  it("goes off when readings stop, even if the last one is delivered again", async () => {
+  it("switches off when readings stop, even if the last one is redelivered", async () => {
     const home = await homeWith();
     await home.hold(10, 1);
     await home.clock.advance(38_000);
@@ -40,7 +40,7 @@ describe("a thermostat", () => {
     expect((await home.rule()).problem).toBe("air has sent no reading for 40 seconds");
   });
 
-  it("goes by its last reading while reads fail, until that is stale", async () => {
+  it("uses its last reading while reads fail, until it is stale", async () => {
     const home = await homeWith();
     await home.hold(10, 1);
     await home.fail("air");
@@ -53,7 +53,7 @@ describe("a thermostat", () => {
     ]);
   });
 
-  it("goes off at once when its sensor is deleted", async () => {
+  it("switches off immediately when its sensor is deleted", async () => {
     const home = await homeWith();
     await home.hold(10, 1);
     home.deleteDevice("air");
@@ -68,7 +68,7 @@ describe("a thermostat", () => {
     expect(home.wanted("heater")).toBe("off");
   });
 
-  it("does not heat by an old reading", async () => {
+  it("does not heat based on a stale reading", async () => {
     const home = await TestHome.start();
     await home.feed("air", 10);
     await home.clock.advance(60_000);
@@ -77,7 +77,7 @@ describe("a thermostat", () => {
   });
 
   it.each(["off", "on", "keep"] as const)(
-    "follows onStale %s if its sensor never answers",
+    "follows onStale %s if its sensor never responds",
     async (onStale) => {
       const home = await homeWith({}, { onStale });
       expect(home.wanted("heater")).toBe("keep");

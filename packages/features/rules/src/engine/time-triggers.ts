@@ -103,7 +103,7 @@ export class TimeTriggers {
 
   get problem(): string | undefined {
     const isSet = this.#components.trust.clock.status().basis !== "unknown";
-    return isSet ? undefined : "The node does not know the time. The rule waits until its clock is set";
+    return isSet ? undefined : "The node's clock is not set. The rule waits until it is";
   }
 
   add(rule: TimedRule): Unsubscribe {

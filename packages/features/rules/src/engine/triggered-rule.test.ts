@@ -18,8 +18,8 @@ function emit(home: TestHome, type: string, node: string, data = {}): Promise<vo
   return home.clock.advance(1_000);
 }
 
-describe("a change", () => {
-  it("reaches the output without a timer or a write to the disk", async () => {
+describe("a change trigger", () => {
+  it("sets the output without a timer or a disk write", async () => {
     const home = await TestHome.start();
     await home.create({
       when: { type: "change", device: "door", to: "on" },
@@ -36,16 +36,16 @@ describe("a change", () => {
   it.each([
     ["off", 1],
     [undefined, 3],
-  ] as const)("to %s does not count the state at the start", async (to, count) => {
+  ] as const)("with to: %s does not fire for the initial state", async (to, count) => {
     const home = await alerting({ type: "change", device: "door", to });
     await home.feed("door", 0, 1, 1, 0, 1);
     expect(home.alerts).toHaveLength(count);
   });
 
-  it("keeps its outputs through ten seconds in which its input is out of reach", async () => {
+  it("keeps its outputs while its input is unavailable for ten seconds", async () => {
     const home = await TestHome.start();
     await home.create({ when: { type: "change", device: "door" }, actions: [set("pump", "on")] });
-    home.setState("door", { status: "unknown", values: {}, problem: "house is unreachable" });
+    home.setState("door", { status: "unknown", values: {}, problem: "house is not responding" });
     await home.clock.advance(9_999);
     expect(home.wanted("pump")).toBeUndefined();
     await home.clock.advance(1);
@@ -66,8 +66,8 @@ describe("a change", () => {
   });
 });
 
-describe("a reading", () => {
-  it("fires once for each crossing, with hysteresis, and tells the value", async () => {
+describe("a reading trigger", () => {
+  it("fires once for each crossing, with hysteresis, and reports the value", async () => {
     const home = await alerting(hot);
     await home.feed("air", 30, 30.1, 29, 31, 28, 32);
     const rule = "Rule rule: When the temperature of air is above 30 °C, send the alert “Look”.";
@@ -77,7 +77,7 @@ describe("a reading", () => {
     ]);
   });
 
-  it("has to stay past the threshold for the whole wait", async () => {
+  it("fires only if the value stays past the threshold for the whole wait", async () => {
     const home = await alerting({ type: "reading", device: "air", below: 0, forSeconds: 3 });
     await home.feed("air", -1, -1, 0, -1, -1);
     expect(home.alerts).toEqual([]);
@@ -110,7 +110,7 @@ describe("a reading", () => {
   });
 });
 
-it("fires for the events that match", async () => {
+it("an event trigger fires for matching events", async () => {
   const home = await alerting({ type: "event", event: "jobs.run.failed", node: SHED, job: "backup" });
   await emit(home, "jobs.run.failed", HOUSE, { name: "backup" });
   await emit(home, "jobs.run.failed", SHED, { name: "other" });
@@ -120,7 +120,7 @@ it("fires for the events that match", async () => {
   expect(home.alerts).toHaveLength(1);
 });
 
-describe("a time of day", () => {
+describe("a time trigger", () => {
   const at = (time: string): When => ({ type: "time", at: time, timeZone: "Europe/Berlin" });
   const times = (home: TestHome): string[] => home.alerts.map((each) => each.at.slice(0, 16));
 
@@ -142,7 +142,7 @@ describe("a time of day", () => {
     expect(times(home)).toEqual([expected]);
   });
 
-  it("does not repeat after a restart or a step back, and does not catch up on hours", async () => {
+  it("neither repeats after a restart or clock rollback, nor catches up hours later", async () => {
     const home = await alerting(at("01:05"));
     await home.clock.advance(6 * MINUTE);
     await home.boot(HOUSE);
@@ -167,7 +167,7 @@ describe("a time of day", () => {
 });
 
 describe("a loop", () => {
-  it("that was closed during a split ends within ten rounds", async () => {
+  it("that was created during a partition ends within ten rounds", async () => {
     const home = await TestHome.start();
     home.isSplit = true;
     await home.create(
@@ -207,7 +207,7 @@ describe("a loop", () => {
     expect(home.isOn("lamp")).toBe(true);
   });
 
-  it("through a job that operates a device ends", async () => {
+  it("through a job that operates a device is stopped", async () => {
     const home = await TestHome.start();
     await home.create({ when: { type: "change", device: "lamp" }, actions: [{ type: "job", job: "flip" }] });
     for (let runs = -1; runs < home.jobRuns.length && runs < 500; runs++) {
@@ -218,7 +218,7 @@ describe("a loop", () => {
     expect((await home.rule()).problem).toContain("jobs and alerts are skipped");
   });
 
-  it("is not suspected of a burst of events", async () => {
+  it("is not detected for a burst of events", async () => {
     const home = await TestHome.start();
     const when: When = { type: "event", event: "jobs.run.failed" };
     await home.create({ when, actions: [set("lamp", "toggle"), alert] });
@@ -228,7 +228,7 @@ describe("a loop", () => {
     expect([home.isOn("lamp"), home.emitted, (await home.rule()).status]).toEqual([false, [], "active"]);
   });
 
-  it("is not suspected of a chattering input that keeps a lamp on", async () => {
+  it("is not detected for a chattering input that keeps a lamp on", async () => {
     const home = await TestHome.start();
     await home.create({ when: { type: "change", device: "door" }, actions: [set("lamp", "on")] });
     for (let edge = 1; edge <= 2_000; edge++) {
@@ -238,7 +238,7 @@ describe("a loop", () => {
     expect([home.isOn("lamp"), (await home.rule()).status]).toEqual([true, "active"]);
   });
 
-  it("is not suspected of a busy input, whose alerts are only thinned out", async () => {
+  it("is not detected for a busy input, whose alerts are only throttled", async () => {
     const home = await alerting({ type: "change", device: "door" });
     await home.feed("door", ...Array.from({ length: 200 }, (_, index) => (index + 1) % 2));
     expect([home.alerts.length, (await home.rule()).status]).toEqual([103, "failing"]);

@@ -69,12 +69,12 @@ export class TriggeredRule implements RunningRule {
   }
 
   activity(): string | undefined {
-    if (this.#condition?.isWaiting === true) return "The condition holds, but not for long enough yet";
+    if (this.#condition?.isWaiting === true) return "The condition is met, but not for long enough yet";
     if (this.#demandNow()?.type !== "holding") return undefined;
     for (const { device, value } of this.#stateActions()) {
       const { reason, values } = this.#components.devices.stateOf(device);
       if (!isOff(value) && reason !== undefined && Object.values(values)[0] === 0)
-        return `The condition holds, but ${device} is off: ${reason.text}`.slice(0, 300);
+        return `The condition is met, but ${device} is off: ${reason.text}`.slice(0, 300);
     }
     return undefined;
   }

@@ -241,7 +241,7 @@ export class LocalRules implements Service {
     await this.#records.put(spec.name, { author, revision, spec, updatedAt }).catch((error: unknown) => {
       this.#components.logger.error(
         { error, rule: spec.name },
-        "A rule runs, but is not listed until it can be published",
+        "A rule is running, but will not be listed until it can be published",
       );
       this.#listing.retryLater();
     });

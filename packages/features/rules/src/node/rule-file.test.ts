@@ -31,7 +31,7 @@ it("exists only while there are rules", async () => {
   expect(await readdir(directory)).toEqual([]);
 });
 
-it("keeps the rules of a newer version without running them", async () => {
+it("keeps rules from a newer version without running them", async () => {
   const newer = { ...rule, spec: { ...rule.spec, name: "newer", onlyIf: "sunset" } };
   await writeFile(path, JSON.stringify({ rules: [newer, rule] }));
   const file = new RuleFile(path, silentLogger);

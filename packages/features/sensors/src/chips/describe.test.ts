@@ -2,7 +2,7 @@ import type { SensorSource } from "@pi-controller/device-model";
 import { expect, it } from "vitest";
 import { resolveSensor } from "./describe.ts";
 
-it("fills in a chip's defaults, and accepts names and ids in capitals", () => {
+it("fills in a chip's defaults, and accepts upper-case names and ids", () => {
   expect(resolveSensor({ chip: "INA219", address: 0x41, gpio: undefined })).toMatchObject({
     source: { chip: "ina219", bus: 1, address: 0x41, shuntOhms: 0.1 },
     claim: { type: "i2c", bus: 1, address: 0x41 },

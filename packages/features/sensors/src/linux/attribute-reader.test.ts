@@ -20,7 +20,7 @@ it("returns a file as one line, and a failure as the system's message", async ()
   await expect(reader.read(join(directory, "gone"), "i2c")).rejects.toThrow(/^No such file or directory$/);
 });
 
-it("holds up neither another bus nor Node's file operations while twenty reads block", async () => {
+it("does not block other buses or Node's file operations while twenty reads hang", async () => {
   const pipes = Array.from({ length: 20 }, (_, index) => join(directory, `pipe-${index}`));
   execFileSync("mkfifo", pipes);
   // Each pipe is written once, so reading it twice only ends if both share one read.

@@ -52,7 +52,7 @@ export class AttributeReader {
 
   stop(): void {
     this.#isStopped = true;
-    this.#end(new Error("The peer is stopping"));
+    this.#end(new Error("The peer is shutting down"));
   }
 
   async #inLane(name: string, path: string): Promise<string> {
@@ -70,7 +70,7 @@ export class AttributeReader {
   }
 
   #ask(path: string): Promise<string> {
-    if (this.#isStopped) throw new Error("The peer is stopping");
+    if (this.#isStopped) throw new Error("The peer is shutting down");
     this.#shell ??= this.#startShell();
     const id = String(++this.#lastId);
     const answer = Promise.withResolvers<string>();
@@ -83,7 +83,7 @@ export class AttributeReader {
     const env = { PATH: "/usr/bin:/bin", LC_ALL: "C" };
     const shell = spawn("/bin/sh", ["-c", SCRIPT], { env, stdio: ["pipe", "pipe", "ignore"] });
     const onEnd = (): void => {
-      if (this.#shell === shell) this.#end(new Error("The process that reads sensors has ended"));
+      if (this.#shell === shell) this.#end(new Error("The sensor reader process exited"));
     };
     shell.on("error", onEnd).on("exit", onEnd).stdin.on("error", onEnd);
     createInterface({ input: shell.stdout }).on("line", (line) => this.#onAnswer(line));

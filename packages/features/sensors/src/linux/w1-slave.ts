@@ -20,7 +20,7 @@ export function parseW1Slave(sensor: ResolvedSensor, text: string): number {
   if (verdict !== "YES") {
     throw sensorFailure(
       sensor,
-      "does not answer, or sent a bad checksum. Check its wiring and the pull-up resistor",
+      "is not responding, or sent a bad checksum. Check its wiring and the pull-up resistor",
     );
   }
   // The CRC of zeros is zero.

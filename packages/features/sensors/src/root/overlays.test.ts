@@ -15,7 +15,7 @@ function recordingRoot(exitCode = 0): { root: SensorRoot; commands: string[] } {
   return { root: directClient(sensorActions, { run } as RootAccess), commands };
 }
 
-it("loads an overlay only if it is missing, and removes it only if it is there", async () => {
+it("loads an overlay only if it is missing, and removes it only if it is loaded", async () => {
   const { commands, root } = recordingRoot();
   await root.loadSensorOverlay({ name: "dht11", gpio: 17 });
   await root.loadSensorOverlay({ name: "dht11", gpio: 1 });

@@ -51,7 +51,7 @@ it.each(chipRows)("reads a $id all day, with values that change slowly", async (
   expect(seen.size).toBeGreaterThan(12);
 });
 
-it("prefers a line for the location to one for the chip, however it was typed", async () => {
+it("prefers a line for the location over one for the chip, however it is spelled", async () => {
   const sensor = await createSensors().open({ chip: "dht22", gpio: 17 });
   writeFileSync(file, "\uFEFFGPIO17  Temperature = -3.5 # frost\r\ndht22 unplugged\r\n");
   expect(await sensor.read(signal)).toMatchObject({ temperature: -3.5 });

@@ -16,7 +16,7 @@ export interface SensorsRig {
 
 const signal = new AbortController().signal;
 const RECOVERY = { timeout: 15_000, interval: 200 };
-const NO_ANSWER = { code: "UNAVAILABLE", message: expect.stringContaining("does not answer") };
+const NO_ANSWER = { code: "UNAVAILABLE", message: expect.stringContaining("is not responding") };
 
 export function describeSensorsContract(name: string, createRig: () => SensorsRig): void {
   async function open(chip: "bmp280" | "ds18b20") {
@@ -42,7 +42,7 @@ export function describeSensorsContract(name: string, createRig: () => SensorsRi
       });
     });
 
-    it("fail while a sensor is unplugged, from the start or later, and recover by themselves", async () => {
+    it("fail while a sensor is unplugged, and recover automatically", async () => {
       const { read, rig } = await open("bmp280");
       for (let round = 0; round < 2; round++) {
         rig.plugBmp280(false);
@@ -52,20 +52,20 @@ export function describeSensorsContract(name: string, createRig: () => SensorsRi
       }
     });
 
-    it("follow a 1-Wire thermometer below zero, and notice when it is gone", async () => {
+    it("read a 1-Wire thermometer below zero, and detect its removal", async () => {
       const { read, rig } = await open("ds18b20");
       expect(await read()).toEqual({ temperature: -10.125 });
       rig.setDs18b20(undefined);
       await expect(read()).rejects.toMatchObject(NO_ANSWER);
     });
 
-    it("refuse a value that the chip cannot measure", async () => {
+    it("reject a value outside the chip's range", async () => {
       const { read, rig } = await open("ds18b20");
       rig.setDs18b20(127.5);
       await expect(read()).rejects.toThrow("impossible temperature of 127.5 °C");
     });
 
-    it("give up a read that is aborted, and refuse one after closing", async () => {
+    it("cancel an aborted read, and reject reads after closing", async () => {
       const { read, sensor } = await open("ds18b20");
       const controller = new AbortController();
       const reading = sensor.read(controller.signal);
@@ -75,7 +75,7 @@ export function describeSensorsContract(name: string, createRig: () => SensorsRi
       await expect(read()).rejects.toThrow("is closed");
     });
 
-    it("find sensors, suggest their chips, and tell which are in use", async () => {
+    it("find sensors, suggest their chips, and report which are in use", async () => {
       const { read, rig, sensor } = await open("bmp280");
       const { address, bus } = rig.bmp280;
       const scan = async () => (await rig.sensors.scan(undefined, {} as CallContext)).items;

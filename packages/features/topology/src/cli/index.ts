@@ -1,4 +1,5 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
+import { membershipStateLabels } from "@pi-controller/schema";
 import { getRing, lookUpKey, type RingLayout } from "../contract/index.ts";
 import { linkCommands } from "./links.ts";
 
@@ -9,7 +10,7 @@ export const cli: FeatureCli = {
       rows: ({ members }) => members.toSorted((one, other) => one.name.localeCompare(other.name)),
       columns: [
         { title: "Name", of: ({ name }) => name },
-        { title: "State", of: ({ state }) => state },
+        { title: "State", of: ({ state }) => membershipStateLabels[state] },
         { title: "Weight", of: ({ weight }) => weight },
         { title: "Virtual nodes", of: ({ virtualNodes }) => virtualNodes, isWide: true },
         { title: "Share", of: ({ share }) => `${(share * 100).toFixed(1)}%` },
@@ -21,7 +22,7 @@ export const cli: FeatureCli = {
       rows: ({ owners }) => owners,
       columns: [
         { title: "Name", of: ({ name }) => name },
-        { title: "State", of: ({ state }) => state },
+        { title: "State", of: ({ state }) => membershipStateLabels[state] },
       ],
     }),
     ...linkCommands,

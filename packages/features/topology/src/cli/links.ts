@@ -1,4 +1,5 @@
 import { type CommandEntry, command, table } from "@pi-controller/cli-kit";
+import { membershipStateLabels } from "@pi-controller/schema";
 import {
   failuresOf,
   formatBitRate,
@@ -30,7 +31,7 @@ export const linkCommands: readonly CommandEntry[] = [
     },
     columns: [
       { title: "Name", of: ({ name }) => name },
-      { title: "State", of: ({ state }) => state },
+      { title: "State", of: ({ state }) => membershipStateLabels[state] },
       { title: "Report", of: ({ report }) => reportTexts[report] },
       { title: "Links up", of: ({ links }) => `${links.filter(isUp).length}/${links.length}` },
       { title: "Median round trip", of: ({ links }) => milliseconds(medianRoundTripOf(links)) },
@@ -59,7 +60,7 @@ export const linkCommands: readonly CommandEntry[] = [
       { title: "Max", of: ({ roundTrip }) => milliseconds(roundTrip?.maxMs) },
       { title: "Problem", of: ({ reason }) => reason, isOptional: true },
     ],
-    problems: ({ state }) => (state === "unreachable" ? ["The node is unreachable from there"] : []),
+    problems: ({ state }) => (state === "unreachable" ? ["The first node cannot reach the second"] : []),
   }),
   command(testBandwidth, {
     example: "kitchen garage --duration 1s",

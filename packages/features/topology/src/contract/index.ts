@@ -75,7 +75,7 @@ const ringQuerySchema = z.strictObject({
     .max(1_024)
     .optional()
     .describe("Only nodes with these labels, such as role=cache"),
-  replicas: replicasSchema.optional().describe("Use another replication factor than the mesh's"),
+  replicas: replicasSchema.optional().describe("Override the mesh's replication factor"),
 });
 export type RingQuery = z.infer<typeof ringQuerySchema>;
 

@@ -4,7 +4,7 @@ import type { Link, SurveyedNode } from "./links.ts";
 
 export const reportTexts: Readonly<Record<SurveyedNode["report"], string>> = {
   answered: "answered",
-  "no-answer": "did not answer",
+  "no-answer": "did not respond",
   unsupported: "older version",
   "not-asked": "not reached",
 };

@@ -18,7 +18,7 @@ function sendChunk(mesh: TestMesh, from: number, wanted: number): Promise<Uint8A
 
 describe("a bandwidth test", () => {
   it.each([1, 20])(
-    "measures each direction of a link with %i ms of latency, within its time",
+    "measures both directions of a link with %i ms of latency, within the time limit",
     async (latencyMs) => {
       const mesh = await TestMesh.start(3, { link: { bytesPerSecond: 20 * MEGABIT, latencyMs } });
       mesh.hub.links.except({ from: id(2), to: id(1) }, { bytesPerSecond: 5 * MEGABIT });
@@ -41,7 +41,7 @@ describe("a bandwidth test", () => {
   });
 
   it.each([0.5, 10, 100])(
-    "at %d Mbit/s, hardly delays other requests and makes nobody suspect",
+    "at %d Mbit/s barely delays other requests, and causes no suspicion",
     async (megabits) => {
       const mesh = await TestMesh.start(3, {
         link: { bytesPerSecond: megabits * MEGABIT },
@@ -64,7 +64,7 @@ describe("a bandwidth test", () => {
     },
   );
 
-  it("is refused while either node is in another, in either role, but not for other nodes", async () => {
+  it("is rejected while either node is in another test, but allowed for other nodes", async () => {
     const mesh = await TestMesh.start(4, { link });
     const first = mesh.begin(testBandwidth, pair(0, 1));
     await mesh.clock.advance(100);
@@ -94,7 +94,7 @@ describe("a bandwidth test", () => {
     await mesh.call(testBandwidth, short(0, 2));
   });
 
-  it("frees a node whose coordinator never came back", async () => {
+  it("frees a node if its coordinator never returns", async () => {
     const mesh = await TestMesh.start(2, { link });
     await mesh.call(acceptTest, { ...short(0, 1), id: "abandoned" });
     await expect(mesh.call(testBandwidth, short(0, 1))).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
@@ -102,7 +102,7 @@ describe("a bandwidth test", () => {
     await mesh.call(testBandwidth, short(0, 1));
   });
 
-  it("names an older peer, at either end", async () => {
+  it("names a peer at either end that is too old to support it", async () => {
     const mesh = await TestMesh.start(3, { older: [2] });
     for (const test of [short(1, 2), short(2, 1)]) {
       await expect(mesh.call(testBandwidth, test)).rejects.toThrow("pi-002 runs an older version");

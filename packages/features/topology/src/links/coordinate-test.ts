@@ -33,6 +33,8 @@ export async function coordinateTest(
   } finally {
     await calls
       .call(releaseTest, run, { ...call, timeoutMs: RELEASE_TIMEOUT_MS })
-      .catch((error: unknown) => logger.debug({ error, to }, "A bandwidth test was left to expire"));
+      .catch((error: unknown) =>
+        logger.debug({ error, to }, "Could not release a bandwidth test; it will expire"),
+      );
   }
 }

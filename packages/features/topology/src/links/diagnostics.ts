@@ -1,5 +1,5 @@
 // The entry point of everything that is loaded on first use.
-import { InFlight } from "@pi-controller/mesh";
+import { ConcurrencyLimiter } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { BandwidthResult, BandwidthTest, ProbeResult } from "../contract/index.ts";
@@ -8,11 +8,11 @@ import type { Components } from "./components.ts";
 import { coordinateTest } from "./coordinate-test.ts";
 import { LinkMaps } from "./link-maps.ts";
 import { probe } from "./probe.ts";
-import { Reporter } from "./reporter.ts";
+import { LinkReporter } from "./reporter.ts";
 
 export interface Diagnostics {
   readonly maps: LinkMaps;
-  readonly reporter: Reporter;
+  readonly reporter: LinkReporter;
   readonly bandwidth: BandwidthTester;
   probe(pair: { readonly from: NodeId; readonly to: NodeId }): Promise<ProbeResult>;
   coordinate(test: BandwidthTest, call: CallContext): Promise<BandwidthResult>;
@@ -22,8 +22,8 @@ export interface Diagnostics {
 const MAX_PROBES = 8;
 
 export function createDiagnostics(components: Components): Diagnostics {
-  const reporter = new Reporter(components);
-  const probes = new InFlight({ perSender: MAX_PROBES, inAll: MAX_PROBES });
+  const reporter = new LinkReporter(components);
+  const probes = new ConcurrencyLimiter({ perSender: MAX_PROBES, inAll: MAX_PROBES });
   return {
     reporter,
     maps: new LinkMaps({ ...components, reporter }),

@@ -42,17 +42,17 @@ describe("the link map", () => {
     await expect(mesh.call(getLinks, { node: id(9) })).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it("is refused to a user who may not list the nodes", async () => {
+  it("is denied to a user who may not list nodes", async () => {
     const mesh = await TestMesh.start(1);
     const refusal = ({ resource }: Access) => (resource === "nodes" ? "No permission" : undefined);
     const restricted = { ...call, requester: { ...call.requester, refusal } };
     await expect(mesh.peer(0).dispatcher.call(getLinks, {}, restricted)).rejects.toThrow("No permission");
   });
 
-  it("shows a cut link as broken, asks the far node through another, and shows the repair", async () => {
+  it("shows a cut link as broken until it heals, and reaches the far node through a relay", async () => {
     const mesh = await TestMesh.start(3);
     const heal = mesh.hub.cut(id(0), id(1));
-    for (const reason of [/gone silent/, /no answer/]) {
+    for (const reason of [/stopped responding/, /timed out/]) {
       const map = await mesh.call(getLinks, {});
       expect(reportsOf(map)).toEqual(["answered", "answered", "answered"]);
       expect(notUp(map)).toEqual([[id(0), id(1), "broken"]]);
@@ -76,7 +76,7 @@ describe("the link map", () => {
     const map = await mesh.call(getLinks, {});
     expect(notUp(map)).toEqual([[id(2), id(1), "one-way"]]);
     expect(map.links.flatMap((link) => failuresOf(link, String))).toEqual([
-      "node-0001 cannot dial node-0002: no route to the machine",
+      "node-0001 cannot dial node-0002: no route to the host",
     ]);
   });
 
@@ -87,7 +87,7 @@ describe("the link map", () => {
     expect(notUp(await mesh.call(getLinks, {}))).toEqual([[id(1), id(2), "broken"]]);
   });
 
-  it("blames a dead node, not its links", async () => {
+  it("does not show the links of a node that is down as broken", async () => {
     const mesh = await TestMesh.start(3);
     mesh.hub.powerOff(id(2));
     mesh.states.set(id(2), "dead");
@@ -132,7 +132,7 @@ describe("the link map", () => {
 });
 
 describe("a lying peer", () => {
-  it("cannot make up links or nodes", async () => {
+  it("cannot invent links or nodes", async () => {
     const mesh = await TestMesh.start(3, { older: [2] });
     mesh.hub.cut(id(1), id(2));
     const claims = [id(0), id(1), id(1), id(2), "node-made-up"].map(connectedTo);
@@ -160,7 +160,7 @@ describe("a lying peer", () => {
     ["a report of an earlier survey", () => signReport(signer, "earlier", [])],
     ["too many links", (survey) => signReport(signer, survey, Array(129).fill(connectedTo(id(0))))],
     ["a negative time", (survey) => signReport(signer, survey, [{ ...connectedTo(id(0)), roundTripMs: -1 }])],
-  ])("counts as silent if it sends %s", async (_what, answer) => {
+  ])("counts as not responding if it sends %s", async (_what, answer) => {
     const mesh = await TestMesh.start(2, { older: [1] });
     lie(mesh, 1, answer);
     expect(reportsOf(await mesh.call(getLinks, {}))).toEqual(["answered", "no-answer"]);
@@ -180,7 +180,7 @@ describe("a lying peer", () => {
 });
 
 describe("a probe", () => {
-  it("times a pair that a sparse mesh does not connect", async () => {
+  it("measures a pair that a sparse mesh does not connect", async () => {
     const mesh = await TestMesh.start(40, { link: { latencyMs: 3 } });
     await mesh.clock.advance(70_000);
     expect(
@@ -195,7 +195,7 @@ describe("a probe", () => {
     });
   });
 
-  it("tells an older peer, a one-way link and a cut link apart", async () => {
+  it("distinguishes an older peer, a one-way link and a cut link", async () => {
     const mesh = await TestMesh.start(4, { older: [3], blocked: [[1, 2]] });
     const stateOf = async (from: number, to: number) =>
       (await mesh.call(probeLink, { from: id(from), to: id(to) })).state;
@@ -205,7 +205,7 @@ describe("a probe", () => {
     expect(await stateOf(2, 1)).toBe("unreachable");
   });
 
-  it("refuses a node paired with itself, and an unknown one", async () => {
+  it("rejects a node paired with itself or with an unknown node", async () => {
     const mesh = await TestMesh.start(2);
     await expect(mesh.call(probeLink, { from: id(1), to: id(1) })).rejects.toThrow(
       "to: must be a different node",

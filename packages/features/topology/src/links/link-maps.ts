@@ -5,15 +5,15 @@ import type { LinkMap, SurveyedNode } from "../contract/index.ts";
 import type { Components } from "./components.ts";
 import { mergeReports } from "./merge.ts";
 import type { Report } from "./report.ts";
-import type { Reporter } from "./reporter.ts";
-import { Survey } from "./survey.ts";
+import type { LinkReporter } from "./reporter.ts";
+import { LinkSurvey } from "./survey.ts";
 
 /** Keep-alive pings are 5 s apart, so a newer map would show little that is new. */
 const MIN_REUSE_MS = 4_000;
 /** Limits a node to 20 reports a second on average, however large the mesh is. */
 const REUSE_MS_PER_NODE = 50;
 
-type LinkMapComponents = Components & { readonly reporter: Pick<Reporter, "report"> };
+type LinkMapComponents = Components & { readonly reporter: Pick<LinkReporter, "report"> };
 
 /** Serves the link map. All viewers share one survey, and its result for a few seconds. */
 export class LinkMaps {
@@ -53,7 +53,7 @@ export class LinkMaps {
     const { clock, membership, network, reporter } = this.#components;
     const measuredAt = new Date(clock.now()).toISOString();
     const ownReport = await reporter.report();
-    const outcomes = await new Survey(this.#components).run(ownReport);
+    const outcomes = await new LinkSurvey(this.#components).run(ownReport);
     const reports = new Map<NodeId, Report>();
     for (const [id, outcome] of outcomes) if (typeof outcome !== "string") reports.set(id, outcome);
     const nodes = membership.all().map((id): SurveyedNode => {

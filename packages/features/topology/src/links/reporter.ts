@@ -1,8 +1,8 @@
 import {
+  ConcurrencyLimiter,
   type ConnectionStatus,
   encodeJson,
   type IncomingRequest,
-  InFlight,
   readPayload,
 } from "@pi-controller/mesh";
 import { invalidResponse } from "@pi-controller/procedures";
@@ -32,15 +32,15 @@ interface PortCheck {
   expiresMs: number;
 }
 
-type ReporterComponents = Pick<Components, "clock" | "connector" | "network" | "signer">;
+type LinkReporterComponents = Pick<Components, "clock" | "connector" | "network" | "signer">;
 
 /** Reports this node's links, and relays requests for the reports of other nodes. */
-export class Reporter {
-  readonly #components: ReporterComponents;
+export class LinkReporter {
+  readonly #components: LinkReporterComponents;
   readonly #portChecks = new RecentMap<NodeId, PortCheck>(MAX_LINKS);
-  readonly #requests = new InFlight({ perSender: 64, inAll: 128 });
+  readonly #requests = new ConcurrencyLimiter({ perSender: 64, inAll: 128 });
 
-  constructor(components: ReporterComponents) {
+  constructor(components: LinkReporterComponents) {
     this.#components = components;
   }
 
@@ -66,7 +66,7 @@ export class Reporter {
   /** @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED, or the error of the next hop */
   async answer({ from, payload, signal }: IncomingRequest): Promise<Uint8Array> {
     const request = readPayload(reportRequestSchema, payload, MAX_REQUEST_BYTES);
-    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid request for a link report");
+    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid link report request");
     const { survey } = request;
     const [next, ...route] = request.route;
     return this.#requests.run(from, async () =>
@@ -92,7 +92,7 @@ export class Reporter {
 
   async #viewOf({ direction, peer, roundTripMs }: ConnectionStatus): Promise<LinkView> {
     if (this.#components.network.isSilent(peer)) {
-      return { state: "unreachable", roundTripMs: null, reason: "the connection has gone silent" };
+      return { state: "unreachable", roundTripMs: null, reason: "the connection stopped responding" };
     }
     // An inbound connection does not show that this node could have opened one.
     const failure = direction === "inbound" ? await this.#checkPort(peer) : undefined;

@@ -11,7 +11,7 @@ export type Outcome = Report | "no-answer" | "unsupported";
 /** The hops from this node to the one that reports. */
 type Route = readonly NodeId[];
 
-type SurveyComponents = Pick<Components, "clock" | "membership" | "network" | "newId" | "signer">;
+type LinkSurveyComponents = Pick<Components, "clock" | "membership" | "network" | "newId" | "signer">;
 
 const MAX_CONCURRENT_REQUESTS = 24;
 const MAX_ROUTES_PER_NODE = 3;
@@ -22,8 +22,8 @@ const SURVEY_TIMEOUT_MS = 6_000;
  * Collects the reports of all nodes, breadth first and over existing connections only. Each report shows routes to further
  * nodes, so the survey finds its way through a sparse mesh and around broken links. An instance runs once.
  */
-export class Survey {
-  readonly #components: SurveyComponents;
+export class LinkSurvey {
+  readonly #components: LinkSurveyComponents;
   readonly #id: string;
   readonly #members: ReadonlySet<NodeId>;
   readonly #endMs: number;
@@ -33,7 +33,7 @@ export class Survey {
   readonly #routeCounts = new Map<NodeId, number>();
   readonly #asking = new Map<NodeId, Promise<void>>();
 
-  constructor(components: SurveyComponents) {
+  constructor(components: LinkSurveyComponents) {
     this.#components = components;
     this.#id = components.newId();
     this.#members = new Set(components.membership.all());

@@ -6,11 +6,11 @@ import { listSystems, listUpgrades, sharePackage, uploadPackage } from "../contr
 type UpgradeList = z.infer<typeof listUpgrades.output>;
 
 const packing: BackgroundWork<null> = {
-  what: "the node to pack its version",
+  what: "the node to package its version",
   async poll(client) {
     const { sharing } = await client.call(listUpgrades, {});
     if (sharing?.state === "failed")
-      throw new MeshError("INTERNAL", `The version was not shared: ${sharing.reason}`);
+      throw new MeshError("INTERNAL", `Could not share the version: ${sharing.reason}`);
     return sharing === null ? { output: null } : undefined;
   },
 };
@@ -36,7 +36,7 @@ export const cli: FeatureCli = {
         { title: "Note", of: upgradeNote },
       ],
       note: ({ sharing }) =>
-        sharing?.state === "failed" ? `A version was not shared: ${sharing.reason}` : null,
+        sharing?.state === "failed" ? `Could not share a version: ${sharing.reason}` : null,
       moreTables: [
         table(
           ({ packages }: UpgradeList) => packages,
@@ -72,7 +72,7 @@ interface UpgradedNode {
 
 function upgradeNote({ heldPackages = [], isAlive, obstacle, simulated }: UpgradedNode): string {
   const notes = [
-    obstacle ?? (isAlive ? null : "offline"),
+    obstacle ?? (isAlive ? null : "down"),
     simulated === true ? "simulated: upgrades install nothing" : null,
     heldPackages.length === 0 ? null : `on hold: ${heldPackages.join(", ")}`,
   ];

@@ -74,7 +74,7 @@ export type PeerUpgrade = z.infer<typeof peerUpgradeSchema>;
 /** A Debian code name. */
 export const debianReleaseSchema = z
   .string()
-  .regex(/^[a-z]{3,20}$/, "must be the name of a release of Debian, such as trixie");
+  .regex(/^[a-z]{3,20}$/, "must be the name of a Debian release, such as trixie");
 
 export const installedSystemSchema = z.object({
   operatingSystem: z.string(),

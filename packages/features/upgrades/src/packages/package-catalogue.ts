@@ -69,7 +69,8 @@ export class PackageCatalogue {
   /** @throws MeshError NOT_FOUND */
   async delete(version: string): Promise<void> {
     const records = this.all().filter((record) => record.version === version);
-    if (records.length === 0) throw new MeshError("NOT_FOUND", `This mesh has no packages of ${version}`);
+    if (records.length === 0)
+      throw new MeshError("NOT_FOUND", `This mesh has no packages for version ${version}`);
     for (const record of records) await this.#records.delete(packageKey(record));
   }
 
@@ -89,13 +90,15 @@ export class PackageCatalogue {
       for (const { id, value } of changes) {
         const before = known.get(id);
         if (value !== undefined) {
-          learn(value).catch((error: unknown) => logger.warn({ error }, "A package cannot be judged"));
+          learn(value).catch((error: unknown) =>
+            logger.warn({ error }, "Could not verify a package's signature"),
+          );
         }
         if (before === undefined || value?.sha256 === before) continue;
         known.delete(id);
         if (isListed(before)) continue;
         files.remove(before).catch((error: unknown) => {
-          logger.warn({ error, sha256: before }, "A deleted package cannot be removed from the disk");
+          logger.warn({ error, sha256: before }, "Could not remove a deleted package from the disk");
         });
       }
     });

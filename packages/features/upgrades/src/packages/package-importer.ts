@@ -38,7 +38,7 @@ export class PackageImporter {
   }
 
   stop(): void {
-    this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
+    this.#stopping.abort(new MeshError("CANCELLED", "The peer is shutting down"));
   }
 
   /** @throws MeshError INVALID_ARGUMENT if the file is not a Pi-Controller package; as `FileStore.add` */
@@ -60,7 +60,7 @@ export class PackageImporter {
   /** Asks a node, in the background, to package its installed version. */
   share(node: NodeId, author: CallContext): void {
     if (this.#sharing?.state === "running") {
-      throw new MeshError("ABORTED", "A package is already being packed: wait until it is in the list");
+      throw new MeshError("ABORTED", "A package is already being built. Wait until it appears in the list");
     }
     this.#sharing = { state: "running", reason: null };
     this.#share(node, author).then(
@@ -69,8 +69,7 @@ export class PackageImporter {
       },
       (error: unknown) => {
         this.#components.logger.warn({ error, node }, "A node could not share its version");
-        const reason =
-          error instanceof MeshError ? error.message : "Internal error: see the log of this node";
+        const reason = error instanceof MeshError ? error.message : "Internal error: see this node's log";
         this.#sharing = { state: "failed", reason };
       },
     );
@@ -119,7 +118,7 @@ export class PackageImporter {
         return;
       }
       if (clock.monotonic() - startedMs > PACKED_WITHIN_MS) {
-        throw new MeshError("DEADLINE_EXCEEDED", "The node takes too long to pack its version");
+        throw new MeshError("DEADLINE_EXCEEDED", "Timed out waiting for the node to package its version");
       }
       signal.throwIfAborted();
     }

@@ -22,7 +22,7 @@ const author: CallContext = {
   signIntent: async (digest) => `ada/${digest}`,
 };
 
-describe("packages of Pi-Controller in a mesh", () => {
+describe("Pi-Controller packages in a mesh", () => {
   let folder: string;
   let mesh: FilesMesh;
   let nodes: Awaited<ReturnType<typeof startNode>>[];
@@ -81,7 +81,7 @@ describe("packages of Pi-Controller in a mesh", () => {
     return nodes[index]?.add.upload({ bytes: content.length, content: file }, undefined, author);
   };
 
-  it("come in at one node, are known to all, and go from all disks when they are deleted", async () => {
+  it("are listed on all nodes after an upload, and removed from all disks when deleted", async () => {
     const [one, other] = nodes;
     const { path, sha256 } = writePeerPackage(folder, { version: "0.2.0", processor: "arm64" });
     const added = await upload(0, path);
@@ -94,14 +94,14 @@ describe("packages of Pi-Controller in a mesh", () => {
     await expect.poll(() => nodes.map(({ store }) => store.has(sha256))).toEqual([false, false]);
   });
 
-  it("are nothing else, and leave nothing when they are refused", async () => {
+  it("reject an upload of any other package, and leave no file behind", async () => {
     const { path } = writePeerPackage(folder, { name: "nginx", version: "1.2", processor: "arm64" });
     await expect(upload(0, path)).rejects.toThrow("the Debian package nginx");
     expect(nodes[0]?.store.list()).toEqual([]);
     expect(nodes[0]?.catalogue.all()).toEqual([]);
   });
 
-  it("count only when a user stands behind them, whatever a member writes", async () => {
+  it("are trusted only if a user signed them", async () => {
     const { path } = writePeerPackage(folder, { version: "0.2.0", processor: "arm64" });
     await upload(0, path);
     const { catalogue, documents } = nodes[0] ?? (await startNode(await mesh.start("never")));

@@ -91,10 +91,14 @@ export async function beginUpgrade(
 /** Confirms the new version. @throws MeshError FAILED_PRECONDITION if it is too late */
 export async function keepUpgrade(access: RootAccess, kind: UpgradeKind, id: string): Promise<void> {
   const upgrade = await lastUpgrade(access, kind);
-  if (upgrade?.id !== id) throw new MeshError("FAILED_PRECONDITION", "This machine knows of no such upgrade");
+  if (upgrade?.id !== id)
+    throw new MeshError("FAILED_PRECONDITION", "The upgrade was not found on this machine");
   if (upgrade.stage === "kept") return;
   if (upgrade.stage !== "trying") {
-    throw new MeshError("FAILED_PRECONDITION", `The upgrade to ${upgrade.to} cannot be kept now`);
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The upgrade to ${upgrade.to} cannot be confirmed in its current state`,
+    );
   }
   await access.write(`${kind.folder}/works`, "", 0o644);
 }
@@ -102,7 +106,8 @@ export async function keepUpgrade(access: RootAccess, kind: UpgradeKind, id: str
 /** Starts the trial of an upgrade that is ready. Repeat it until the trial has started. */
 export async function tryUpgrade(access: RootAccess, kind: UpgradeKind, id: string): Promise<void> {
   const upgrade = await lastUpgrade(access, kind);
-  if (upgrade?.id !== id) throw new MeshError("FAILED_PRECONDITION", "This machine knows of no such upgrade");
+  if (upgrade?.id !== id)
+    throw new MeshError("FAILED_PRECONDITION", "The upgrade was not found on this machine");
   if (upgrade.stage !== "ready") return;
   await stopWaiting(access, upgrade, kind);
   await access.write(`${kind.folder}/go`, "", 0o644);

@@ -25,13 +25,14 @@ export const contractSuite: ContractSuite = (machine) => {
     for (;;) {
       const installed = await look();
       if (installed.upgrade?.stage === stage) return installed;
-      if (performance.now() > deadline) throw new Error(`Not ${stage} but ${JSON.stringify(installed)}`);
+      if (performance.now() > deadline)
+        throw new Error(`Expected stage ${stage}, but got ${JSON.stringify(installed)}`);
       await sleep(50);
     }
   };
   const upgradeGets = (stage: LastUpgrade["stage"]) => gets(() => host.installedPeer(), stage);
 
-  it("tries another version of the peer, keeps it when it works, and goes back when asked to", async () => {
+  it("installs a new peer version, keeps it once confirmed, and rolls back on request", async () => {
     const before = await host.installedPeer();
     expect(before).toMatchObject({ hasPackage: true, upgrade: null });
     await host.upgradePeer(upgradeTo("0.2.0"));
@@ -55,7 +56,7 @@ export const contractSuite: ContractSuite = (machine) => {
     expect((await refusal(host.keepPeer("1"))).code).toBe("FAILED_PRECONDITION");
   });
 
-  it("goes back by itself when nobody says that the new peer works", async () => {
+  it("rolls back automatically if the new peer is not confirmed in time", async () => {
     const { version } = await host.installedPeer();
     await host.upgradePeer({ ...upgradeTo("0.2.0"), withinMs: 5_000 });
     expect(await upgradeGets("returned")).toMatchObject({
@@ -64,7 +65,7 @@ export const contractSuite: ContractSuite = (machine) => {
     });
   });
 
-  it("tries no package that is not the one which was promised", async () => {
+  it("rejects a package with the wrong checksum or version", async () => {
     const before = await host.installedPeer();
     const { path } = peerPackage();
     const wrong = { ...upgradeTo("0.2.0"), package: { path, sha256: "0".repeat(64) } };
@@ -76,7 +77,7 @@ export const contractSuite: ContractSuite = (machine) => {
     expect(await host.installedPeer()).toEqual(before);
   });
 
-  it("upgrades the system in the card's second one, tries that, and goes back when asked to", async () => {
+  it("upgrades the card's second system, boots it, and rolls back on request", async () => {
     const systemGets = (stage: LastUpgrade["stage"]) => gets(() => host.installedSystem(), stage);
     const upgrade = { id: "1", release: null, withinMs: 60_000, needsMesh: true };
     const fieldOf = await refusal(host.upgradeSystem({ ...upgrade, release: "x; y" }));

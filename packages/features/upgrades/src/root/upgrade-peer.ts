@@ -59,7 +59,10 @@ export async function upgradePeer(access: RootAccess, wanted: PeerUpgrade): Prom
   }
   if (!hasPackage) {
     if (wanted.before === null) {
-      throw new MeshError("FAILED_PRECONDITION", `This machine has no package of ${version} to go back to`);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `This machine has no package of version ${version} to roll back to`,
+      );
     }
     await bringPackage(access, wanted.before, { version, architecture });
   }
@@ -91,6 +94,6 @@ async function bringPackage(
   await access.remove(path);
   throw new MeshError(
     "INVALID_ARGUMENT",
-    `The file sent is not the package of Pi-Controller ${version} for ${architecture}`,
+    `The file is not the package of Pi-Controller ${version} for ${architecture}`,
   );
 }

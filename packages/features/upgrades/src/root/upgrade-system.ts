@@ -123,7 +123,7 @@ export async function upgradeSystem(access: RootAccess, wanted: SystemUpgrade): 
   if (upgrade?.id === wanted.id) return;
   const program = await access.read(PROGRAM);
   if (!hasSecond || program === undefined) {
-    throw new MeshError("FAILED_PRECONDITION", "The card of this machine has no second system");
+    throw new MeshError("FAILED_PRECONDITION", "This machine's SD card has no second system");
   }
   await checkNoneRuns(access, upgrade, SYSTEM_UPGRADE);
   const { id, needsMesh, release, withinMs } = wanted;

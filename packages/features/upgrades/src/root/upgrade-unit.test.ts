@@ -8,7 +8,7 @@ import { upgradeActions } from "./index.ts";
 import { upgradePeer } from "./upgrade-peer.ts";
 import { UPGRADE_SCRIPT } from "./upgrade-unit.ts";
 
-describe("what carries an upgrade out", () => {
+describe("the upgrade script", () => {
   let folder: string;
   const put = (name: string, text: string, mode = 0o644) => writeFileSync(join(folder, name), text, { mode });
   const read = (name: string) => readFileSync(join(folder, name), "utf8").trim();
@@ -30,7 +30,7 @@ describe("what carries an upgrade out", () => {
     return spawnSync("/bin/sh", [join(folder, "upgrade.sh")], { env, timeout: 30_000 }).status;
   };
 
-  it("does not end before the machine has a version that works, though the disk is full", () => {
+  it("keeps retrying a rollback until it succeeds, even if the disk is full", () => {
     put("state", "installing\n");
     // Nothing can be written there.
     mkdirSync(join(folder, "state.new"));
@@ -42,7 +42,7 @@ describe("what carries an upgrade out", () => {
     expect(read("calls").split("\n").slice(-2)).toEqual([join(folder, "1.deb"), "systemctl disable"]);
   });
 
-  it("installs nothing that somebody has cancelled before", () => {
+  it("does not install an upgrade that was already cancelled", () => {
     put("state", "installing\n");
     put("undo", "The upgrade was rolled back\n");
     expect(run()).toBe(0);
@@ -50,13 +50,13 @@ describe("what carries an upgrade out", () => {
     expect(read("reason")).toBe("The upgrade was rolled back");
   });
 
-  it("has nothing to do for an upgrade that was not begun", () => {
+  it("only disables its unit if no upgrade was started", () => {
     expect(run()).toBe(0);
     expect(read("calls")).toBe("systemctl disable");
   });
 });
 
-it("goes on after a power cut from the moment on in which an upgrade is begun", async () => {
+it("enables the unit before recording the upgrade, so that it resumes after a power cut", async () => {
   const machine = await startSimulatedMachine([upgradeActions]);
   const { access, directory, root } = machine;
   const peerPackage = writePeerPackage(directory, { version: "0.2.0", processor: process.arch });

@@ -18,7 +18,7 @@ export function createSystemUpgrades(
   const systems = new NodeSystems(components);
   const publishSystem = () => {
     systems.publish().catch((error: unknown) => {
-      logger.warn({ error }, "The other nodes cannot be told which system this one has");
+      logger.warn({ error }, "Could not publish this node's system version");
     });
   };
   const trial = {

@@ -12,10 +12,10 @@ const nodeSystemsCollection = defineCollection({
     .extend({ node: nodeIdSchema }),
 });
 
-const NO_SECOND = "Its card has no second system that is in use: upgrade it there with apt";
+const NO_SECOND = "Its SD card has no usable second system: upgrade it with apt on the node";
 const NO_HELPER =
-  "Its root helper is turned off: upgrade it there with apt, or start pi-controller-helper.socket";
-const UNKNOWN = "Its version of Pi-Controller cannot do that yet: upgrade that first";
+  "Its root helper is turned off: upgrade it with apt on the node, or start pi-controller-helper.socket";
+const UNKNOWN = "Its version of Pi-Controller does not support system upgrades: upgrade Pi-Controller first";
 
 export interface NodeSystemsComponents extends Pick<FeatureContext, "boardOf"> {
   readonly documents: Pick<Documents, "own" | "node">;

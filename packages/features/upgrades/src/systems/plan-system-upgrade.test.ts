@@ -23,7 +23,7 @@ const plan = (nodes: readonly NodeSystemView[], given: Partial<SystemPlanOptions
     ...given,
   });
 
-it("has all make their newer system, and then restarts one at a time, the asked one last", () => {
+it("builds the new system everywhere first, then restarts one node at a time, this node last", () => {
   const { remarks, steps } = plan([
     nodeOf("a"),
     nodeOf("b"),
@@ -36,16 +36,16 @@ it("has all make their newer system, and then restarts one at a time, the asked 
     ["make.2", "node-a", []],
     ["restart.2", "node-a", ["restart.1"]],
   ]);
-  expect(remarks.join(" ")).toMatch(/Offline: c\..* Not upgraded: d\. It has one system\./);
+  expect(remarks.join(" ")).toMatch(/Down: c\..* Not upgraded: d\. It has one system\./);
 });
 
-it("takes one node alone, and says why it cannot", () => {
+it("upgrades only the requested node, or explains why it cannot", () => {
   const nodes = [nodeOf("a"), nodeOf("b"), nodeOf("c", { obstacle: "It has one system" })];
   const { steps, title } = plan(nodes, { node: "node-b", release: "trixie" });
   expect([title, ...steps.map(({ node }) => node)]).toEqual(["Upgrade Debian to trixie", "node-b", "node-b"]);
   expect(() => plan(nodes, { node: "node-c" })).toThrow("It has one system");
   expect(() => plan(nodes, { node: "node-x" })).toThrow("There is no such node");
-  expect(() => plan([nodeOf("a", { isAlive: false })])).toThrow("offline");
+  expect(() => plan([nodeOf("a", { isAlive: false })])).toThrow("are down");
 });
 
 it("names held packages and simulated nodes", () => {

@@ -38,7 +38,7 @@ export function systemUpgradePlan(options: SystemPlanOptions): OperationPlan {
   const chosen = present.slice(0, MAX_NODES);
   if (chosen.length === 0) {
     const reason = nodes.find(({ obstacle }) => obstacle !== null)?.obstacle;
-    if (away.length > 0) fail(`Only nodes that are offline can be upgraded: ${namesOf(away)}`);
+    if (away.length > 0) fail(`All nodes that could be upgraded are down: ${namesOf(away)}`);
     fail(`No node's system can be upgraded from here. ${reason ?? "There is no such node"}`);
   }
   const to = release === undefined ? "Debian and the kernel" : `Debian to ${release}`;
@@ -52,20 +52,20 @@ export function systemUpgradePlan(options: SystemPlanOptions): OperationPlan {
         id: "make",
         action: "upgrades.make-system",
         input,
-        title: titleFor([node], `Make the newer system on ${node.name}`),
+        title: titleFor([node], `Build the new system on ${node.name}`),
       },
       {
         id: "restart",
         action: "upgrades.try-system",
         input,
-        title: titleFor([node], `Restart ${node.name} with it`),
+        title: titleFor([node], `Restart ${node.name} into the new system`),
       },
     ]),
     remarks: [
       ...simulationRemarks(chosen),
-      "Each node needs its package sources, and some minutes to make the newer system. It works meanwhile.",
-      "Then one after the other restarts. Pins go into the state that they have without power, and pods stop for as long.",
-      "A node for which there is nothing new does not restart.",
+      "Each node needs access to its package sources, and a few minutes to build the new system. It keeps running meanwhile.",
+      "The nodes then restart one at a time. During a restart, pins go to their unpowered state and pods stop.",
+      "A node that has no updates does not restart.",
       ...holdRemarks(chosen),
       ...remarksOn({ nodes, away, later: present.length - chosen.length }),
     ].map((remark) => remark.slice(0, 500)),

@@ -32,9 +32,10 @@ export function systemSteps({ clock, host, nodes, watch }: SystemStepParts): rea
     goBack: (operation) => host.returnSystem(operation),
     words: {
       begin: "Copying the system, and upgrading the copy",
-      goBack: () => "Going back to the system before",
-      failed: ({ reason }) => `This node has the system that it had before: ${reason ?? "unknown reason"}`,
-      advice: "See its log there: journalctl --unit pi-controller-system-upgrade",
+      goBack: () => "Rolling back to the previous system",
+      failed: ({ reason }) =>
+        `This node was rolled back to its previous system: ${reason ?? "unknown reason"}`,
+      advice: "Check the log on that node: journalctl --unit pi-controller-system-upgrade",
     },
     watch,
     clock,

@@ -19,7 +19,7 @@ const problems = ({ unreachable }: ClusterList) =>
 
 /** Without it, the problems would be the only output, as if the whole command had failed. */
 const emptyNote = ({ items, unreachable }: ClusterList) =>
-  items.length === 0 && unreachable.length > 0 ? "Nothing was found in the clusters that answered." : null;
+  items.length === 0 && unreachable.length > 0 ? "Nothing was found in the clusters that responded." : null;
 
 const usageRows = (quotas: readonly Quota[]) =>
   quotas.flatMap((quota) => quota.resources.map((resource) => ({ quota, resource })));
@@ -68,7 +68,9 @@ export const cli: FeatureCli = {
         ),
       ],
       note: (list) =>
-        list.isTruncated ? "There are more: narrow the list with --namespace or --labels." : emptyNote(list),
+        list.isTruncated
+          ? "More results exist: narrow the list with --namespace or --labels."
+          : emptyNote(list),
       problems,
     }),
     command(readPodLog, {

@@ -24,7 +24,7 @@ export async function followLog(
   { format, terminal }: Display,
 ): Promise<number> {
   const print = ({ items, missed }: PodLog) => {
-    if (missed) terminal.note("Some lines were skipped, because the log grows too fast\n");
+    if (missed) terminal.note("Some lines were skipped, because the log is growing too fast\n");
     terminal.print(
       format === "json" ? items.map((line) => `${JSON.stringify(line)}\n`).join("") : logText(items),
     );

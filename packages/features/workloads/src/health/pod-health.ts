@@ -87,7 +87,7 @@ function judgeUnready(pod: KubePod, nowMs: number, warning: KubeWarning | undefi
     : {
         health: "failed",
         status: "NotReady",
-        reason: reason ?? `Container ${overdue.name} does not become ready`,
+        reason: reason ?? `Container ${overdue.name} did not become ready in time`,
       };
 }
 

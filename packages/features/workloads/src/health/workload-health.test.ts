@@ -50,7 +50,7 @@ function judge(
 }
 
 describe("a pod", () => {
-  it("says why it keeps restarting, but not what it logged", () => {
+  it("reports why it keeps restarting, without its log output", () => {
     expect(describePod(pod("a", crashing({ exitCode: 3, message: "password=hunter2" })), 0)).toMatchObject({
       health: "failed",
       status: "CrashLoopBackOff",
@@ -62,14 +62,14 @@ describe("a pod", () => {
     );
   });
 
-  it("is explained by its latest warning while it starts, without a probe's output", () => {
+  it("reports its latest warning while starting, without probe output", () => {
     const reasonOf = (reason: string, message: string) =>
       describePod(pod("a", container({})), 0, { involvedObject: {}, reason, message }).reason;
     expect(reasonOf("FailedMount", 'SetUp failed: secret "db" not found')).toContain("not found");
     expect(reasonOf("Unhealthy", "Readiness probe failed: password=hunter2")).toBe("Readiness probe failed");
   });
 
-  it("fails when it has not become ready in the time that it is allowed", () => {
+  it("fails if it does not become ready in time", () => {
     const unready = (status: Partial<ContainerStatus> = {}) =>
       pod("a", {
         ...container({ state: { running: { startedAt: at(10) } }, ...status }),
@@ -145,11 +145,11 @@ describe("a workload", () => {
     ]);
   });
 
-  it("is stopped without replicas", () => {
+  it("is stopped if it has no replicas", () => {
     expect(judge({}, [], { replicas: 0 })[0]?.health).toBe("stopped");
   });
 
-  it("says that a quota refuses its pods, from a condition or an event", () => {
+  it("reports that a quota rejects its pods, from a condition or an event", () => {
     const message = "exceeded quota: pi-controller";
     const failed = [{ health: "failed", reason: message }];
     expect(judge({ conditions: [{ type: "ReplicaFailure", status: "True", message }] }, [])).toMatchObject(
@@ -159,14 +159,14 @@ describe("a workload", () => {
     expect(judge({}, [], { kind: "StatefulSet", warnings })).toMatchObject(failed);
   });
 
-  it("is completed when its Job is", () => {
+  it("is completed when its Job has completed", () => {
     const conditions = [{ type: "Complete", status: "True" }];
     expect(judge({ succeeded: 1, conditions }, [], { kind: "Job" })).toMatchObject([
       { health: "completed", ready: 1 },
     ]);
   });
 
-  it("is listed for an unknown controller too, and before healthy ones if it fails", () => {
+  it("is listed even with an unknown controller, and first if it is failing", () => {
     const other = pod("z-0", crashing({ exitCode: 1 }), { kind: "Database", name: "z" });
     expect(judge({ readyReplicas: 2 }, [good, good, other])).toMatchObject([
       { kind: "Database", name: "z", health: "failed" },

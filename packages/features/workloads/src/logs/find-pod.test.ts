@@ -34,6 +34,6 @@ it("names the pods if several workloads match", () => {
   expect(() => choose("shop")).toThrow("Choose one: shop-cart-abc-d, shop-store-abc-e");
 });
 
-it("says so if nothing matches", () => {
+it("reports an error if nothing matches", () => {
   expect(() => choose("web")).toThrow("No pod in namespace apps matches web");
 });

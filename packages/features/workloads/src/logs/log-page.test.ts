@@ -5,7 +5,7 @@ const at = (nanoseconds: number) => `2026-03-01T09:00:00.00000000${nanoseconds}Z
 const linesAt = (...times: number[]) => times.map((time) => ({ time: at(time), text: String(time) }));
 
 describe("a pod's log", () => {
-  it("has times in UTC, and no terminal escapes", () => {
+  it("has UTC timestamps and no terminal escapes", () => {
     expect(
       parseLog("2026-03-01T10:00:00.5+01:00 \u001b[31mred\r\n2026-03-01T09:00:01Z \nno log yet"),
     ).toEqual([

@@ -58,6 +58,6 @@ function defaultContainer({ metadata, spec, status }: KubePod): string {
 /** The API server has just answered, so a failure is the kubelet's. Asking another server would not help. */
 function kubeletError(error: unknown, { spec }: KubePod): unknown {
   if (!(error instanceof KubeError) || (error.status !== 0 && error.status < 500)) return error;
-  const message = `The log is on node ${spec.nodeName ?? "unknown"}, which did not send it: ${error.message}`;
+  const message = `Could not get the log from node ${spec.nodeName ?? "unknown"}: ${error.message}`;
   return new MeshError("FAILED_PRECONDITION", message, { cause: error });
 }

@@ -7,7 +7,7 @@ const target = { cluster: "home", namespace: "shop" };
 const plan = (request: object) => planQuota(setQuota.input.parse({ ...target, ...request }));
 
 describe("a quota", () => {
-  it("brings a default for each resource that containers then have to name", () => {
+  it("sets a default for each resource that containers must then specify", () => {
     expect(plan({ cpu: "2", pods: 0 })).toEqual({
       hard: { "requests.cpu": "2", pods: "0" },
       defaults: { "requests.cpu": "50m" },
@@ -26,7 +26,7 @@ describe("a quota", () => {
     [{ memoryLimit: "1Gi", defaultMemory: "512Mi" }, "defaultMemoryLimit: must be at least"],
     [{ memory: "512" }, "must be a size with a unit"],
     [{ memory: "512m" }, "must be a size with a unit"],
-  ])("is refused for %j", (request, message) => {
+  ])("is rejected for %j", (request, message) => {
     expect(() => plan(request)).toThrow(message);
   });
 });

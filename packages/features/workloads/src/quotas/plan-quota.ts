@@ -23,7 +23,7 @@ export function planQuota(request: QuotaRequest): QuotaPlan {
   if (request.namespace.startsWith("kube-")) {
     throw invalid(
       "namespace",
-      "must not be one of Kubernetes' own, where a quota could stop DNS or networking",
+      "must not be a Kubernetes system namespace, where a quota could break DNS or networking",
     );
   }
   const hard: Record<string, string> = {};

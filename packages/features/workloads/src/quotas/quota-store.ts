@@ -49,7 +49,7 @@ export async function writeQuota(kube: KubeApi, request: QuotaRequest): Promise<
     if (!createNamespace) {
       throw new MeshError(
         "NOT_FOUND",
-        `Cluster ${cluster} has no namespace ${namespace}: check the name, or ask to create it`,
+        `Cluster ${cluster} has no namespace ${namespace}: check the name, or use the option to create it`,
       );
     }
     await kube.create("/api/v1/namespaces", { metadata: { name: namespace } }).catch(unlessConflict);
@@ -89,7 +89,7 @@ export async function removeQuota(
   if ((quota ?? (await kube.get(pathOf(LIMIT_RANGES)).catch(unlessNotFound))) === undefined) {
     throw new MeshError(
       "NOT_FOUND",
-      `Namespace ${namespace} of cluster ${cluster} has no quota that was set here`,
+      `Namespace ${namespace} of cluster ${cluster} has no quota set by Pi-Controller`,
     );
   }
   await kube.delete(pathOf(QUOTAS));

@@ -34,7 +34,7 @@ function readerOf(...events: Buffer[]) {
 }
 
 describe("edgeReader", () => {
-  it("reads levels and times of all events that wait, more than one read fetches", () => {
+  it("reads the levels and times of all pending events, across several reads", () => {
     const events = Array.from({ length: 150 }, (_, index) => event(17, index + 1, index % 2 === 0));
     const edges = readerOf(...events).read();
     expect(edges).toHaveLength(150);
@@ -42,7 +42,7 @@ describe("edgeReader", () => {
     expect(edges[149]).toEqual({ line: 17, level: "low", timestampNs: 1_150n, lostBefore: 0 });
   });
 
-  it("counts for each line what is missing in its numbers, from the first event on", () => {
+  it("counts lost events per line from gaps in the sequence numbers", () => {
     const edges = readerOf(event(17, 3), event(27, 1), event(17, 4), event(27, 7)).read();
     expect(edges.map(({ line, lostBefore }) => [line, lostBefore])).toEqual([
       [17, 2],
@@ -52,12 +52,12 @@ describe("edgeReader", () => {
     ]);
   });
 
-  it("takes a count that begins anew for what it is", () => {
+  it("does not count a sequence number reset as lost events", () => {
     const edges = readerOf(event(17, 9), event(17, 1), event(17, 2)).read();
     expect(edges.map(({ lostBefore }) => lostBefore)).toEqual([8, 0, 0]);
   });
 
-  it("finds nothing where nothing waits", () => {
+  it("returns nothing if no events are pending", () => {
     expect(readerOf().read()).toEqual([]);
   });
 });

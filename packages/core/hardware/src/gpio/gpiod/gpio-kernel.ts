@@ -51,8 +51,8 @@ function libcOrRefusal(): ReturnType<typeof loadLibc> {
   } catch (error) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `GPIO needs the npm package @koromix/koffi-${process.platform}-${process.arch}, which is not there: ` +
-        "install the program again with its optional dependencies",
+      `GPIO needs the npm package @koromix/koffi-${process.platform}-${process.arch}, which is not installed: ` +
+        "reinstall the program with its optional dependencies",
       { cause: error },
     );
   }
@@ -88,7 +88,7 @@ export function openChip(chip: string, known: Board["gpioChips"], kernel: () => 
 export function chipInfo(kernel: GpioKernel, descriptor: number): ReturnType<typeof decodeChipInfo> {
   const info = emptyChipInfo();
   const errno = kernel.call(descriptor, calls.chipInfo, info);
-  if (errno !== 0) throw gpiodError(errno, "ask a GPIO chip what it is");
+  if (errno !== 0) throw gpiodError(errno, "query the GPIO chip");
   return decodeChipInfo(info);
 }
 
@@ -102,7 +102,7 @@ function open(name: string): number {
   } catch (error) {
     const errno = error instanceof Error && "errno" in error ? -Number(error.errno) : 0;
     if (errno === constants.errno.ENOENT) {
-      throw new MeshError("FAILED_PRECONDITION", `There is no ${DEVICES}/${name}`, { cause: error });
+      throw new MeshError("FAILED_PRECONDITION", `${DEVICES}/${name} not found`, { cause: error });
     }
     throw gpiodError(errno, `open ${DEVICES}/${name}`);
   }
@@ -122,15 +122,18 @@ export function gpiodError(errno: number, what: string): MeshError {
     case ENOTTY:
       return new MeshError(
         "FAILED_PRECONDITION",
-        `Cannot ${what}: this kernel lacks version 2 of the GPIO interface, which came with Linux 5.10`,
+        `Cannot ${what}: this kernel lacks version 2 of the GPIO interface, which needs Linux 5.10 or later`,
       );
     case EINVAL:
     case EOPNOTSUPP:
       return new MeshError("UNIMPLEMENTED", `Cannot ${what}: the GPIO chip does not support that`);
     default:
-      return new MeshError("UNAVAILABLE", `Cannot ${what}: the kernel says ${getSystemErrorName(-errno)}`);
+      return new MeshError(
+        "UNAVAILABLE",
+        `Cannot ${what}: the kernel returned ${getSystemErrorName(-errno)}`,
+      );
   }
 }
 
 const HOW_TO_BE_ALLOWED =
-  "add the user that runs this to the group gpio, and see firmware-notes for the rule that gives the group the device";
+  "add this process's user to the group gpio, and see firmware-notes for the udev rule that gives the group access to the device";

@@ -8,7 +8,7 @@ import { gpiodDriver } from "./gpiod-driver.ts";
 describe("gpiodDriver without a chip", () => {
   const input = { direction: "input", pull: "none", activeLow: false, edges: "none", debounceMs: 0 } as const;
 
-  it("says that there is none of that name", async () => {
+  it("reports that the named chip was not found", async () => {
     const driver = gpiodDriver(
       { logger: silentLogger },
       { chip: "no-such-chip", chips: [], powerUpPulls: new Map() },
@@ -20,7 +20,7 @@ describe("gpiodDriver without a chip", () => {
     await driver.stop();
   });
 
-  it("says that the device of a chip is missing", async () => {
+  it("reports a missing device file", async () => {
     const chips = [{ name: "gpiochip99", label: "pinctrl-rp1", lines: 54 }];
     const driver = gpiodDriver(
       { logger: silentLogger },
@@ -32,7 +32,7 @@ describe("gpiodDriver without a chip", () => {
     });
   });
 
-  it("refuses calls before it was started, but releasing nothing is fine", async () => {
+  it("rejects calls before start, except releasing a line", async () => {
     const driver = gpiodDriver(
       { logger: silentLogger },
       { chip: "pinctrl-rp1", chips: [], powerUpPulls: new Map() },
@@ -56,7 +56,7 @@ describe("gpiodError", () => {
     [EINVAL, "UNIMPLEMENTED", "does not support"],
     [ENODEV, "UNAVAILABLE", "was removed"],
     [EIO, "UNAVAILABLE", "EIO"],
-  ])("makes of error %i %s", (errno, code, message) => {
+  ])("maps errno %i to %s", (errno, code, message) => {
     const error = gpiodError(errno, "set up GPIO18");
     expect(error.code).toBe(code);
     expect(error.message).toContain("set up GPIO18");

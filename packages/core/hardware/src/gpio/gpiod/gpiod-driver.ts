@@ -77,7 +77,7 @@ class GpiodDriver implements GpioDriver {
     this.#logger = logger;
     this.#store = store;
     this.#options = options;
-    this.#edges = new Emitter((error) => logger.error({ error }, "A listener to edges failed"));
+    this.#edges = new Emitter((error) => logger.error({ error }, "An edge listener failed"));
   }
 
   async start(): Promise<void> {
@@ -210,7 +210,7 @@ class GpiodDriver implements GpioDriver {
     if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
     const info = lineInfoOf(line);
     const errno = kernel.call(chip, calls.lineInfo, info);
-    if (errno !== 0) throw gpiodError(errno, `look at GPIO${line}`);
+    if (errno !== 0) throw gpiodError(errno, `query GPIO${line}`);
     const { used, consumer } = decodeLineInfo(info);
     if (used) throw takenElsewhere(line, consumer);
   }
@@ -220,7 +220,7 @@ class GpiodDriver implements GpioDriver {
       try {
         step();
       } catch (error) {
-        this.#logger.warn({ error }, "A line cannot be set up as it was before");
+        this.#logger.warn({ error }, "Failed to restore a line's previous configuration");
       }
     }
   }
@@ -252,7 +252,7 @@ class GpiodDriver implements GpioDriver {
       if (edges.length > 0) this.#edges.emit(edges);
     } catch (error) {
       // The chip was removed, and its descriptor would stay readable forever.
-      this.#logger.warn({ error, lines: request.lines }, "Edges can no longer be read");
+      this.#logger.warn({ error, lines: request.lines }, "Failed to read edge events");
       this.#unwatch(request);
     }
   }

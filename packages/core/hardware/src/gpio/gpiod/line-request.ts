@@ -181,7 +181,7 @@ export class LineRequest {
 
   #index(line: number): number {
     const index = this.#indexes.get(line);
-    if (index === undefined) throw new RangeError(`GPIO${line} is not of this request`);
+    if (index === undefined) throw new RangeError(`GPIO${line} is not part of this request`);
     return index;
   }
 

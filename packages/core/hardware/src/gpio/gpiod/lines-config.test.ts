@@ -18,7 +18,7 @@ const output = (
 });
 
 describe("linesConfig", () => {
-  it("needs no attribute but the values when all lines are set up alike", () => {
+  it("needs only the values attribute when all lines have the same configuration", () => {
     expect(linesConfig([output("low"), output("high"), output("high")])).toEqual({
       flags: lineFlags.output,
       attributes: [{ id: 2, value: 0b110n, mask: 0b111n }],
@@ -29,18 +29,18 @@ describe("linesConfig", () => {
     });
   });
 
-  it("gives a line its pull of power-up, and lets one be of which nobody knows", () => {
+  it("applies a line's power-up pull, and leaves the pull unchanged if that is unknown", () => {
     const idle = input({ pull: "power-up" });
     expect(linesConfig([idle]).flags).toBe(lineFlags.input | lineFlags.pullUp);
     expect(linesConfig([{ ...idle, powerUpPull: "down" }]).flags).toBe(lineFlags.input | lineFlags.pullDown);
     expect(linesConfig([{ ...idle, powerUpPull: undefined }]).flags).toBe(lineFlags.input);
   });
 
-  it("turns the pull off when there is to be none: it stays as it was otherwise", () => {
+  it("explicitly disables the pull when none is requested", () => {
     expect(linesConfig([input()]).flags).toBe(lineFlags.input | lineFlags.pullDisabled);
   });
 
-  it("says for lines that differ what is theirs", () => {
+  it("uses attributes for lines whose configuration differs", () => {
     const lines = [
       output("high", { drive: "open-drain", activeLow: true }),
       input({ edges: "both", debounceMs: 0.5 }),
@@ -60,12 +60,12 @@ describe("linesConfig", () => {
     });
   });
 
-  it("holds as many lines as a request has", () => {
+  it("supports the maximum number of lines in a request", () => {
     const lines = Array.from({ length: 64 }, (_, index) => output(index === 63 ? "high" : "low"));
     expect(linesConfig(lines).attributes).toEqual([{ id: 2, value: 1n << 63n, mask: 2n ** 64n - 1n }]);
   });
 
-  it("refuses more differences than a request can tell", () => {
+  it("rejects more attributes than a request can hold", () => {
     const lines = Array.from({ length: 11 }, (_, index) => input({ debounceMs: index + 1 }));
     expect(linesConfig(lines.slice(1)).attributes).toHaveLength(10);
     expect(() => linesConfig(lines)).toThrowError(expect.objectContaining({ code: "RESOURCE_EXHAUSTED" }));

@@ -37,7 +37,7 @@ export function linesConfig(lines: readonly LineState[]): LinesConfig {
   if (attributes.length > MAX_ATTRIBUTES) {
     throw new MeshError(
       "RESOURCE_EXHAUSTED",
-      "Lines that were set up together differ in too many settings by now: release them, and set them up one by one",
+      "Lines that were set up together now have too many different settings: release them, and set them up one by one",
     );
   }
   return { flags: first, attributes };

@@ -25,8 +25,8 @@ function make() {
   return { loop, edges, failures, run, fail: (which: number) => (errno = which) };
 }
 
-describe("the loop that switches lines", () => {
-  it("drives each edge of each line at its moment", () => {
+describe("SwitchingLoop", () => {
+  it("drives each edge of each line on time", () => {
     const { loop, edges, run } = make();
     loop.change(17, at(0), servo);
     loop.change(27, at(1), { periodMs: 10, onMs: 2, inverted: true });
@@ -41,7 +41,7 @@ describe("the loop that switches lines", () => {
     ]);
   });
 
-  it("has nothing to wait for while all lines stand still", () => {
+  it("has no deadline while all lines are constant", () => {
     const { loop, edges } = make();
     expect(loop.step()).toBe(Number.POSITIVE_INFINITY);
     loop.change(17, at(0), { ...servo, onMs: 20 });
@@ -49,7 +49,7 @@ describe("the loop that switches lines", () => {
     expect(edges).toEqual([[0, true, 1_000]]);
   });
 
-  it("drives a halted line no more, and begins a new turn when it has a signal again", () => {
+  it("stops driving a halted line, and starts a new period when it is resumed", () => {
     const { loop, edges, run } = make();
     loop.change(17, at(0), servo);
     loop.halt(17);
@@ -63,7 +63,7 @@ describe("the loop that switches lines", () => {
     ]);
   });
 
-  it("says once that a line cannot be driven, and goes on with it", () => {
+  it("reports a failing line once, and keeps driving it", () => {
     const { loop, edges, failures, run, fail } = make();
     loop.change(17, at(0), servo);
     fail(19);

@@ -31,7 +31,7 @@ const SCHED_RESET_ON_FORK = 0x4000_0000;
 const library = loadLibc();
 beOnTime(library);
 const port = parentPort;
-if (port === null) throw new Error("This is the program of a thread");
+if (port === null) throw new Error("This module must run in a worker thread");
 /** Incremented for each command. */
 const orders = workerData as Int32Array<SharedArrayBuffer>;
 const ioctl = ioctlOf(library);

@@ -14,8 +14,8 @@ function make(descriptor: number) {
   });
 }
 
-describe("a thread that switches lines", () => {
-  it("tells what the kernel says of a line, and is there again after its end", async () => {
+describe("threadSwitcher", () => {
+  it("reports the kernel's write errors, also after the thread was stopped and restarted", async () => {
     const file = openSync("/dev/null", "r+");
     const switcher = make(file);
     for (const line of [17, 27]) {
@@ -29,7 +29,7 @@ describe("a thread that switches lines", () => {
     closeSync(file);
   });
 
-  it("that begins anew is one for all lines, and was told by the time that a signal has ended", async () => {
+  it("restarts one thread for all lines, before a halt returns", async () => {
     const file = openSync("/dev/null", "r+");
     const timers: (() => void)[] = [];
     let threads = 0;
@@ -51,7 +51,7 @@ describe("a thread that switches lines", () => {
       },
     });
     for (const line of [17, 27, 22]) {
-      await expect(switcher.change(line, servo)).rejects.toThrow("has ended");
+      await expect(switcher.change(line, servo)).rejects.toThrow("PWM thread exited");
     }
     expect(threads).toBe(3);
     index = 0;

@@ -55,7 +55,7 @@ export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents
     if (signals.size > 0) return;
     const ended = thread?.worker.terminate();
     thread = undefined;
-    ended?.catch((error: unknown) => logger.debug({ error }, "A thread did not end well"));
+    ended?.catch((error: unknown) => logger.debug({ error }, "Failed to terminate the PWM thread"));
   }
 
   async function tell(order: SwitchingOrder): Promise<number> {
@@ -80,7 +80,7 @@ export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents
     const begun: Thread = { worker, orders, waiting: [] };
     worker.on("message", (told: number | SwitchingFailure) => {
       if (typeof told === "number") begun.waiting.shift()?.resolve(told);
-      else logger.warn({ ...told }, "A pin cannot be driven for its PWM signal");
+      else logger.warn({ ...told }, "Failed to drive a pin for software PWM");
     });
     worker.on("error", (error) => onLost(begun, error));
     return begun;
@@ -89,10 +89,10 @@ export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents
   /** Without the thread, active lines would stay on, so turn them off until a new thread starts. */
   function onLost(ended: Thread, error: unknown): void {
     if (thread === ended) thread = undefined;
-    const lost = new MeshError("UNAVAILABLE", "The thread that makes PWM has ended", { cause: error });
+    const lost = new MeshError("UNAVAILABLE", "The PWM thread exited", { cause: error });
     for (const { reject } of ended.waiting.splice(0)) reject(lost);
-    logger.error({ error }, "The thread that makes PWM has ended: the pins are off until it is back");
-    const failed = (reason: unknown) => logger.error({ error: reason }, "PWM cannot be made again");
+    logger.error({ error }, "The PWM thread exited: its pins are off until it restarts");
+    const failed = (reason: unknown) => logger.error({ error: reason }, "Failed to restart software PWM");
     const off = [...signals].map(([line, { inverted }]) => ({
       line,
       level: levelWhen(false, inverted),

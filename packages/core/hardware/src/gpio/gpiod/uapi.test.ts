@@ -44,8 +44,8 @@ const config = {
   ],
 };
 
-describe("the bytes of the kernel's GPIO interface", () => {
-  it("are as many as the numbers of the calls say", () => {
+describe("GPIO uAPI structs", () => {
+  it("have the sizes that the ioctl numbers encode", () => {
     const sizeIn = (call: number) => (call >>> 16) & 0x3fff;
     expect(emptyChipInfo()).toHaveLength(fromC.sizes.chipInfo);
     expect(lineInfoOf(0)).toHaveLength(fromC.sizes.lineInfo);
@@ -59,7 +59,7 @@ describe("the bytes of the kernel's GPIO interface", () => {
     expect(sizeIn(calls.setValues)).toBe(fromC.sizes.values);
   });
 
-  it("of a request are those that C makes", () => {
+  it("encode a line request as C does", () => {
     const bytes = encodeRequest({ lines: [17, 27], consumer: "pi-controller", config, eventBufferSize: 512 });
     expect(bytes).toHaveLength(fromC.sizes.request);
     expect(bytes.toString("hex", 0, 16)).toBe(fromC.offsets);
@@ -70,12 +70,12 @@ describe("the bytes of the kernel's GPIO interface", () => {
     expect(descriptorOf(bytes)).toBe(23);
   });
 
-  it("of a consumer that is too long end with a zero", () => {
+  it("truncate and null-terminate a consumer name that is too long", () => {
     const bytes = encodeRequest({ lines: [1], consumer: "x".repeat(50), config, eventBufferSize: 0 });
     expect(bytes.toString("latin1", 256, 288)).toBe(`${"x".repeat(31)}\0`);
   });
 
-  it("of an event, a line and a chip are read as C wrote them", () => {
+  it("decode events, line info and chip info that C wrote", () => {
     expect(decodeEvent(Buffer.from(`ff${fromC.event}`, "hex"), 1)).toEqual({
       timestampNs: 0x0102_0304_0506_0708n,
       rising: false,

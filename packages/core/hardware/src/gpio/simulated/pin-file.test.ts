@@ -15,7 +15,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("parsePinScene", () => {
-  it("takes every form that it tells of, in any case, with remarks and more spaces", () => {
+  it("accepts every documented form, in any case and with comments and extra spaces", () => {
     for (const form of pinSceneForms) {
       expect(parsePinScene(form, 28).unknown, form).toEqual([]);
       expect(
@@ -25,7 +25,7 @@ describe("parsePinScene", () => {
     }
   });
 
-  it("gathers what lines say, the later one of two about the same", () => {
+  it("combines lines, with a later line overriding an earlier one", () => {
     const { scene, unknown } = parsePinScene(
       "GPIO17 high\nGPIO17 low\n\nwire GPIO27 GPIO17\nsquare GPIO5 12.5 Hz\nGPIO6 high\nGPIO6 float",
       28,
@@ -48,11 +48,11 @@ describe("parsePinScene", () => {
     "square GPIO17 1000000Hz",
     "bounce GPIO17",
     "melt GPIO17",
-  ])("knows nothing of %j", (line) => {
+  ])("reports %j as unknown", (line) => {
     expect(parsePinScene(line, 28).unknown).toEqual([line]);
   });
 
-  it("tells of a few unknown lines only, in short", () => {
+  it("reports only the first few unknown lines, truncated", () => {
     const { unknown } = parsePinScene(`${"x".repeat(500)}\n`.repeat(50), 28);
     expect(unknown).toEqual(Array<string>(5).fill("x".repeat(60)));
   });
@@ -78,7 +78,7 @@ describe("pinFile", () => {
   const output = { direction: "output", activeLow: false, drive: "push-pull", level: "low" } as const;
   const input = { direction: "input", pull: "none", activeLow: false, edges: "both", debounceMs: 0 } as const;
 
-  it("moves wires as the file says, for as long as it says so", async () => {
+  it("drives wires as the file specifies, until the line is removed", async () => {
     const { file, pins, watched, write } = await make();
     writeFileSync(file, "GPIO17 high\nwire GPIO17 GPIO27");
     await watched.start();
@@ -91,7 +91,7 @@ describe("pinFile", () => {
     await watched.stop();
   });
 
-  it("keeps the beat of a wave while other lines of the file change", async () => {
+  it("keeps a square wave's phase while other lines of the file change", async () => {
     const { clock, driver, edges, write } = await make();
     await driver.configure(new Map([[17, input]]));
     await write("square GPIO17 10Hz");
@@ -106,7 +106,7 @@ describe("pinFile", () => {
     expect(edges).toHaveLength(6);
   });
 
-  it("makes writes fail, edges get lost and lines be taken or stuck until it says so no more", async () => {
+  it("simulates failed writes, lost edges, and busy or stuck lines until they are removed", async () => {
     const { clock, driver, pins, edges, write } = await make();
     await driver.configure(new Map([[5, output]]));
     await driver.configure(new Map([[17, input]]));
@@ -127,7 +127,7 @@ describe("pinFile", () => {
     expect([pins.level(5), pins.level(7)]).toEqual(["high", "low"]);
   });
 
-  it("warns of lines that say nothing, and does what the others say", async () => {
+  it("warns about invalid lines, and applies the rest", async () => {
     const { pins, warnings, write } = await make();
     await write("GPIO17 hihg\nGPIO5 high");
     expect(warnings).toMatchObject([{ unknown: ["GPIO17 hihg"] }]);

@@ -34,7 +34,7 @@ export function pinFile(
       if (unknown.length > 0) {
         logger.warn(
           { file, unknown },
-          `These lines say nothing about simulated pins; expected lines such as ${pinSceneForms.join(", ")}`,
+          `Ignoring invalid lines in the simulated pins file; expected lines such as ${pinSceneForms.join(", ")}`,
         );
       }
       applyPinScene(pins, before, scene);

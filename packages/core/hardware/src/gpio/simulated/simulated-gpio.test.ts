@@ -41,7 +41,7 @@ async function make(lines: readonly (readonly [number, LineConfig])[]) {
 }
 
 describe("simulated GPIO", () => {
-  it("carries what an output drives over wires to inputs", async () => {
+  it("propagates an output's level over wires to inputs", async () => {
     const { driver, edges, control } = await make([
       [17, output],
       [27, input],
@@ -56,7 +56,7 @@ describe("simulated GPIO", () => {
     expect(await driver.read([22, 27])).toEqual(["low", "low"]);
   });
 
-  it("lets an output win over what comes from outside, and low over high of two outputs", async () => {
+  it("lets an output override an external level, and a low output override a high one", async () => {
     const { driver, control } = await make([
       [17, { ...output, level: "high" }],
       [18, output],
@@ -69,7 +69,7 @@ describe("simulated GPIO", () => {
     expect(control.level(17)).toBe("high");
   });
 
-  it("bounces for as long as it is told, and a debounced line tells one edge of that", async () => {
+  it("simulates contact bounce, which a debounced line reports as one edge", async () => {
     const { clock, edges, control } = await make([
       [17, input],
       [22, { ...input, debounceMs: 20 }],
@@ -84,7 +84,7 @@ describe("simulated GPIO", () => {
     expect(of(22)).toMatchObject([{ level: "high", timestampNs: 30_000_000n }]);
   });
 
-  it("makes square waves with the times that they should have, however late timers are", async () => {
+  it("timestamps square waves exactly, even if timers fire late", async () => {
     const { clock, edges, control } = await make([
       [5, input],
       [6, input],
@@ -106,7 +106,7 @@ describe("simulated GPIO", () => {
     expect(edges).toHaveLength(280);
   });
 
-  it("fails writes as it is told, and leaves all lines of that call as they were", async () => {
+  it("leaves all lines of a call unchanged when a simulated write fails", async () => {
     const { driver, control } = await make([
       [17, output],
       [18, output],
@@ -122,7 +122,7 @@ describe("simulated GPIO", () => {
     expect([control.level(17), control.level(18)]).toEqual(["high", "high"]);
   });
 
-  it("keeps a line that is stuck where it is, whatever is written", async () => {
+  it("ignores writes to a stuck line", async () => {
     const { driver, control } = await make([[17, output]]);
     control.stick(17, "low");
     await driver.write([{ line: 17, level: "high" }]);
@@ -131,7 +131,7 @@ describe("simulated GPIO", () => {
     expect(await driver.read([17])).toEqual(["high"]);
   });
 
-  it("counts edges that it was told to lose before the next one", async () => {
+  it("reports simulated lost edges with the next edge", async () => {
     const { clock, edges, control } = await make([[17, input]]);
     control.loseEdges(17, 2);
     for (const level of ["high", "low", "high"] as const) {
@@ -141,7 +141,7 @@ describe("simulated GPIO", () => {
     expect(edges).toMatchObject([{ level: "high", lostBefore: 2 }]);
   });
 
-  it("gives up the oldest edges of a burst that nobody could fetch, and counts them", async () => {
+  it("drops and counts the oldest edges when a burst overflows the buffer", async () => {
     const { clock, edges, control } = await make([[17, input]]);
     for (let edge = 0; edge < 3_000; edge++) control.set(17, edge % 2 === 0 ? "high" : "low");
     await clock.advance(0);
@@ -150,7 +150,7 @@ describe("simulated GPIO", () => {
     expect(edges.at(-1)).toMatchObject({ level: "low", lostBefore: 0 });
   });
 
-  it("leaves a line that was released as it is, driving what it did", async () => {
+  it("keeps driving a line that was released as is", async () => {
     const { driver, control } = await make([[17, { ...output, level: "high" }]]);
     await driver.release(17, "as-is");
     expect(control.level(17)).toBe("high");

@@ -137,7 +137,7 @@ class SimulatedGpio implements GpioDriver {
     for (const { line } of levels) {
       if (this.#configuredLine(line).config.direction !== "output") throw noOutput(line);
       if (this.#failing.size > 0 && useUp(this.#failing, line)) {
-        throw new MeshError("UNAVAILABLE", `GPIO${line} cannot be written: its simulated hardware fails`);
+        throw new MeshError("UNAVAILABLE", `Could not write GPIO${line}: simulated hardware failure`);
       }
     }
     for (const { line, level } of levels)

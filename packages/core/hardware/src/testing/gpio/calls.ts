@@ -17,7 +17,7 @@ export function describeCalls(bench: GpioBench): void {
       expect(await levels(a, b)).toEqual(["low", "low"]);
     });
 
-    it("have no effect once a line was released before them", async () => {
+    it("fail if the line was released by an earlier call", async () => {
       const { driver, a } = bench;
       await configure([a, output("low")]);
       const release = driver.release(a, "input");
@@ -29,7 +29,7 @@ export function describeCalls(bench: GpioBench): void {
   });
 
   describe("stopping", () => {
-    it("lets go of everything, and a second start works", async () => {
+    it("releases all lines, and allows a restart", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("high")], [b, input({ edges: driver.features.edges ? "both" : "none" })]);
       await driver.stop();
@@ -42,7 +42,7 @@ export function describeCalls(bench: GpioBench): void {
     });
 
     it(
-      "ends the telling of edges, which goes on after a second start",
+      "pauses edge events until the next start",
       needs("edges", async () => {
         const { driver, a, seen } = bench;
         await move(a, "low");

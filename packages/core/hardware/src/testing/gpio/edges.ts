@@ -10,7 +10,7 @@ export function describeEdges(bench: GpioBench): void {
 
   describe("edges", () => {
     it(
-      "are told with their level, at times that rise",
+      "are reported with their level and increasing timestamps",
       needs("edges", async () => {
         const { a, seen } = bench;
         await move(a, "low");
@@ -24,7 +24,7 @@ export function describeEdges(bench: GpioBench): void {
     );
 
     it(
-      "are told only in the direction asked for, on each of several lines",
+      "are reported only in the direction requested for each line",
       needs("edges", async () => {
         const { a, b, c, seen } = bench;
         for (const line of [a, b, c]) await move(line, "low");
@@ -40,7 +40,7 @@ export function describeEdges(bench: GpioBench): void {
     );
 
     it(
-      "mean the logical level of a line that is active low",
+      "carry the logical level of an active-low line",
       needs("edges", async () => {
         const { a, seen } = bench;
         await move(a, "low");
@@ -52,7 +52,7 @@ export function describeEdges(bench: GpioBench): void {
     );
 
     it(
-      "are not told to somebody who no longer listens",
+      "are not delivered after unsubscribing",
       needs("edges", async () => {
         const { driver, a, seen } = bench;
         const heard: Edge[] = [];
@@ -69,7 +69,7 @@ export function describeEdges(bench: GpioBench): void {
     );
 
     it(
-      "that do not last are left out by debouncing",
+      "of short glitches are removed by debouncing",
       needs("debounce", async () => {
         const { driver, a, seen } = bench;
         await move(a, "low");
@@ -82,7 +82,7 @@ export function describeEdges(bench: GpioBench): void {
     );
 
     it(
-      "are no longer told when the line is set up without them, or let go of",
+      "stop when the line is released or reconfigured without them",
       needs("edges", async () => {
         const { driver, a, b, c, seen } = bench;
         for (const line of [a, b, c]) await move(line, "low");
@@ -96,7 +96,7 @@ export function describeEdges(bench: GpioBench): void {
     );
 
     it(
-      "of a burst are told, or counted as lost",
+      "in a burst are either reported or counted as lost",
       needs("edges", async () => {
         const { a, subject } = bench;
         await move(a, "low");

@@ -6,7 +6,7 @@ export function describeInputs(bench: GpioBench): void {
   const { configure, levels, move, needs } = bench;
 
   describe("inputs", () => {
-    it("read what is on their wires, in the order asked for", async () => {
+    it("read the levels on their wires, in the requested order", async () => {
       const { driver, a, b } = bench;
       await configure([a, input()], [b, input()]);
       await move(a, "high");
@@ -17,7 +17,7 @@ export function describeInputs(bench: GpioBench): void {
       expect(await driver.read([a])).toEqual(["low"]);
     });
 
-    it("swap levels when they are active low", async () => {
+    it("invert their level when active low", async () => {
       const { driver, a } = bench;
       await configure([a, input({ activeLow: true })]);
       await move(a, "high");
@@ -25,7 +25,7 @@ export function describeInputs(bench: GpioBench): void {
     });
 
     it(
-      "are pulled up or down when nobody drives them",
+      "follow their pull-up or pull-down when not driven",
       needs("pulls", async () => {
         const { driver, a, subject } = bench;
         await subject.drive(a, null);

@@ -9,7 +9,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
   const { configure, levels, move } = bench;
 
   describe("lines", () => {
-    it("are set up anew as often as asked", async () => {
+    it("can be reconfigured repeatedly", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("high")], [b, output("high")]);
       await configure([a, input()]);
@@ -21,7 +21,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
       expect(await levels(a, b)).toEqual(["high", "high"]);
     });
 
-    it("stay as they are when others that were set up with them are set up anew or let go of", async () => {
+    it("are unaffected when others from the same call are reconfigured or released", async () => {
       const { driver, a, b, c, d } = bench;
       await configure([a, output("high")], [b, output("high")], [c, output("high")], [d, output("high")]);
       await driver.release(a, "input");
@@ -58,7 +58,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
         ["an output", output(away)],
         ["an input without a pull", input()],
         ["an input with the other pull", input({ pull: pull === "up" ? "down" : "up" })],
-      ])("are so again when they were %s and are released", async (_, before) => {
+      ])("return to that pull when released after being %s", async (_, before) => {
         const line = lineOf();
         await configure([line, before]);
         await bench.subject.drive(line, null);
@@ -66,7 +66,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
         expect(await levels(line)).toEqual([level]);
       });
 
-      it("are so again as inputs that nobody reads", async () => {
+      it("return to that pull as idle inputs", async () => {
         const line = lineOf();
         await configure([line, output(away)]);
         await bench.subject.drive(line, null);
@@ -74,7 +74,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
         expect(await levels(line)).toEqual([level]);
       });
 
-      it("are so again when others could not be set up with them", async () => {
+      it("keep that pull when a call that configures several lines fails", async () => {
         const line = lineOf();
         await bench.subject.drive(line, null);
         await expect(configure([line, input()], [NO_SUCH_LINE, output("high")])).rejects.toThrow();
@@ -83,7 +83,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
       });
     });
 
-    it("can be had again after a release, and released when nobody has them", async () => {
+    it("can be reused after a release, and released when not held", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("high")]);
       await driver.release(a, "as-is");
@@ -110,7 +110,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
       expect(await levels(a)).toEqual(["low"]);
     });
 
-    it("that do not exist are out of range, and keep the others from being set up", async () => {
+    it("that do not exist fail the whole call as out of range", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("high")]);
       const change = configure([a, output("low")], [b, output("high")], [NO_SUCH_LINE, input()]);
@@ -123,7 +123,7 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
     });
 
     if (!areExclusive) return;
-    it("that another program has are refused by its name, and keep the others from being set up", async () => {
+    it("held by another program fail the whole call with that program's name", async () => {
       const { driver, a, b, c, subject } = bench;
       const other = await subject.takeElsewhere?.(c);
       if (other === undefined) throw new Error("The contract needs another program");

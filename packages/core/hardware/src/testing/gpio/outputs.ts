@@ -5,14 +5,14 @@ export function describeOutputs(bench: GpioBench): void {
   const { configure, levels, move, needs } = bench;
 
   describe("outputs", () => {
-    it("drive the level that they are set up with", async () => {
+    it("drive their initial level", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("high")], [b, output("low")]);
       expect(await levels(a, b)).toEqual(["high", "low"]);
       expect(await driver.read([b, a])).toEqual(["low", "high"]);
     });
 
-    it("follow writes, several lines in one call", async () => {
+    it("can be written several at a time", async () => {
       const { driver, a, b, c } = bench;
       await configure([a, output("low")], [b, output("low")], [c, output("high")]);
       await driver.write([
@@ -22,7 +22,7 @@ export function describeOutputs(bench: GpioBench): void {
       expect(await levels(a, b, c)).toEqual(["high", "low", "low"]);
     });
 
-    it("end with the last of several levels for one line", async () => {
+    it("use the last level if one call writes a line several times", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("low")], [b, output("low")]);
       await driver.write([
@@ -41,7 +41,7 @@ export function describeOutputs(bench: GpioBench): void {
       expect(await levels(a, b, c)).toEqual(["high", "high", "high"]);
     });
 
-    it("swap levels when they are active low", async () => {
+    it("invert their level when active low", async () => {
       const { driver, a } = bench;
       await configure([a, output("high", { activeLow: true })]);
       expect(await levels(a)).toEqual(["low"]);
@@ -51,7 +51,7 @@ export function describeOutputs(bench: GpioBench): void {
     });
 
     it(
-      "with an open drain pull down, and let go for high",
+      "in open-drain mode pull low, and float for high",
       needs("openDrain", async () => {
         const { driver, a } = bench;
         await move(a, "high");
@@ -66,7 +66,7 @@ export function describeOutputs(bench: GpioBench): void {
     );
 
     it(
-      "with an open source pull up, and let go for low",
+      "in open-source mode pull high, and float for low",
       needs("openSource", async () => {
         const { driver, a } = bench;
         await move(a, "low");

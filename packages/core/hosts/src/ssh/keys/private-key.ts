@@ -34,7 +34,7 @@ export async function decodePrivateKey(text: string, passphrase = ""): Promise<s
 
 async function decodeArmored(text: string, label: string, passphrase: string): Promise<string> {
   const body = new RegExp(`-----BEGIN ${label}-----(.*?)-----END ${label}-----`, "s").exec(text)?.[1];
-  if (body === undefined) throw new RangeError("The key has no last line");
+  if (body === undefined) throw new RangeError("The key has no END line");
   const data = Buffer.from(body.replace(PEM_HEADERS, "").replaceAll(/\s/g, ""), "base64");
   const cipher = PEM_HEADERS.exec(body)?.[1];
   const file = armor(label, data, cipher === undefined ? "" : `Proc-Type: 4,ENCRYPTED\n${cipher}\n\n`);

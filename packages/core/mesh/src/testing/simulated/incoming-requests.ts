@@ -2,7 +2,7 @@ import type { GatedRequests } from "../../gating/readiness.ts";
 import { cancelled } from "../../request-calls.ts";
 import type { Answer } from "../../request-handlers.ts";
 import type { Connection, SimulatedCall } from "./model.ts";
-import { Parcel, REQUEST_OVERHEAD_BYTES } from "./parcel.ts";
+import { REQUEST_OVERHEAD_BYTES, SimulatedPacket } from "./simulated-packet.ts";
 import type { Wire } from "./wire.ts";
 
 interface Components {
@@ -41,7 +41,7 @@ export class IncomingRequests {
 
   #send({ local, remote }: Connection, call: SimulatedCall, answer: Answer): void {
     const bodyBytes = answer.ok ? answer.payload.byteLength : answer.message.length;
-    const parcel = new Parcel({
+    const packet = new SimulatedPacket({
       kind: "answer",
       name: call.method,
       bytes: REQUEST_OVERHEAD_BYTES + bodyBytes,
@@ -53,6 +53,6 @@ export class IncomingRequests {
       // A caller who has lost the connection has settled the request already.
       deliver: () => call.connection.calls.settle(call.id, answer),
     });
-    this.#wire.carry(local, parcel);
+    this.#wire.carry(local, packet);
   }
 }

@@ -2,9 +2,9 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../../gating/ports.ts";
 import type { Probation } from "../../gating/probation.ts";
-import type { Readiness } from "../../gating/readiness.ts";
+import type { ConnectionReadiness } from "../../gating/readiness.ts";
 import type { GossipMessage } from "../../network.ts";
-import type { RequestCalls } from "../../request-calls.ts";
+import type { PendingRequests } from "../../request-calls.ts";
 import type { LinkDirection } from "./link-direction.ts";
 import type { PausableClock } from "./pausable-clock.ts";
 import type { MachineCounters } from "./traffic-counters.ts";
@@ -63,8 +63,8 @@ export interface Connections {
 export interface Connection {
   readonly local: Peer;
   readonly remote: Peer;
-  readonly readiness: Readiness;
-  readonly calls: RequestCalls;
+  readonly readiness: ConnectionReadiness;
+  readonly calls: PendingRequests;
   readonly outgoing: LinkDirection;
   readonly serials: readonly number[];
   readonly answering: Map<AbortController, SimulatedCall>;

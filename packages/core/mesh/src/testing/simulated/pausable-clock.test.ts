@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { PausableClock } from "./pausable-clock.ts";
 
 describe("PausableClock", () => {
-  it("does on resume first what fell due, then what arrived, and promises settle between", async () => {
+  it("runs overdue timers before queued messages on resume", async () => {
     const clock = new VirtualClock();
     const process = new PausableClock(clock);
     const done: string[] = [];
@@ -26,7 +26,7 @@ describe("PausableClock", () => {
     );
   });
 
-  it("stops again in the middle of catching up, and goes on where it was", async () => {
+  it("can be paused again while it catches up", async () => {
     const clock = new VirtualClock();
     const process = new PausableClock(clock);
     const done: string[] = [];
@@ -46,7 +46,7 @@ describe("PausableClock", () => {
     expect(done).toHaveLength(3);
   });
 
-  it("forgets all that waited when it is killed, also by itself", async () => {
+  it("drops all pending work when it is killed", async () => {
     const clock = new VirtualClock();
     const process = new PausableClock(clock);
     const done: string[] = [];
@@ -63,7 +63,7 @@ describe("PausableClock", () => {
     expect(done).toEqual([]);
   });
 
-  it("does not fire what is cancelled while it stands still", async () => {
+  it("does not fire a timer that was cancelled while paused", async () => {
     const clock = new VirtualClock();
     const process = new PausableClock(clock);
     const done: string[] = [];

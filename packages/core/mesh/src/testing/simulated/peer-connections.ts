@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
-import { Readiness } from "../../gating/readiness.ts";
+import { ConnectionReadiness } from "../../gating/readiness.ts";
 import type { ConnectionStatus } from "../../network.ts";
 import type { Connections, Peer, Trust } from "./model.ts";
 import { SimulatedConnection } from "./simulated-connection.ts";
@@ -108,7 +108,7 @@ export class PeerConnections implements Connections {
       remote,
       dialler,
       serial,
-      readiness: new Readiness(this.#components, remote.self),
+      readiness: new ConnectionReadiness(this.#components, remote.self),
       outgoing: links.direction(this.#local.self, remote.self),
       announced: previous?.announced === true,
     });

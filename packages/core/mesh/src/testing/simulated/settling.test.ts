@@ -17,7 +17,7 @@ interface Asked {
 }
 
 /** Everything that can happen to processes and links, drawn from a seed. */
-class Turmoil {
+class RandomFaults {
   readonly wire: SimulatedWire;
   readonly running = new Map<string, TestProcess>();
   readonly asked: Asked[] = [];
@@ -142,13 +142,13 @@ class Turmoil {
   }
 }
 
-describe.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("a simulated network in turmoil (seed %i)", (seed) => {
-  it("settles each request of a process that lives by its deadline, and has no half connection in the end", async () => {
-    const turmoil = new Turmoil(seed);
-    await turmoil.run();
-    const { running, asked, resumedMs } = turmoil;
+describe.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("a simulated network with random faults (seed %i)", (seed) => {
+  it("settles every request by its deadline, and leaves no half-open connection", async () => {
+    const faults = new RandomFaults(seed);
+    await faults.run();
+    const { running, asked, resumedMs } = faults;
     expect(asked.length).toBeGreaterThan(500);
-    expect(turmoil.wrongAnswers).toBe(0);
+    expect(faults.wrongAnswers).toBe(0);
     for (const { by, deadlineMs, settledMs } of asked) {
       if (running.get(by.id) !== by) continue;
       // A process that was paused hears of it when it goes on; clocks differ by 100 ppm.
@@ -163,7 +163,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("a simulated network in turmoil (
       expect(ends).toContainEqual({ id: peer, peer: id, direction: opposite[direction] });
     }
     for (const [id, { network }] of running) {
-      const { connectionsOpen } = turmoil.wire.hub.countersOf(id);
+      const { connectionsOpen } = faults.wire.hub.countersOf(id);
       expect(connectionsOpen).toBe(network.status().connections.length);
     }
   });

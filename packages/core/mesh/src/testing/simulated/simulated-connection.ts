@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { Readiness } from "../../gating/readiness.ts";
-import { notConnected, RequestCalls } from "../../request-calls.ts";
+import type { ConnectionReadiness } from "../../gating/readiness.ts";
+import { notConnected, PendingRequests } from "../../request-calls.ts";
 import type { LinkDirection } from "./link-direction.ts";
 import type { Connection, Peer, SimulatedCall } from "./model.ts";
 
@@ -10,8 +10,8 @@ export class SimulatedConnection implements Connection {
   /** The process that owns this end. */
   readonly local: Peer;
   readonly remote: Peer;
-  readonly readiness: Readiness;
-  readonly calls: RequestCalls;
+  readonly readiness: ConnectionReadiness;
+  readonly calls: PendingRequests;
   /** The link direction towards the other end. */
   readonly outgoing: LinkDirection;
   /** Serial numbers of the dials that opened it; two if both sides dialled at once. */
@@ -34,7 +34,7 @@ export class SimulatedConnection implements Connection {
       remote: Peer;
       dialler: NodeId;
       serial: number;
-      readiness: Readiness;
+      readiness: ConnectionReadiness;
       outgoing: LinkDirection;
       announced: boolean;
     },
@@ -46,13 +46,13 @@ export class SimulatedConnection implements Connection {
     this.readiness = ends.readiness;
     this.outgoing = ends.outgoing;
     this.announced = ends.announced;
-    this.calls = new RequestCalls(components);
+    this.calls = new PendingRequests(components);
     this.openedAtMs = components.clock.now();
   }
 
   /** Fails all requests in flight. */
   close(): void {
-    const lost = notConnected(this.remote.self, "it was lost");
+    const lost = notConnected(this.remote.self, "the connection was lost");
     this.readiness.close();
     this.calls.failAll(lost);
     for (const cancel of this.answering.keys()) cancel.abort(lost);

@@ -21,7 +21,7 @@ async function pair(options: { rate?: number } = {}) {
 const peersOf = ({ network }: TestProcess) => network.status().connections.map(({ peer }) => peer);
 
 describe("connections of a simulated network", () => {
-  it("are replaced without a word when their peer has started again and dials, though the old one never closed", async () => {
+  it("are silently replaced when a rebooted peer dials again", async () => {
     const { wire, one, heard } = await pair();
     wire.hub.powerOff(OTHER);
     const again = await wire.start(OTHER);
@@ -34,7 +34,7 @@ describe("connections of a simulated network", () => {
     expect(wire.hub.countersOf(ONE)).toMatchObject({ connectionsOpen: 1, connectionsOpened: 2 });
   });
 
-  it("are reset by the kernel of a machine whose process is another one by now", async () => {
+  it("are reset on first use after the remote machine has rebooted", async () => {
     const { wire, one, heard } = await pair();
     wire.hub.powerOff(OTHER);
     await wire.start(OTHER);
@@ -45,7 +45,7 @@ describe("connections of a simulated network", () => {
     expect((await wire.ask(one, OTHER)).outcome).toBe("answered");
   });
 
-  it("are taken anew by who still holds one that its peer has given up, and old answers go nowhere", async () => {
+  it("are replaced on a redial without delivering responses from the old connection", async () => {
     const { wire, one, other, heard } = await pair();
     let answer: (payload: Uint8Array) => void = () => {};
     other.network.handle("test.slow", () => new Promise((resolve) => (answer = resolve)));
@@ -67,7 +67,7 @@ describe("connections of a simulated network", () => {
     expect([peersOf(one), peersOf(other)]).toEqual([[OTHER], [ONE]]);
   });
 
-  it("are closed by who stood still only when it hears of it", async () => {
+  it("close at a paused process only when it resumes", async () => {
     const { wire, other, heard } = await pair();
     wire.hub.pause(OTHER);
     await wire.clock.advance(60_000);
@@ -78,7 +78,7 @@ describe("connections of a simulated network", () => {
     expect(heard).toEqual([`${ONE} disconnected`, `${OTHER} disconnected`]);
   });
 
-  it("close when the link is whole again after one side closed in a short cut", async () => {
+  it("close at the other side once a short cut heals", async () => {
     const { wire, one, other, heard } = await pair();
     const mend = wire.hub.cut(ONE, OTHER);
     void one.network.disconnect(OTHER);
@@ -89,7 +89,7 @@ describe("connections of a simulated network", () => {
     expect(heard).toEqual([`${ONE} disconnected`, `${OTHER} disconnected`]);
   });
 
-  describe("that one side has given up behind a cut, while the other stood still", () => {
+  describe("that are half-open after a cut and a pause", () => {
     async function half() {
       const { wire, one, other, heard } = await pair();
       handleForEver(one, "test.slow");
@@ -107,7 +107,7 @@ describe("connections of a simulated network", () => {
       return { wire, one, other, heard, code };
     }
 
-    it("are replaced when that side dials, and what was under way ends", async () => {
+    it("are replaced on a redial, which fails pending requests", async () => {
       const { wire, one, other, heard, code } = await half();
       wire.dial(one, OTHER);
       wire.hub.resume(OTHER);
@@ -117,7 +117,7 @@ describe("connections of a simulated network", () => {
       expect([peersOf(one), peersOf(other)]).toEqual([[OTHER], [ONE]]);
     });
 
-    it("are given up by the other side as well, some time after it went on", async () => {
+    it("time out at the paused side after it resumes", async () => {
       const { wire, other, heard, code } = await half();
       wire.hub.resume(OTHER);
       await wire.clock.advance(10_000);
@@ -128,7 +128,7 @@ describe("connections of a simulated network", () => {
     });
   });
 
-  it("survive two short cuts that leave a moment between them", async () => {
+  it("survive repeated short cuts", async () => {
     const { wire, heard } = await pair();
     for (let round = 0; round < 3; round++) {
       const mend = wire.hub.cut(ONE, OTHER);
@@ -139,7 +139,7 @@ describe("connections of a simulated network", () => {
     expect(heard).toEqual([]);
   });
 
-  it("carry nothing of a process that is dead or stands still, whatever it still tries", async () => {
+  it("carry nothing from a paused or killed process", async () => {
     const { wire, one, other } = await pair();
     const sent: string[] = [];
     wire.hub.observe((event) => {
@@ -164,7 +164,7 @@ describe("connections of a simulated network", () => {
     expect(sent).toEqual([]);
   });
 
-  it("keep deadlines on the clock of the machine, also over a pause", async () => {
+  it("measure deadlines on the machine's clock, even across a pause", async () => {
     const { wire, one } = await pair({ rate: 2 });
     wire.hub.links.change({ lossFraction: 1 });
     // A second of that machine is half a second of the network.
@@ -182,7 +182,7 @@ describe("connections of a simulated network", () => {
     expect(await code).toBe("DEADLINE_EXCEEDED");
   });
 
-  it("and what goes over them are counted by machine and kind", async () => {
+  it("count their traffic by machine and kind", async () => {
     const { wire, one } = await pair();
     await wire.ask(one, OTHER, { bytes: 1_000 });
     await one.gossip.publish("news", new Uint8Array(10));
@@ -204,7 +204,7 @@ describe("connections of a simulated network", () => {
     expect(wire.hub.countersOf(OTHER).connectionsOpen).toBe(0);
   });
 
-  it("tell an onlooker what is sent, delivered and dropped, until they stop looking", async () => {
+  it("report sent, delivered and dropped messages to an observer until it unsubscribes", async () => {
     const { wire, one } = await pair();
     const seen: string[] = [];
     const stop = wire.hub.observe((event) => seen.push(event.event));

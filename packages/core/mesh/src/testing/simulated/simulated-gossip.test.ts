@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { GOSSIP_OVERHEAD_BYTES } from "./parcel.ts";
 import { SimulatedWire, type TestProcess, wireId } from "./simulated.fixture.ts";
+import { GOSSIP_OVERHEAD_BYTES } from "./simulated-packet.ts";
 
 const PAYLOAD = new Uint8Array(100);
 
@@ -36,7 +36,7 @@ async function mesh(count: number, degree: number, seed: number, conditions = {}
 }
 
 describe("gossip over a simulated network", () => {
-  it("takes a hop at a time", async () => {
+  it("travels one hop at a time", async () => {
     const { wire, peers, heard } = await line(4);
     void peers[0]?.gossip.publish("news", PAYLOAD);
     const after: number[] = [];
@@ -47,7 +47,7 @@ describe("gossip over a simulated network", () => {
     expect(after).toEqual([1, 2, 3, 3]);
   });
 
-  it("goes no further than one that is paused until that goes on", async () => {
+  it("waits at a paused peer until it resumes", async () => {
     const { wire, peers, heard } = await line(4);
     wire.hub.pause(wireId(2));
     void peers[0]?.gossip.publish("news", PAYLOAD);
@@ -58,7 +58,7 @@ describe("gossip over a simulated network", () => {
     expect(heard).toEqual([wireId(1), wireId(2), wireId(3)]);
   });
 
-  it("goes no further than one that is killed before it arrives", async () => {
+  it("stops at a peer that is killed before it arrives", async () => {
     const { wire, peers, heard } = await line(4);
     void peers[0]?.gossip.publish("news", PAYLOAD);
     await wire.clock.advance(15);
@@ -67,7 +67,7 @@ describe("gossip over a simulated network", () => {
     expect(heard).toEqual([wireId(1)]);
   });
 
-  it("is stopped by a cut that comes meanwhile, and offered again when that was short", async () => {
+  it("crosses a link after a short cut heals", async () => {
     const { wire, peers, heard } = await line(4);
     void peers[0]?.gossip.publish("news", PAYLOAD);
     await wire.clock.advance(15);
@@ -83,25 +83,28 @@ describe("gossip over a simulated network", () => {
     { count: 40, degree: 4, seed: 1 },
     { count: 100, degree: 32, seed: 2 },
     { count: 200, degree: 12, seed: 3 },
-  ])("reaches all $count with $degree links each, once (seed $seed)", async ({ count, degree, seed }) => {
-    const { wire, peers, heard } = await mesh(count, degree, seed);
-    for (let message = 0; message < 5; message++) {
-      heard.length = 0;
-      void peers[message * 7]?.gossip.publish("news", PAYLOAD);
-      await wire.clock.advance(3_000);
-      expect(new Set(heard).size).toBe(count - 1);
-      expect(heard.length).toBe(count - 1);
-    }
-  });
+  ])(
+    "reaches all $count peers exactly once with $degree links each (seed $seed)",
+    async ({ count, degree, seed }) => {
+      const { wire, peers, heard } = await mesh(count, degree, seed);
+      for (let message = 0; message < 5; message++) {
+        heard.length = 0;
+        void peers[message * 7]?.gossip.publish("news", PAYLOAD);
+        await wire.clock.advance(3_000);
+        expect(new Set(heard).size).toBe(count - 1);
+        expect(heard.length).toBe(count - 1);
+      }
+    },
+  );
 
-  it("reaches all though a fifth of the copies is lost and a fifth comes twice (seed 4)", async () => {
+  it("reaches all peers once despite 20 % loss and 20 % duplication (seed 4)", async () => {
     const { wire, peers, heard } = await mesh(50, 16, 4, { lossFraction: 0.2, duplicateFraction: 0.2 });
     void peers[0]?.gossip.publish("news", PAYLOAD);
     await wire.clock.advance(3_000);
     expect(heard.toSorted()).toEqual(peers.slice(1).map(({ id }) => id));
   });
 
-  it("costs a few copies for each that hears it, not one for each link", async () => {
+  it("costs a few copies per recipient, not one per link", async () => {
     const { wire, peers } = await mesh(100, 40, 5);
     void peers[0]?.gossip.publish("news", PAYLOAD);
     await wire.clock.advance(3_000);
@@ -120,7 +123,7 @@ describe("gossip over a simulated network", () => {
     expect(sent).toBeGreaterThan(300);
   });
 
-  it("is heard again by a process that starts anew, and by no other", async () => {
+  it("is redelivered only to a process that has restarted", async () => {
     const { wire, peers, heard } = await line(4);
     // Somebody lacks it, so that it is offered again.
     wire.hub.pause(wireId(3));
@@ -134,7 +137,7 @@ describe("gossip over a simulated network", () => {
     expect(heard).toEqual([wireId(1), wireId(2), wireId(2)]);
   });
 
-  it("comes out the same for the same seed", async () => {
+  it("is deterministic for a given seed", async () => {
     const run = async () => {
       const { wire, peers, heard } = await mesh(30, 8, 6, { lossFraction: 0.1, reorderFraction: 0.2 });
       const events: string[] = [];

@@ -3,7 +3,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { GossipMessage } from "../../network.ts";
 import type { LinkDirection } from "./link-direction.ts";
 import type { Connection, Host, Peer } from "./model.ts";
-import { GOSSIP_OVERHEAD_BYTES, Parcel } from "./parcel.ts";
+import { GOSSIP_OVERHEAD_BYTES, SimulatedPacket } from "./simulated-packet.ts";
 import type { Wire } from "./wire.ts";
 
 /**
@@ -149,8 +149,8 @@ export class GossipFlood {
     }
     if (isSecond) return;
     const deliver = () => this.#receive(connection);
-    const parcel = new Parcel({ kind, name, bytes, lossy: true, from, to, target: remote, deliver });
-    const timer = this.#hub.wire.schedule(parcel, arrivesMs);
+    const packet = new SimulatedPacket({ kind, name, bytes, lossy: true, from, to, target: remote, deliver });
+    const timer = this.#hub.wire.schedule(packet, arrivesMs);
     if (!isTaken) return;
     standing.expected?.cancel();
     standing.expected = timer;

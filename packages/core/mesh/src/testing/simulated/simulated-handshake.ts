@@ -4,11 +4,11 @@ import type { NetworkKeys } from "../../gating/ports.ts";
 import { notAllowed } from "../../gating/readiness.ts";
 import type { DialResult } from "../../network.ts";
 import type { Host, Peer } from "./model.ts";
-import { HANDSHAKE_BYTES, Parcel } from "./parcel.ts";
+import { HANDSHAKE_BYTES, SimulatedPacket } from "./simulated-packet.ts";
 import type { Wire } from "./wire.ts";
 
 /** All that a dialler learns when the other side closes the connection without responding. */
-const TURNED_AWAY = "the program there is not a peer, or does not accept this one";
+const TURNED_AWAY = "the remote program is not a peer, or it rejected this peer";
 
 interface Ends {
   readonly from: Peer;
@@ -37,7 +37,7 @@ export function shakeHands(
       resolve(result);
     };
     const timer = clock.setTimer(
-      () => settle({ outcome: "unreachable", reason: `no answer within ${timeoutMs} ms` }),
+      () => settle({ outcome: "unreachable", reason: `the connection timed out after ${timeoutMs} ms` }),
       timeoutMs,
     );
     const back = { from: to, to: from.host, target: from };
@@ -47,7 +47,7 @@ export function shakeHands(
         const result: DialResult = { outcome: "unreachable", reason: refusal };
         hub.wire.carry(
           remote,
-          Parcel.control("turn-away", back, () => settle(result)),
+          SimulatedPacket.control("turn-away", back, () => settle(result)),
         );
         return;
       }
@@ -55,7 +55,7 @@ export function shakeHands(
       const shake = { bytes: HANDSHAKE_BYTES, refuse };
       hub.wire.carry(
         remote,
-        Parcel.control("accept", back, () => finish(remote), shake),
+        SimulatedPacket.control("accept", back, () => finish(remote), shake),
       );
       // Open after sending the accept, so that the dialler has the connection before the first request
       // arrives.
@@ -86,17 +86,17 @@ export function shakeHands(
         return;
       }
       const result: DialResult = { outcome: "refused", peer: to.id, reason: "connection refused" };
-      hub.wire.carryFromKernel(Parcel.control("refuse", back, () => settle(result)));
+      hub.wire.carryFromKernel(SimulatedPacket.control("refuse", back, () => settle(result)));
     };
     const there = { from: from.host, to, target: undefined };
-    hub.wire.carry(from, Parcel.control("dial", there, knock, { bytes: HANDSHAKE_BYTES }));
+    hub.wire.carry(from, SimulatedPacket.control("dial", there, knock, { bytes: HANDSHAKE_BYTES }));
   });
 }
 
 /** Why a dial that reached a process is rejected, if it is. Checks run in the same order as in libp2p. */
 function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): string | undefined {
   if (!isKeyKnown(remote.trust.networkKeys, from.trust.networkKeys?.dialling(expected))) return TURNED_AWAY;
-  if (expected !== undefined && remote.self !== expected) return "another peer answers there";
+  if (expected !== undefined && remote.self !== expected) return "a different peer is at that address";
   if (!from.probation.admits(remote.self, "outbound")) return notAllowed(remote.self).message;
   if (!remote.probation.admits(from.self, "inbound")) return TURNED_AWAY;
   return undefined;

@@ -16,7 +16,7 @@ async function trio(conditions = {}) {
 }
 
 describe("SimulatedLinks", () => {
-  it("gives one direction, a pair, or all ways of a machine conditions of their own, until taken back", async () => {
+  it("overrides the conditions of one direction, pair or machine until that is undone", async () => {
     const { wire, one } = await trio();
     const { links } = wire.hub;
     const slowThere = links.except({ from: ONE, to: OTHER }, { latencyMs: 100 });
@@ -34,7 +34,7 @@ describe("SimulatedLinks", () => {
     expect((await wire.ask(one, OTHER)).tookMs).toBe(20);
   });
 
-  it("loses what goes one way and nothing of what goes the other", async () => {
+  it("can drop traffic in only one direction", async () => {
     const { wire, one, other } = await trio();
     wire.hub.links.except({ from: ONE, to: OTHER }, { lossFraction: 1 });
     let heard = 0;
@@ -59,7 +59,7 @@ describe("SimulatedLinks", () => {
     expect(back).toEqual(["heard"]);
   });
 
-  it("takes one cut back and leaves others, of the same pair as well", async () => {
+  it("heals one cut without affecting other cuts of the same pair", async () => {
     const { wire, one } = await trio();
     const mendFirst = wire.hub.cut(ONE, OTHER);
     const mendSecond = wire.hub.partition([[ONE], [OTHER, THIRD]]);
@@ -78,7 +78,7 @@ describe("SimulatedLinks", () => {
     expect((await wire.ask(one, OTHER)).outcome).toBe("answered");
   });
 
-  it("cuts some pairs only", async () => {
+  it("cuts only the given pairs", async () => {
     const { wire, one, other } = await trio();
     wire.hub.cutPairs([[ONE, OTHER]]);
     expect((await wire.ask(one, OTHER, { timeoutMs: 100 })).outcome).toBe("DEADLINE_EXCEEDED");
@@ -88,7 +88,7 @@ describe("SimulatedLinks", () => {
     expect(wire.hub.reach(OTHER, THIRD)).toBe(true);
   });
 
-  it("delays what is large by what the link carries, and lets what is small by", async () => {
+  it("limits a large message by the bandwidth, and lets small ones overtake it", async () => {
     const { wire, one } = await trio();
     wire.hub.links.except({ from: OTHER, to: ONE }, { bytesPerSecond: 20_000 });
     const bytes = 200_000;
@@ -109,7 +109,7 @@ describe("SimulatedLinks", () => {
     expect(isThere).toBe(true);
   });
 
-  it("makes small messages wait for each other, and drops what is too much", async () => {
+  it("queues small messages, and drops those above the queue limit", async () => {
     const { wire, one, other } = await trio({});
     let heard = 0;
     other.network.handle("test.count", async () => {
@@ -128,7 +128,7 @@ describe("SimulatedLinks", () => {
     expect(heard).toBe(Math.floor(20_000 / 1_100) + 1);
   });
 
-  it("lets requests overtake each other when told to, and never otherwise", async () => {
+  it("reorders requests only if configured to", async () => {
     const seen = async (reorderFraction: number) => {
       const { wire, one, other } = await trio({ latencySpreadMs: 5 });
       wire.hub.links.change({ reorderFraction, reorderDelayMs: 50 });

@@ -72,14 +72,14 @@ describe("SimulatedNetwork", () => {
     expect(await outcomeOf("peer-two")).toBe("refused");
   });
 
-  it("connects to the process that starts again on the same machine", async () => {
+  it("connects to a restarted process on the same machine", async () => {
     const { hub, createPeer, outcomeOf } = await connectedPair();
     hub.kill("peer-two");
     await createPeer("peer-two").network.start(new AbortController().signal);
     expect(await outcomeOf("peer-two")).toBe("connected");
   });
 
-  it("says nothing of a machine without power until the silence is too long", async () => {
+  it("disconnects a powered-off machine only after the keep-alive timeout", async () => {
     const { clock, hub, heard, outcomeOf } = await connectedPair();
     hub.powerOff("peer-two");
     await clock.advance(10_000);
@@ -89,7 +89,7 @@ describe("SimulatedNetwork", () => {
     expect(await outcomeOf("peer-two")).toBe("unreachable");
   });
 
-  it("keeps what arrives at a paused process until it goes on", async () => {
+  it("responds from a paused process only after it resumes", async () => {
     const { hub, ask } = await connectedPair();
     hub.pause("peer-two");
     expect(await ask(500)).toBe("DEADLINE_EXCEEDED");
@@ -97,7 +97,7 @@ describe("SimulatedNetwork", () => {
     expect(await ask()).toBe("answered");
   });
 
-  it("stops the timers of a paused process, which fire when it goes on", async () => {
+  it("holds a paused process's timers until it resumes", async () => {
     const { clock, hub, other } = await connectedPair();
     const fired: number[] = [];
     other.clock.setTimer(() => fired.push(clock.monotonic()), 10);
@@ -125,7 +125,7 @@ describe("SimulatedNetwork", () => {
     expect(await outcomeOf("peer-two")).toBe("connected");
   });
 
-  it("carries requests one way and no answers back over a link that is cut one way", async () => {
+  it("delivers requests but no responses over a link that is cut one way", async () => {
     const { clock, hub, one, other } = await connectedPair();
     let asked = 0;
     other.network.handle("test.count", async () => {
@@ -140,7 +140,7 @@ describe("SimulatedNetwork", () => {
     expect([asked, await asking]).toEqual([1, "DEADLINE_EXCEEDED"]);
   });
 
-  it("loses the share of requests that it was told to", async () => {
+  it("drops the configured share of requests", async () => {
     const seed = 5;
     const { hub, ask } = await connectedPair(seed);
     hub.links.change({ lossFraction: 0.5 });

@@ -2,14 +2,14 @@ import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime"
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import type { Gossip, GossipMessage, Network, NetworkInventory } from "../../network.ts";
+import { KeepAliveMonitor } from "./keep-alive-monitor.ts";
 import type { LinkConditions } from "./link-direction.ts";
 import type { Connection, Peer, Trust } from "./model.ts";
-import type { WireEvent } from "./parcel.ts";
 import { PausableClock } from "./pausable-clock.ts";
-import { SilenceWatch } from "./silence-watch.ts";
 import { GossipFlood } from "./simulated-gossip.ts";
 import { SimulatedHost } from "./simulated-host.ts";
 import { SimulatedLinks } from "./simulated-links.ts";
+import type { WireEvent } from "./simulated-packet.ts";
 import { SimulatedPeer } from "./simulated-peer.ts";
 import type { MachineCounters } from "./traffic-counters.ts";
 import { Wire } from "./wire.ts";
@@ -38,7 +38,7 @@ export class SimulatedNetwork {
   readonly wire: Wire;
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #silence: SilenceWatch;
+  readonly #silence: KeepAliveMonitor;
   readonly #hosts = new Map<NodeId, SimulatedHost>();
   readonly #byAddress = new Map<string, SimulatedHost>();
   #lastSerial = 0;
@@ -48,7 +48,7 @@ export class SimulatedNetwork {
     this.#random = components.random;
     this.links = new SimulatedLinks(components, conditions);
     this.wire = new Wire({ ...components, links: this.links });
-    this.#silence = new SilenceWatch({ clock: components.clock, links: this.links });
+    this.#silence = new KeepAliveMonitor({ clock: components.clock, links: this.links });
   }
 
   /**

@@ -21,15 +21,15 @@ import { checkRequest, notConnected, unlessCancelled } from "../../request-calls
 import { RequestHandlers } from "../../request-handlers.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import type { Connection, Host, Peer, SimulatedCall, Trust } from "./model.ts";
-import { Parcel, REQUEST_OVERHEAD_BYTES } from "./parcel.ts";
 import type { PausableClock } from "./pausable-clock.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import type { SimulatedConnection } from "./simulated-connection.ts";
 import { shakeHands } from "./simulated-handshake.ts";
 import type { SimulatedLinks } from "./simulated-links.ts";
+import { REQUEST_OVERHEAD_BYTES, SimulatedPacket } from "./simulated-packet.ts";
 import type { Wire } from "./wire.ts";
 
-const BLOCKED = "no route to the machine";
+const BLOCKED = "no route to the host";
 
 interface Components extends Partial<Trust> {
   readonly addressBook: AddressBook;
@@ -84,7 +84,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     this.#handlers = new RequestHandlers(components);
     const requests = gatedRequests({ ...this.trust, clock }, this.#handlers);
     this.#incoming = new IncomingRequests({ wire: hub.wire, requests });
-    this.#onError = (error) => components.logger.error({ error }, "A listener of the network failed");
+    this.#onError = (error) => components.logger.error({ error }, "A network listener failed");
     this.#events = new Emitter(this.#onError);
   }
 
@@ -125,7 +125,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     const addresses = "peer" in target ? this.#addressBook.addressesOf(target.peer) : target.addresses;
     for (const address of addresses) {
       const to = this.#hub.machineAt(address);
-      if (to === this.host) return { outcome: "unreachable", reason: "that address is this peer's own" };
+      if (to === this.host) return { outcome: "unreachable", reason: "the address belongs to this peer" };
       if (to !== undefined && this.#hub.links.blocksDials(this.self, to.id)) {
         return { outcome: "unreachable", reason: BLOCKED };
       }
@@ -142,7 +142,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     if (addresses.length === 0) return "no address is known";
     if (this.#hub.links.blocksDials(this.self, peer)) return BLOCKED;
     const isKnown = addresses.some((address) => this.#hub.machineAt(address)?.id === peer);
-    return isKnown && this.#hub.reach(this.self, peer) ? undefined : "no answer in time";
+    return isKnown && this.#hub.reach(this.self, peer) ? undefined : "the connection timed out";
   }
 
   /** Keep-alive pings are not simulated, so this notices a cut at once. */
@@ -174,7 +174,8 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     const startedMs = this.clock.monotonic();
     const dialled = await unlessCancelled(this.dial({ peer }, options.timeoutMs), method, options.signal);
     const connection = this.connections.of(peer);
-    if (connection?.ready !== true) throw notConnected(peer, dialled.reason ?? "it was lost at once");
+    if (connection?.ready !== true)
+      throw notConnected(peer, dialled.reason ?? "the connection was lost immediately");
     const timeoutMs = Math.max(0, options.timeoutMs - (this.clock.monotonic() - startedMs));
     return this.#ask(connection, method, payload, { ...options, timeoutMs }, false);
   }
@@ -193,7 +194,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
       send: (id) => {
         const sent: SimulatedCall = { connection, id, method, payload, timeoutMs, reliable };
         call = sent;
-        const parcel = new Parcel({
+        const packet = new SimulatedPacket({
           kind: "request",
           name: method,
           bytes: REQUEST_OVERHEAD_BYTES + method.length + payload.byteLength,
@@ -204,7 +205,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
           refuse: () => this.#lose(connection),
           deliver: () => remote.receiveRequest(sent),
         });
-        this.#hub.wire.carry(this, parcel);
+        this.#hub.wire.carry(this, packet);
       },
       abandon: () => {
         if (call !== undefined) this.#abandon(call);
@@ -215,8 +216,8 @@ export class SimulatedPeer implements Network, Gossip, Peer {
   #abandon(call: SimulatedCall): void {
     const { remote } = call.connection;
     const ends = { from: this.host, to: remote.host, target: remote };
-    const parcel = Parcel.control("cancel", ends, () => remote.receiveCancel(call), { lossy: true });
-    this.#hub.wire.carry(this, parcel);
+    const packet = SimulatedPacket.control("cancel", ends, () => remote.receiveCancel(call), { lossy: true });
+    this.#hub.wire.carry(this, packet);
   }
 
   handle(method: string, handler: RequestHandler): Unsubscribe {

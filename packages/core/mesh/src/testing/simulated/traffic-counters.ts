@@ -1,4 +1,4 @@
-export type ParcelKind = "request" | "answer" | "gossip" | "control";
+export type PacketKind = "request" | "answer" | "gossip" | "control";
 
 /** Counters for one kind of message. */
 export interface Tally {
@@ -18,7 +18,7 @@ export class Traffic {
   /** By operation, such as connecting, closing or cancelling. */
   readonly control = new Map<string, Tally>();
 
-  add(kind: ParcelKind, name: string, bytes: number): void {
+  add(kind: PacketKind, name: string, bytes: number): void {
     this.total.messages++;
     this.total.bytes += bytes;
     const tallies = this.#of(kind);
@@ -30,7 +30,7 @@ export class Traffic {
     }
   }
 
-  #of(kind: ParcelKind): Map<string, Tally> {
+  #of(kind: PacketKind): Map<string, Tally> {
     switch (kind) {
       case "request":
         return this.requests;

@@ -1,11 +1,11 @@
 import { type Clock, Emitter, type Random, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { SILENCE_LIMIT_MS } from "./keep-alive-monitor.ts";
 import type { LinkDirection } from "./link-direction.ts";
 import type { Connection, Host, Peer } from "./model.ts";
-import { Parcel, type WireEvent } from "./parcel.ts";
-import { SILENCE_LIMIT_MS } from "./silence-watch.ts";
 import type { SimulatedLinks } from "./simulated-links.ts";
-import type { ParcelKind } from "./traffic-counters.ts";
+import { SimulatedPacket, type WireEvent } from "./simulated-packet.ts";
+import type { PacketKind } from "./traffic-counters.ts";
 
 interface Components {
   readonly clock: Clock;
@@ -48,16 +48,16 @@ export class Wire {
   /**
    * Sends a message from a process. It is deferred while the process is paused, and dropped if it is dead.
    */
-  carry(sender: Peer, parcel: Parcel): void {
-    if (sender.host.runs(sender)) this.carryFromKernel(parcel);
-    else sender.clock.whenRunning(() => this.carryFromKernel(parcel));
+  carry(sender: Peer, packet: SimulatedPacket): void {
+    if (sender.host.runs(sender)) this.carryFromKernel(packet);
+    else sender.clock.whenRunning(() => this.carryFromKernel(packet));
   }
 
   /** Sends a message from a kernel. */
-  carryFromKernel(parcel: Parcel): void {
-    const direction = this.#links.direction(parcel.from.id, parcel.to.id);
-    this.#send(parcel, direction);
-    if (parcel.kind === "request" && direction.duplicates(this.#random)) this.#send(parcel, direction);
+  carryFromKernel(packet: SimulatedPacket): void {
+    const direction = this.#links.direction(packet.from.id, packet.to.id);
+    this.#send(packet, direction);
+    if (packet.kind === "request" && direction.duplicates(this.#random)) this.#send(packet, direction);
   }
 
   /** The link direction for a connection's outgoing traffic. */
@@ -72,7 +72,7 @@ export class Wire {
    * @returns the arrival time in monotonic ms; undefined if it is lost
    */
   transmit(
-    kind: ParcelKind,
+    kind: PacketKind,
     name: string,
     bytes: number,
     lossy: boolean,
@@ -92,8 +92,8 @@ export class Wire {
   }
 
   /** @param arrivesMs the result of `transmit` */
-  schedule(parcel: Parcel, arrivesMs: number): Timer {
-    return this.#clock.setTimer(() => this.#arrive(parcel), arrivesMs - this.#clock.monotonic());
+  schedule(packet: SimulatedPacket, arrivesMs: number): Timer {
+    return this.#clock.setTimer(() => this.#arrive(packet), arrivesMs - this.#clock.monotonic());
   }
 
   /** Runs a callback in a process as soon as that is running. */
@@ -111,54 +111,56 @@ export class Wire {
   /** Sends the kernel's notice to a process that the other end of a connection has closed. */
   close(from: Peer, to: Peer, serials: readonly number[]): void {
     const ends = { from: from.host, to: to.host, target: to };
-    this.carryFromKernel(Parcel.control("close", ends, () => to.loseConnectionTo(from.self, serials)));
+    this.carryFromKernel(
+      SimulatedPacket.control("close", ends, () => to.loseConnectionTo(from.self, serials)),
+    );
   }
 
-  #send(parcel: Parcel, direction: LinkDirection): void {
-    const { kind, name, bytes, lossy, from, to } = parcel;
+  #send(packet: SimulatedPacket, direction: LinkDirection): void {
+    const { kind, name, bytes, lossy, from, to } = packet;
     if (!lossy && !direction.open) {
-      this.#hold(parcel, direction);
+      this.#hold(packet, direction);
       return;
     }
     const arrivesMs = this.transmit(kind, name, bytes, lossy, from, to, direction);
-    if (arrivesMs !== undefined) this.schedule(parcel, arrivesMs);
+    if (arrivesMs !== undefined) this.schedule(packet, arrivesMs);
   }
 
   /** Holds a retransmitted message until the link heals or the connection times out. */
-  #hold(parcel: Parcel, { held }: LinkDirection): void {
+  #hold(packet: SimulatedPacket, { held }: LinkDirection): void {
     const nowMs = this.#clock.monotonic();
     while (held[0] !== undefined && nowMs - held[0].sinceMs >= SILENCE_LIMIT_MS) held.shift();
     const send = () => {
-      const { from, to } = parcel;
+      const { from, to } = packet;
       const isGivenUp = this.#clock.monotonic() - nowMs >= SILENCE_LIMIT_MS;
-      if (!isGivenUp && from.state !== "off") this.#send(parcel, this.#links.direction(from.id, to.id));
+      if (!isGivenUp && from.state !== "off") this.#send(packet, this.#links.direction(from.id, to.id));
     };
     held.push({ sinceMs: nowMs, send });
   }
 
-  #arrive(parcel: Parcel): void {
-    const { kind, name, bytes, from, to, target } = parcel;
+  #arrive(packet: SimulatedPacket): void {
+    const { kind, name, bytes, from, to, target } = packet;
     const isLost = to.state === "off" || (target !== undefined && to.peer !== target);
     if (this.#onlookerCount > 0) {
       this.#tell(isLost ? "dropped" : "delivered", kind, name, bytes, from, to);
     }
     if (to.state === "off") return;
     to.counters.received.add(kind, name, bytes);
-    if (isLost) this.#refuse(parcel);
-    else if (target === undefined) parcel.deliver();
-    else this.inProcess(target, parcel.deliver);
+    if (isLost) this.#refuse(packet);
+    else if (target === undefined) packet.deliver();
+    else this.inProcess(target, packet.deliver);
   }
 
   /** Sends a reset, as a kernel does for a packet on an unknown connection. */
-  #refuse({ from, to, refuse }: Parcel): void {
+  #refuse({ from, to, refuse }: SimulatedPacket): void {
     if (refuse === undefined) return;
     const ends = { from: to, to: from, target: from.peer };
-    this.carryFromKernel(Parcel.control("reset", ends, refuse));
+    this.carryFromKernel(SimulatedPacket.control("reset", ends, refuse));
   }
 
   #tell(
     event: "sent" | "delivered" | "dropped",
-    kind: ParcelKind,
+    kind: PacketKind,
     name: string,
     bytes: number,
     from: Host,

@@ -29,7 +29,7 @@ describe("askMember", () => {
     expect(heard).toEqual([`GET /api/v1/enrolment/revocation?node=${node}&signature=${signature}`]);
   });
 
-  it("says when no member answers there, whatever else does", async () => {
+  it("fails with UNAVAILABLE for any invalid response or connection error", async () => {
     const origins = [
       await plain((_, response) => response.writeHead(429).end()),
       await plain((_, response) => response.end("<html>")),
@@ -49,7 +49,7 @@ describe("askMember", () => {
     }
   });
 
-  it("waits for nobody for ever", async () => {
+  it("times out on a silent or very slow server", async () => {
     const silent = await plain(() => undefined);
     const trickling = await plain((_, response) => {
       const drip = setInterval(() => response.write(" "), 100);

@@ -39,12 +39,16 @@ export async function askUnverified(
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
     const response = await get(url, AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]));
     const body = await bodyOf(response);
-    if (response.statusCode !== 200) throw new Error(`it answered ${response.statusCode}`);
+    if (response.statusCode !== 200) throw new Error(`it returned status ${response.statusCode}`);
     return JSON.parse(body) as unknown;
   } catch (error) {
-    throw new MeshError("UNAVAILABLE", `No member answers at ${origin}: ${describeNetworkError(error)}`, {
-      cause: error,
-    });
+    throw new MeshError(
+      "UNAVAILABLE",
+      `Could not query a member at ${origin}: ${describeNetworkError(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -73,7 +77,7 @@ async function bodyOf(response: IncomingMessage): Promise<string> {
   let bytes = 0;
   for await (const part of response as AsyncIterable<Buffer>) {
     bytes += part.byteLength;
-    if (bytes > MAX_ANSWER_BYTES) throw new Error("it answered too much");
+    if (bytes > MAX_ANSWER_BYTES) throw new Error("the response is too large");
     parts.push(part);
   }
   return Buffer.concat(parts).toString();

@@ -51,28 +51,28 @@ function questionOf({ node, key }: TestNode, meshId = mesh.trust.view.meshId): R
 }
 
 describe("revocationAnswers", () => {
-  it("give a node that was revoked the proof of it, and nothing else", async () => {
+  it("return only the proof of revocation to a revoked node", async () => {
     await revoke(lost);
     const { envelopes } = answerTo(questionOf(lost), { address: ADDRESS });
     expect(envelopes).toEqual(mesh.trust.envelopes([`revocation/${lost.node}`]));
     expect(envelopes).toHaveLength(1);
   });
 
-  it("give a member the mesh secret that is sealed to it, and nothing else", async () => {
+  it("return only its sealed mesh secret to a member", async () => {
     await revoke(other);
     const { envelopes } = answerTo(questionOf(lost), { address: ADDRESS });
     expect(envelopes).toEqual(mesh.trust.envelopes([`mesh-secret/${lost.node}`]));
     expect(envelopes).toHaveLength(1);
   });
 
-  it("tell a node that takes itself for a member that nobody knows it", () => {
+  it("tell an unknown node that it is not a member", () => {
     expect(answerTo(questionOf(testNode("stranger")), { address: ADDRESS })).toEqual({
       envelopes: [],
       isUnknown: true,
     });
   });
 
-  it("give nothing to a node that asks in another one's name or of another mesh", async () => {
+  it("return nothing for a forged request or one from another mesh", async () => {
     await revoke(lost);
     const questions = [
       { ...questionOf(other), node: testNode("stranger").node },
@@ -84,7 +84,7 @@ describe("revocationAnswers", () => {
       expect(answerTo(question, { address: ADDRESS })).toEqual({ envelopes: [] });
   });
 
-  it("are few: to one address, and to all of them", async () => {
+  it("are rate-limited per address and in total", async () => {
     await revoke(lost);
     const given = (address: (index: number) => string) => {
       let count = 0;
@@ -142,7 +142,7 @@ describe("RevocationInquiry", () => {
   const isRevoked = () => known.view.revocations.has(lost.node) && !known.view.members.has(lost.node);
   const member: Witness = { id: other.node, origins: ["https://other"] };
 
-  it("hears of the revocation of its node from a member that is out of reach, and asks no more", async () => {
+  it("learns of its own revocation from a disconnected member, and then stops", async () => {
     await revoke(lost);
     await start([member]);
     await clock.advance(5_000);
@@ -152,7 +152,7 @@ describe("RevocationInquiry", () => {
     expect(asked).toHaveLength(1);
   });
 
-  it("is given the mesh secret that its node lacks, as after its card was set back", async () => {
+  it("fetches a mesh secret that its node has missed", async () => {
     await revoke(other);
     expect(known.view.meshSecrets.get(lost.node)?.epoch).toBeUndefined();
     await start([{ id: mesh.node.node, origins: ["https://first"] }]);
@@ -161,7 +161,7 @@ describe("RevocationInquiry", () => {
     expect(known.view.members.has(lost.node)).toBe(true);
   });
 
-  it("finds out that members do not know its node, until one does, or is in reach again", async () => {
+  it("tracks which disconnected members do not know its node", async () => {
     const witnesses = [member];
     let isUnknown = true;
     await start(witnesses, () => (isUnknown ? { envelopes: [], isUnknown } : { envelopes: [] }));
@@ -182,13 +182,13 @@ describe("RevocationInquiry", () => {
     expect(inquiry?.unknownTo()).toEqual([]);
   });
 
-  it("asks nobody while everybody is in reach", async () => {
+  it("sends no queries while all members are connected", async () => {
     await start([]);
     await clock.advance(3_600_000);
     expect(asked).toEqual([]);
   });
 
-  it("rests while everybody is in reach, and asks as soon as a member is not", async () => {
+  it("stays idle until a member disconnects", async () => {
     const witnesses: Witness[] = [];
     await start(witnesses);
     const { timersSet } = clock;
@@ -200,7 +200,7 @@ describe("RevocationInquiry", () => {
     expect(asked).toEqual(["https://other"]);
   });
 
-  it("sleeps between attempts while a member stays off, and wakes for another one", async () => {
+  it("sleeps between attempts while a member stays down, and wakes for another one", async () => {
     const witnesses = [member];
     await start(witnesses);
     const { timersSet } = clock;
@@ -212,7 +212,7 @@ describe("RevocationInquiry", () => {
     expect(asked).toContain("https://first");
   });
 
-  it("notices a member that became unreachable while another was being asked", async () => {
+  it("notices a member that disconnected while another was being queried", async () => {
     const witnesses = [member];
     await start(witnesses, () => {
       witnesses[0] = { id: mesh.node.node, origins: ["https://first"] };
@@ -223,7 +223,7 @@ describe("RevocationInquiry", () => {
     expect(asked).toEqual(["https://other", "https://first"]);
   });
 
-  it("asks again, and wherever else a member may answer, when nobody does", async () => {
+  it("retries on all of a member's addresses until one responds", async () => {
     await revoke(lost);
     let isUp = false;
     await start([{ id: other.node, origins: ["https://old", "https://new"] }], (question, origin) => {
@@ -238,7 +238,7 @@ describe("RevocationInquiry", () => {
     expect(new Set(asked)).toEqual(new Set(["https://old", "https://new"]));
   });
 
-  it("stays a member as long as it is one, whatever it is answered", async () => {
+  it("ignores forged and irrelevant responses", async () => {
     await revoke(other);
     const forged = departureStatement(mesh.trust, mesh.trust.view, mesh.node.key);
     const [entry] = mesh.trust.envelopes([`member/${lost.node}`]);
@@ -261,7 +261,7 @@ describe("RevocationInquiry", () => {
     expect(known.view.members.has(lost.node)).toBe(true);
   });
 
-  it("asks no faster when it cannot store what it is told", async () => {
+  it("keeps backing off when it cannot store the response", async () => {
     await revoke(lost);
     const full = {
       view: known.view,
@@ -273,7 +273,7 @@ describe("RevocationInquiry", () => {
     expect(asked.length).toBeLessThan(6);
   });
 
-  it("ends at once when it is stopped while it asks", async () => {
+  it("aborts a running query when it is stopped", async () => {
     const given = Promise.withResolvers<never>();
     await start([member], (_question, _origin, signal) => {
       signal.addEventListener("abort", () => given.reject(new MeshError("UNAVAILABLE", "given up")));
@@ -305,20 +305,20 @@ function run(
   return asked;
 }
 
-describe("the schedule of an inquiry", () => {
-  it("asks soon, but nobody who was out of reach for a moment", () => {
+describe("the inquiry schedule", () => {
+  it("queries promptly, but skips a member that was only briefly disconnected", () => {
     const asked = run((nowMs) => (nowMs < 2_000 ? ["one", "other"] : ["other"]), 4_000);
     expect(asked.map(({ id }) => id)).toEqual(["other"]);
     expect(asked[0]?.atMs).toBeLessThanOrEqual(3_000);
   });
 
-  it("asks a member that stays away less and less, ten minutes apart in the end", () => {
+  it("backs off to ten minutes for a member that stays down", () => {
     const asked = run(() => ["one"], DAY_MS);
     expect(asked.length).toBeGreaterThan(DAY_MS / (12 * 60_000));
     expect(asked.length).toBeLessThan(DAY_MS / (8 * 60_000) + 10);
   });
 
-  it("asks a member that it has just lost before those who are gone for long", () => {
+  it("queries a newly disconnected member before those that have long been down", () => {
     const lostAtMs = 3_600_000;
     const asked = run((nowMs) => (nowMs < lostAtMs ? ["gone"] : ["gone", "lost"]), lostAtMs + 20_000);
     const since = asked.filter(({ atMs }) => atMs >= lostAtMs);
@@ -326,7 +326,7 @@ describe("the schedule of an inquiry", () => {
     expect(since.find(({ id }) => id === "lost")?.atMs).toBeLessThanOrEqual(lostAtMs + 4_000);
   });
 
-  it("begins anew with a member that was in reach meanwhile", () => {
+  it("resets the backoff for a member that reconnected in between", () => {
     const away = (nowMs: number) => nowMs < 3_600_000 || nowMs >= 3_700_000;
     const asked = run((nowMs) => (away(nowMs) ? ["one"] : []), 3_705_000);
     expect(asked.at(-1)?.atMs).toBeGreaterThan(3_700_000);

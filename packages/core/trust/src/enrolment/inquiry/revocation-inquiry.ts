@@ -103,7 +103,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
           timeUntilDueMs(schedule, components.witnesses(), clock.monotonic()) - LOOK_INTERVAL_MS;
         if (pauseMs > 0) await sleepUntilWoken(clock, pauseMs, components.observeWitnesses, signal);
       } catch (error) {
-        if (!signal.aborted) logger.error({ error }, "Whether this node was revoked could not be found out");
+        if (!signal.aborted) logger.error({ error }, "Failed to check whether this node was revoked");
       }
     }
   }
@@ -135,10 +135,10 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     let isUnknown: boolean | undefined;
     try {
       const answer = await ask(origin, signedQuestion(trust.view.meshId, nodeKey), signal);
-      ({ envelopes, isUnknown } = parseInput(answerSchema, answer, "answer about a revocation"));
+      ({ envelopes, isUnknown } = parseInput(answerSchema, answer, "revocation check response"));
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      logger.debug({ origin, reason: error.message }, "A member out of reach could not be asked");
+      logger.debug({ origin, reason: error.message }, "Failed to query a disconnected member");
       return false;
     }
     note(id, isUnknown === true);
@@ -156,7 +156,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     if (members.length > 0 && !isReported) {
       logger.warn(
         { members },
-        "The mesh does not know this node. Switch on the node that admitted it. If that one was revoked or lost, have this node leave the mesh, and add it again",
+        "The mesh does not know this node. Turn on the node that admitted it. If that node was revoked or lost, make this node leave the mesh, and add it again",
       );
     }
     isReported = members.length > 0;

@@ -3,7 +3,7 @@ import { verifyAll } from "../../statements/view.ts";
 import { testMesh } from "../../testing/mesh.ts";
 import { bundleFor } from "./admission.ts";
 
-it("gives a new member everything, and of a mesh that is too large for one message what its entry stands on", async () => {
+it("sends a new member all statements, or only the essential ones if the mesh is too large", async () => {
   const mesh = await testMesh();
   const all = mesh.trust.envelopes();
   expect(bundleFor(mesh.node.node, all)).toEqual(all);

@@ -92,7 +92,7 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
     if (trust.view.members.has(nodeKey.node)) return;
     throw new MeshError(
       "FAILED_PRECONDITION",
-      "This node is no member of the mesh any more: it admits nobody",
+      "This node is no longer a member of the mesh, so it cannot admit other nodes",
     );
   }
 
@@ -103,7 +103,7 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
   ): Promise<Envelope[]> {
     const secret = secrets.newest;
     if (secret === undefined) {
-      throw new MeshError("FAILED_PRECONDITION", "This node does not have the secret of the mesh yet");
+      throw new MeshError("FAILED_PRECONDITION", "This node does not have the mesh secret yet");
     }
     const given = trust.view.meshSecrets.get(member.node);
     if (entry === undefined && given !== undefined && given.epoch >= secret.epoch) return [];
@@ -115,12 +115,12 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
     if (request === null) return;
     try {
       if (claimedKey(request) !== `certificate-request/${node}`) {
-        throw new MeshError("INVALID_ARGUMENT", "That is no request for this node's certificate");
+        throw new MeshError("INVALID_ARGUMENT", "The certificate request is not for this node");
       }
       await trust.publish([request]);
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      logger.warn({ node, reason: error.message }, "The certificate request of a new member was not taken");
+      logger.warn({ node, reason: error.message }, "Rejected a new member's certificate request");
     }
   }
 }

@@ -20,7 +20,7 @@ export async function approve(
 ): Promise<PendingNode> {
   const { admission, clock, contacts, enterNode, events, keyring, pending, trust } = components;
   const code = parseSetupCode(typed);
-  if (code === undefined) throw codeError("This is not a set-up code", SETUP_CODE_FORM);
+  if (code === undefined) throw codeError("Invalid set-up code", SETUP_CODE_FORM);
   const found = pending.get(node) ?? interrupted(components, node);
   const { addresses } = found;
 

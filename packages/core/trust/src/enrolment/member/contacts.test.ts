@@ -24,8 +24,8 @@ function counted(dialled: Partial<Awaited<ReturnType<Network["dial"]>>> = {}) {
   return { contacts, counts };
 }
 
-describe("contacts with pending nodes", () => {
-  it("are two at once, each over a network of its own that is closed after use", async () => {
+describe("connections to pending nodes", () => {
+  it("are limited to two at a time, and closed after use", async () => {
     const { contacts, counts } = counted();
     const results = await Promise.all(
       Array.from({ length: 10 }, (_, index) => contacts.reach(target, async () => index)),
@@ -34,7 +34,7 @@ describe("contacts with pending nodes", () => {
     expect(counts).toEqual({ open: 0, most: 2, opened: 10 });
   });
 
-  it("turn callers away when 32 wait", async () => {
+  it("are refused when 32 callers are waiting", async () => {
     const { contacts } = counted();
     const outcomes = await Promise.allSettled(
       Array.from({ length: 40 }, () => contacts.reach(target, async () => "reached")),
@@ -44,7 +44,7 @@ describe("contacts with pending nodes", () => {
     expect(refused[0]).toMatchObject({ reason: { code: "RESOURCE_EXHAUSTED" } });
   });
 
-  it("are closed when the node cannot be reached, another one answers, or what is done fails", async () => {
+  it("are closed after a failed dial, a wrong peer or a failed task", async () => {
     for (const dialled of [{ outcome: "refused" as const }, { peer: "12D3KooWanother" }]) {
       const { contacts, counts } = counted(dialled);
       await expect(contacts.reach(target, async () => "reached")).rejects.toMatchObject({

@@ -57,7 +57,7 @@ export function createContacts(components: Pick<EnrolmentComponents, "openPendin
       return;
     }
     if (waiting.length >= MAX_WAITING) {
-      const message = "Too many pending nodes are being spoken to";
+      const message = "Too many connections to pending nodes are in progress";
       throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: DIAL_TIMEOUT_MS });
     }
     await new Promise<void>((resolve) => waiting.push(resolve));
@@ -78,7 +78,7 @@ async function dial(network: Network, { node, addresses }: ContactTarget): Promi
     throw new MeshError("UNAVAILABLE", `Cannot reach the node: ${reason ?? outcome}`);
   }
   if (node !== undefined && peer !== node) {
-    throw new MeshError("UNAVAILABLE", "Another node has the address of this node");
+    throw new MeshError("UNAVAILABLE", "A different node responded at this node's address");
   }
   return peer;
 }

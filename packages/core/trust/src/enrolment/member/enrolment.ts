@@ -18,7 +18,7 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
   const admitter = { ...components, pending, admission, contacts: createContacts(components) };
   // A separate contact pool, so that fake nodes claiming to have a token cannot delay a user's approval.
   const tokenAdmission = new TokenAdmission({ ...admitter, contacts: createContacts(components) });
-  const believe = joinRequestVerifier(components);
+  const verifyJoinRequest = joinRequestVerifier(components);
   const departure = createDeparture(components);
   const subscriptions = new Subscriptions();
   /** Each token's use count when its overuse was last reported. */
@@ -57,7 +57,7 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
       return node;
     },
     knock(knock, origin) {
-      const node = pending.add(believe(knock, origin.address));
+      const node = pending.add(verifyJoinRequest(knock, origin.address));
       // No delay, because no other member received this request.
       tokenAdmission.consider(node, 0);
     },

@@ -136,30 +136,28 @@ async function ask<Schema extends z.ZodType>(
       throw error instanceof MeshError ? ownError(error) : error;
     });
   try {
-    return decodeMessage(answerSchema, answer, "answer of the pending node");
+    return decodeMessage(answerSchema, answer, "response from the pending node");
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    throw refused("what it answers makes no sense", error);
+    throw refused("it sent an invalid response", error);
   }
 }
 
 /** Replaces an untrusted node's error message with our own, so that users never see its text. */
 function ownError({ code, details }: MeshError): MeshError {
-  if (code === "UNAUTHENTICATED") return new MeshError(code, "The node refused the proof");
+  if (code === "UNAUTHENTICATED") return new MeshError(code, "The node rejected the proof");
   if (code === "RESOURCE_EXHAUSTED") {
     const retryAfterMs = boundedWaitMs(details.retryAfterMs);
-    return new MeshError(code, "The node accepts no more attempts for now", { retryAfterMs });
+    return new MeshError(code, "The node is not accepting more attempts right now", { retryAfterMs });
   }
   if (code === "ALREADY_EXISTS") return new MeshError(code, "The node is already a member of this mesh");
   if (code === "FAILED_PRECONDITION") {
-    return refused(
-      "it is in another mesh, the attempt took too long, or it does not accept what it was sent",
-    );
+    return refused("it is in another mesh, the attempt timed out, or it rejected the request");
   }
   if (code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED") {
     return new MeshError("UNAVAILABLE", "The node is not responding");
   }
-  return refused(`it answered ${code}`);
+  return refused(`it returned ${code}`);
 }
 
 async function patiently<Result>(clock: Clock, attempt: () => Promise<Result>): Promise<Result> {
@@ -184,7 +182,7 @@ function wrongCode(): MeshError {
 }
 
 function notCarried(): MeshError {
-  return new MeshError("PERMISSION_DENIED", "The node has not proven that it carries its join token");
+  return new MeshError("PERMISSION_DENIED", "The node could not prove that it has the join token");
 }
 
 function refused(why: string, cause?: unknown): MeshError {

@@ -130,8 +130,8 @@ async function outcomeOf(promise: Promise<unknown>, clock: VirtualClock): Promis
   return outcome;
 }
 
-describe("a member that speaks to a hostile pending node", () => {
-  it("enters nobody who does not prove to know the code, whatever it answers", async () => {
+describe("a member that contacts a hostile pending node", () => {
+  it("never admits a node that cannot prove that it knows the set-up code", async () => {
     const clock = new VirtualClock();
     const random = seededRandom(SEED);
     await startPending(clock);
@@ -159,7 +159,7 @@ describe("a member that speaks to a hostile pending node", () => {
     expect([...outcomes]).toContain("FAILED_PRECONDITION");
   });
 
-  it("enters nobody whose join token did not sign what it answers", async () => {
+  it("never admits an entry that the join token did not sign", async () => {
     const clock = new VirtualClock();
     const random = seededRandom(SEED);
     const { enrolment: maker } = await memberOf(
@@ -191,7 +191,7 @@ describe("a member that speaks to a hostile pending node", () => {
     await enrolment.stop();
   });
 
-  it("is not used by somebody in between to be admitted, or to have the real node join another mesh", async () => {
+  it("is not fooled by a man in the middle that relays the exchange", async () => {
     const clock = new VirtualClock();
     await startPending(clock);
     const relayed: string[] = [];

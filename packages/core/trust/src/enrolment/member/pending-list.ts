@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/schema";
 import { fingerprintOf, fromBase64Url, verifyEncodedSignature } from "../../crypto/index.ts";
 import { requestLimit } from "../../limits/attempts.ts";
-import { knockBytes } from "../protocol/transcript.ts";
+import { joinRequestBytes } from "../protocol/transcript.ts";
 import type { Contacts } from "./contacts.ts";
 import { greet } from "./exchange.ts";
 import { joinTokenState } from "./join-tokens.ts";
@@ -125,7 +125,7 @@ export async function lookUpPending(
     });
   } catch (error) {
     if (!(error instanceof MeshError) || error.code === "RESOURCE_EXHAUSTED") throw error;
-    const message = `No node that waits for approval found at ${address}: ${error.message}`;
+    const message = `No pending node found at ${address}: ${error.message}`;
     throw new MeshError("NOT_FOUND", message, { cause: error });
   }
 }
@@ -140,7 +140,7 @@ async function resolve(address: string): Promise<readonly string[]> {
     const message = `Cannot reach ${address}: ${describeNetworkError(error)}`;
     throw new MeshError("NOT_FOUND", message, { cause: error });
   }
-  throw new MeshError("NOT_FOUND", `The host name in ${address} has no address`);
+  throw new MeshError("NOT_FOUND", `Could not resolve the host name in ${address}`);
 }
 
 function parse(address: string): JoinTarget {
@@ -162,7 +162,7 @@ function withoutPeerId(address: string): string {
 const MAX_NODES = 256;
 /** A node whose clock was set back is accepted again after this time. */
 const REMEMBERED_MS = 10 * 60_000;
-const TOO_MANY = "There are too many knocks";
+const TOO_MANY = "Too many join requests";
 
 /**
  * @param address the sender's address
@@ -177,13 +177,16 @@ export function joinRequestVerifier({
   trust,
 }: Pick<EnrolmentComponents, "clock" | "trust">): JoinRequestVerifier {
   const limit = requestLimit({ perSecond: 0.2, burst: 5 }, { perSecond: 2, burst: 20 }, TOO_MANY);
-  const lastKnocks = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
+  const lastRequests = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
 
   return (knock, address) => {
     const nowMs = clock.monotonic();
     limit(address, nowMs);
     if (!isGenuine(knock) || !isNew(knock, nowMs)) {
-      throw new MeshError("PERMISSION_DENIED", "This is no knock of a node with a join token that is good");
+      throw new MeshError(
+        "PERMISSION_DENIED",
+        "The join request is a replay, or is not signed with a valid join token",
+      );
     }
     const { node, name, joinToken, addresses } = knock;
     return { id: node, name, joinToken, addresses };
@@ -196,14 +199,16 @@ export function joinRequestVerifier({
     const state = joinTokenState(token, trust.view.usesOf(token.id), trust.now());
     // A node whose admission was interrupted may have used up the token itself.
     const isItsOwn = trust.view.members.get(knock.node)?.admittedBy.token === token.id;
-    return (state === "valid" || isItsOwn) && verifyEncodedSignature(key, knockBytes(knock), knock.signature);
+    return (
+      (state === "valid" || isItsOwn) && verifyEncodedSignature(key, joinRequestBytes(knock), knock.signature)
+    );
   }
 
   function isNew({ at, node }: EnrolmentKnock, nowMs: number): boolean {
     const atMs = Date.parse(at);
-    const last = lastKnocks.get(node);
+    const last = lastRequests.get(node);
     if (last !== undefined && nowMs - last.heardMs < REMEMBERED_MS && atMs <= last.atMs) return false;
-    lastKnocks.set(node, { atMs, heardMs: nowMs });
+    lastRequests.set(node, { atMs, heardMs: nowMs });
     return true;
   }
 }

@@ -74,7 +74,7 @@ interface Components {
   readonly clock: Pick<Clock, "monotonic">;
 }
 
-const TOO_MANY = "There are too many questions";
+const TOO_MANY = "Too many revocation checks";
 const NOTHING: RevocationAnswer = { envelopes: [] };
 const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
 
@@ -157,7 +157,7 @@ export function createDeparture(components: EnrolmentComponents): Departure {
     leaving = true;
     logger.warn(
       { reason: revocation.reason },
-      "This node was revoked: it leaves the mesh and forgets its keys",
+      "This node was revoked; leaving the mesh and erasing its keys",
     );
     timer = clock.setTimer(() => void goRevoked(), ANSWER_MS);
   }
@@ -168,7 +168,7 @@ export function createDeparture(components: EnrolmentComponents): Departure {
       await spread();
       await wipe();
     } catch (error) {
-      logger.error({ error }, "Not all that this node knew of the mesh could be removed");
+      logger.error({ error }, "Failed to erase all mesh data from this node");
     }
     onGone("revoked");
   }

@@ -6,7 +6,7 @@ const members = Array.from({ length: 20 }, (_, index) => testNode(`member ${inde
 const delaysFor = (pending: string) => members.map((member) => sponsorDelayMs(member, members, pending));
 
 describe("the order in which members admit a node with a join token", () => {
-  it("gives each member a turn of its own, two seconds after the one before", () => {
+  it("gives each member its own turn, two seconds apart", () => {
     const delays = delaysFor(testNode("new").node).sort((one, other) => one - other);
     expect(delays).toEqual(members.map((_, index) => index * 2_000));
   });
@@ -18,7 +18,7 @@ describe("the order in which members admit a node with a join token", () => {
     expect(new Set(firsts).size).toBe(members.length);
   });
 
-  it("lets the next one step in at once when the first is not alive", () => {
+  it("moves the next member up if the first is down", () => {
     const pending = testNode("new").node;
     const [first, second] = members.toSorted(
       (one, other) => sponsorDelayMs(one, members, pending) - sponsorDelayMs(other, members, pending),

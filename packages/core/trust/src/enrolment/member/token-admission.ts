@@ -103,8 +103,8 @@ export class TokenAdmission {
       if (problem === null) await this.#admit(node);
     } catch (error) {
       if (error instanceof MeshError) problem = error.message;
-      else problem = "It could not be admitted, for a reason that is in the log";
-      logger.warn({ node: id, error }, "A node with a join token could not be admitted");
+      else problem = "It could not be admitted: see the log for details";
+      logger.warn({ node: id, error }, "Failed to admit a node with a join token");
     }
     if (problem === null) {
       pending.forget(id);
@@ -180,7 +180,7 @@ export class TokenAdmission {
         // The statement must have exactly these fields, in any order.
         const signed = parseJson(member.statement);
         if (signed === undefined || canonicalJson(signed) !== canonicalJson(expected)) {
-          throw refused("It signed another entry than it was asked to");
+          throw refused("The entry that it signed does not match the requested one");
         }
         return coSign(member, nodeKey);
       },

@@ -39,8 +39,8 @@ async function failTimes(limits: AttemptLimits, times: number, address: string):
 
 const exhausted = expect.objectContaining({ code: "RESOURCE_EXHAUSTED" });
 
-describe("limits on attempts with a set-up code", () => {
-  it("let anybody be wrong four times, and lock out for a minute from the fifth time, then for twice as long", async () => {
+describe("limits on set-up code attempts", () => {
+  it("lock out for a minute after the fifth failure, and double the time after that", async () => {
     const limits = await loaded();
     await failTimes(limits, 4, "192.0.2.1");
     expect(limits.lockedMs("192.0.2.1")).toBe(0);
@@ -52,7 +52,7 @@ describe("limits on attempts with a set-up code", () => {
     expect(limits.lockedMs("192.0.2.1")).toBe(120_000);
   });
 
-  it("lock nobody out for more than an hour", async () => {
+  it("cap a lockout at one hour", async () => {
     const limits = await loaded();
     for (let count = 0; count < 30; count++) {
       await clock.advance(3_600_000);
@@ -61,7 +61,7 @@ describe("limits on attempts with a set-up code", () => {
     expect(limits.lockedMs("192.0.2.1")).toBe(3_600_000);
   });
 
-  it("lock out one address, and nobody else", async () => {
+  it("lock out only the failing address", async () => {
     const limits = await loaded();
     await failTimes(limits, 5, "192.0.2.1");
     expect(() => limits.tryCode("192.0.2.2")).not.toThrow();
@@ -71,7 +71,7 @@ describe("limits on attempts with a set-up code", () => {
     expect(() => limits.tryCode("2001:db8:0:1::2")).not.toThrow();
   });
 
-  it("outlive a restart", async () => {
+  it("survive a restart", async () => {
     const limits = await loaded();
     await failTimes(limits, 6, "192.0.2.1").catch(() => undefined);
     await limits.saved();
@@ -80,19 +80,19 @@ describe("limits on attempts with a set-up code", () => {
     expect(again.lockedMs("192.0.2.2")).toBe(0);
   });
 
-  it("write nothing as long as nobody is locked out", async () => {
+  it("write nothing to disk until there is a lockout", async () => {
     const limits = await loaded();
     await failTimes(limits, 4, "192.0.2.1");
     await limits.saved();
     await expect(readFile(join(directory, "lock-outs.json"))).rejects.toThrow("ENOENT");
   });
 
-  it("start without lock-outs from a file that is damaged", async () => {
+  it("start without lockouts if the file is damaged", async () => {
     await writeFile(join(directory, "lock-outs.json"), '{"192.0.2.1": "often"');
     expect((await loaded()).lockedMs("192.0.2.1")).toBe(0);
   });
 
-  it("compare no more than one code a second over all addresses, after the first twenty", async () => {
+  it("allow one attempt per second across all addresses, after the first twenty", async () => {
     const limits = await loaded();
     let compared = 0;
     for (let count = 0; count < 1_000; count++) {
@@ -108,7 +108,7 @@ describe("limits on attempts with a set-up code", () => {
     expect(compared).toBeLessThanOrEqual(30);
   });
 
-  it("leave others their greetings, however many one address sends", async () => {
+  it("accept hello messages from other addresses while one floods", async () => {
     const limits = await loaded();
     for (let count = 0; count < 1_000; count++) {
       await clock.advance(1);

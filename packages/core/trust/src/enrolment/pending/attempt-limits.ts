@@ -95,7 +95,7 @@ export class AttemptLimits {
     this.#failures.set(source, attempts);
     const lockedForMs = penaltyMs(attempts.failures, codePolicy);
     if (lockedForMs === 0) return;
-    const message = "Too many wrong set-up codes from one address: it is temporarily blocked";
+    const message = "Temporarily blocked an address after too many wrong set-up codes";
     this.#components.logger.warn({ address, wrongCodes: attempts.failures, lockedForMs }, message);
     this.#save();
   }
@@ -114,7 +114,7 @@ export class AttemptLimits {
     this.#saving
       .run(() => store.save(locked))
       .catch((error: unknown) =>
-        logger.warn({ error }, "Lock-outs could not be stored: a restart ends them"),
+        logger.warn({ error }, "Failed to save lockouts; they will be lost on restart"),
       );
   }
 }
@@ -129,7 +129,7 @@ export function lockOutFile(components: { readonly logger: Logger }, path: strin
         const text = await readSmallFile(path);
         return new Map(Object.entries(lockOutsSchema.parse(JSON.parse(text ?? "{}"))));
       } catch (error) {
-        components.logger.warn({ path, error }, "Stored lock-outs cannot be read: there are none");
+        components.logger.warn({ path, error }, "Failed to read the saved lockouts; starting without any");
         return new Map();
       }
     },

@@ -20,8 +20,8 @@ afterEach(() => wipePaths([dataDirectory, boot]));
 
 const token = () => ({ id: newTokenId(), seed: newSeed(), meshId: "0123456789abcdef0123456789abcdef" });
 
-describe("what an unclaimed node is admitted with", () => {
-  it("is a set-up code that is made once, and that its owner alone can read", async () => {
+describe("an unclaimed node's enrolment secrets", () => {
+  it("include a set-up code that is generated once and readable only by its owner", async () => {
     const { setupCode, joinToken } = await loadEnrolmentSecrets({ dataDirectory }, silentLogger);
     expect(setupCode).toMatch(/^([0-9A-HJKMNP-TV-Z]{5}-){3}[0-9A-HJKMNP-TV-Z]{5}$/);
     expect(joinToken).toBeUndefined();
@@ -29,7 +29,7 @@ describe("what an unclaimed node is admitted with", () => {
     expect((await loadEnrolmentSecrets({ dataDirectory }, silentLogger)).setupCode).toBe(setupCode);
   });
 
-  it("is the code that the flasher wrote, as people write codes", async () => {
+  it("use the set-up code from the boot partition, in any accepted spelling", async () => {
     const setupCodeFile = join(boot, "setup-code");
     const code = newSetupCode();
     await writeFile(setupCodeFile, ` ${code.toLowerCase().replaceAll("-", " ")}\r\n`);
@@ -38,7 +38,7 @@ describe("what an unclaimed node is admitted with", () => {
     expect(await readdir(dataDirectory)).toEqual([]);
   });
 
-  it("is a join token from an option or a file", async () => {
+  it("include a join token from an option or a file", async () => {
     const [one, other] = [token(), token()];
     const joinTokenFile = join(boot, "join-token");
     await writeFile(joinTokenFile, `${formatJoinToken(one)}\n`);
@@ -49,7 +49,7 @@ describe("what an unclaimed node is admitted with", () => {
     expect((await loadEnrolmentSecrets(options, silentLogger)).joinToken).toEqual(other);
   });
 
-  it("is read from files as Windows writes and names them", async () => {
+  it("are read from files with Windows encodings and .txt extensions", async () => {
     const [code, one] = [newSetupCode(), token()];
     const options = {
       dataDirectory,
@@ -63,7 +63,7 @@ describe("what an unclaimed node is admitted with", () => {
     expect(await readdir(boot)).toEqual([]);
   });
 
-  it("is made where a file holds something else: the log names the file and not what is in it", async () => {
+  it("ignore an invalid file, and log its name but not its content", async () => {
     const options = {
       dataDirectory,
       setupCodeFile: join(boot, "setup-code"),
@@ -82,7 +82,7 @@ describe("what an unclaimed node is admitted with", () => {
     expect(told.join()).not.toContain("1234-SECRET");
   });
 
-  it("is no option that is no join token: the error does not tell it", async () => {
+  it("reject an invalid join token option without revealing it", async () => {
     const joinToken = "picjoin_secret";
     const other = await loadEnrolmentSecrets({ dataDirectory, joinToken }, silentLogger).catch(
       (thrown: unknown) => thrown,
@@ -91,7 +91,7 @@ describe("what an unclaimed node is admitted with", () => {
     expect(String(other)).not.toContain(joinToken);
   });
 
-  it("is gone when it is wiped, wherever it came from", async () => {
+  it("are wiped from every location", async () => {
     const joinTokenFile = join(boot, "join-token");
     await writeFile(joinTokenFile, formatJoinToken(token()));
     const options = { dataDirectory, joinTokenFile };
@@ -103,7 +103,7 @@ describe("what an unclaimed node is admitted with", () => {
 });
 
 describe("wipePaths", () => {
-  it("overwrites a file before it removes it, so that another name of it shows nothing any more", async () => {
+  it("overwrites a file before removing it, so that a hard link reveals nothing", async () => {
     const { link } = await import("node:fs/promises");
     await writeFile(join(boot, "key"), "secret ".repeat(100));
     await link(join(boot, "key"), join(dataDirectory, "other-name"));

@@ -54,7 +54,7 @@ export async function wipeEnrolmentSecrets(
     } catch (error) {
       logger.warn(
         { path, error },
-        "A file that was good for enrolment alone could not be removed: remove it",
+        "Failed to remove an enrolment file that is no longer needed: remove it manually",
       );
     }
   }
@@ -102,10 +102,10 @@ async function readFirst<Secret>(
       if (text === undefined) continue;
       const secret = parse(text);
       if (secret !== undefined) return secret;
-      const found = typedValue(text) === "" ? "is empty" : "has other content";
-      logger.warn({ path }, `The file ${path} ${found} and is not used; expected ${expected}`);
+      const found = typedValue(text) === "" ? "is empty" : "has invalid content";
+      logger.warn({ path }, `The file ${path} ${found} and was ignored; expected ${expected}`);
     } catch (error) {
-      logger.warn({ path, error }, `The file ${path} cannot be read and is not used`);
+      logger.warn({ path, error }, `The file ${path} could not be read and was ignored`);
     }
   }
   return undefined;

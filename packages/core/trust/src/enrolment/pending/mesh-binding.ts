@@ -78,22 +78,22 @@ export async function verifyAdmission(
 ): Promise<readonly Envelope[]> {
   const { view, envelopes: standing } = verifyAll(envelopes, meshId);
   const member = view.members.get(nodeKey.node);
-  if (member === undefined) throw refused("it has no entry for this node that verifies");
+  if (member === undefined) throw refused("it has no valid entry for this node");
   if (member.boxKey !== toBase64Url(nodeKey.box.publicKey))
-    throw refused("its entry is for another key of this node");
+    throw refused("its entry for this node has a different key");
   if (token !== undefined) {
     if (view.joinTokens.get(token.id)?.publicKey !== toBase64Url(publicKeyOfSeed(token.seed))) {
       throw refused("its authority has not signed this node's join token");
     }
     if (member.admittedBy.token !== token.id)
-      throw refused("it is not this node's join token that admits it");
+      throw refused("this node was admitted with a different join token");
   }
   await ownMeshSecret(view, nodeKey);
   return standing;
 }
 
 function refused(why: string): MeshError {
-  return new MeshError("FAILED_PRECONDITION", `This node does not join that mesh: ${why}`);
+  return new MeshError("FAILED_PRECONDITION", `This node refused to join the mesh: ${why}`);
 }
 
 /** The newest mesh secret that this node was given. @throws MeshError FAILED_PRECONDITION when it has none */
@@ -103,7 +103,7 @@ export async function ownMeshSecret(
 ): Promise<MeshSecret> {
   const given = view.meshSecrets.get(node);
   if (given === undefined) {
-    throw new MeshError("FAILED_PRECONDITION", "This node does not have the secret of the mesh yet");
+    throw new MeshError("FAILED_PRECONDITION", "This node does not have the mesh secret yet");
   }
   const { epoch } = given;
   return { epoch, secret: await box.open(given.box, meshSecretContext(node, epoch)) };

@@ -45,8 +45,8 @@ function setupWith(components: Partial<SetupComponents> = {}): Setup {
   );
 }
 
-describe("the set-up page of an unclaimed node", () => {
-  it("makes a mesh that verifies, with its first admin and this node in it, and keeps no key in the clear", async () => {
+describe("setting up an unclaimed node", () => {
+  it("creates a valid mesh with its first admin and node, and no plaintext secrets", async () => {
     const { meshId } = await setupWith().setUp(request, origin);
     const [mesh] = stored;
     const { view, rejected } = verifyAll(mesh?.envelopes ?? [], meshId);
@@ -59,7 +59,7 @@ describe("the set-up page of an unclaimed node", () => {
     expect(text).not.toContain(TEST_PASSWORD);
   });
 
-  it("makes one mesh, however many ask at once", async () => {
+  it("creates only one mesh for concurrent requests", async () => {
     const setup = setupWith();
     const outcomes = await Promise.allSettled([1, 2, 3].map(() => setup.setUp(request, origin)));
     expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "rejected"]);
@@ -67,7 +67,7 @@ describe("the set-up page of an unclaimed node", () => {
     await expect(setup.setUp(request, origin)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
-  it("can be tried again when the mesh could not be stored", async () => {
+  it("can be retried if the mesh could not be stored", async () => {
     let full = true;
     const setup = setupWith({
       store: async (meshId, envelopes) => {
@@ -82,7 +82,7 @@ describe("the set-up page of an unclaimed node", () => {
     expect(stored).toHaveLength(1);
   });
 
-  it("locks an address out that shows wrong codes, and says until when; slips of the pen do not count", async () => {
+  it("locks out an address after wrong codes, but does not count malformed ones", async () => {
     const setup = setupWith();
     for (let count = 0; count < 20; count++) {
       await expect(setup.setUp({ ...request, code: "ABC" }, origin)).rejects.toMatchObject({
@@ -107,7 +107,7 @@ describe("the set-up page of an unclaimed node", () => {
     expect(stored).toHaveLength(1);
   });
 
-  it("says when its clock is behind, and dates the mesh no earlier than the program", async () => {
+  it("reports a clock that is behind, and never dates the mesh before the build", async () => {
     const setup = setupWith();
     expect(setup.status().clock).toBeNull();
     clock.jumpTo(0);

@@ -12,14 +12,14 @@ import type { NodeId } from "@pi-controller/schema";
 import { fingerprintOf, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
-import { EnrolmentAnswerer } from "./enrolment-answerer.ts";
+import { EnrolmentResponder } from "./enrolment-responder.ts";
 import {
   type EnrolmentSecrets,
   type EnrolmentSecretsOptions,
   LOCK_OUT_FILE,
   wipeEnrolmentSecrets,
 } from "./enrolment-secrets.ts";
-import { type httpsKnock, keepKnocking } from "./knocker.ts";
+import { type httpsJoinRequest, sendJoinRequests } from "./join-request-sender.ts";
 import { MeshBinding, verifyAdmission } from "./mesh-binding.ts";
 import { createSetup, type Setup, type SetupComponents, type SetupOptions } from "./setup.ts";
 
@@ -34,8 +34,8 @@ export interface UnclaimedNodeComponents
   readonly secrets: EnrolmentSecrets;
   /** Omitted if multicast is unavailable. */
   readonly announcer?: Pick<PendingAnnouncer, "announce"> | undefined;
-  /** Sends a join request to a member's API. Defaults to `httpsKnock`. */
-  readonly sendKnock?: typeof httpsKnock;
+  /** Sends a join request to a member's API. Defaults to `httpsJoinRequest`. */
+  readonly sendJoinRequest?: typeof httpsJoinRequest;
   /** Persists lockouts across restarts. Defaults to a file in the data directory. */
   readonly lockOuts?: LockOutStore | undefined;
   /** Deletes the enrolment secrets. Defaults to `wipeEnrolmentSecrets`. Never rejects. */
@@ -50,7 +50,7 @@ export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions, Omit<Setu
   /**
    * Members' API origins, such as `https://192.168.1.20:8080`, to send join requests to if this node has a join token.
    */
-  readonly knockAt?: readonly string[];
+  readonly joinOrigins?: readonly string[];
 }
 
 /** How this node came to belong to a mesh. */
@@ -78,10 +78,10 @@ export class UnclaimedNode implements Service {
   readonly #components: UnclaimedNodeComponents;
   readonly #options: UnclaimedNodeOptions;
   readonly #limits: AttemptLimits;
-  readonly #answerer: EnrolmentAnswerer;
+  readonly #responder: EnrolmentResponder;
   readonly #subscriptions = new Subscriptions();
   #stopping = new AbortController();
-  #knocking: Promise<void> | undefined;
+  #joining: Promise<void> | undefined;
   #timer: Timer | undefined;
   #done: Enrolled | undefined;
   #member: NodeId | undefined;
@@ -101,7 +101,7 @@ export class UnclaimedNode implements Service {
       },
       { ...options, setupCode },
     );
-    this.#answerer = new EnrolmentAnswerer(
+    this.#responder = new EnrolmentResponder(
       {
         ...shared,
         joinToken,
@@ -143,7 +143,7 @@ export class UnclaimedNode implements Service {
     const { announcer, network } = this.#components;
     await this.#limits.load();
     this.#subscriptions.add(
-      this.#answerer.listen(),
+      this.#responder.listen(),
       network.observe((event) => {
         if (event.kind === "addresses-changed") announcer?.announce(event.addresses);
         if (event.kind === "disconnected" && event.peer === this.#member) this.#finish();
@@ -151,23 +151,23 @@ export class UnclaimedNode implements Service {
     );
     announcer?.announce(network.status().addresses);
     this.#stopping = new AbortController();
-    this.#knocking = this.#knock();
+    this.#joining = this.#sendJoinRequests();
   }
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
     this.#subscriptions.end();
     this.#stopping.abort();
-    await this.#knocking;
+    await this.#joining;
     await this.#limits.saved();
   }
 
   /** Sends join requests to members that multicast cannot reach. */
-  #knock(): Promise<void> | undefined {
+  #sendJoinRequests(): Promise<void> | undefined {
     const { network, random = systemRandom(), secrets } = this.#components;
-    const { buildDateMs, knockAt: origins = [], name } = this.#options;
+    const { buildDateMs, joinOrigins: origins = [], name } = this.#options;
     if (secrets.joinToken === undefined || origins.length === 0) return undefined;
-    return keepKnocking(
+    return sendJoinRequests(
       { ...this.#components, random, addresses: () => network.status().addresses },
       { self: network.self, name, token: secrets.joinToken, origins, buildDateMs },
       this.#stopping.signal,
@@ -176,7 +176,7 @@ export class UnclaimedNode implements Service {
 
   #onEnrolled(enrolled: Enrolled, member: NodeId | undefined): void {
     const { clock, logger } = this.#components;
-    logger.info({ ...enrolled }, "This node belongs to a mesh now");
+    logger.info({ ...enrolled }, "This node has joined a mesh");
     this.#done = enrolled;
     this.#member = member;
     this.#timer = clock.setTimer(() => this.#finish(), ANSWER_MS);

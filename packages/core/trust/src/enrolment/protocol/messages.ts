@@ -135,7 +135,7 @@ export function decodeMessage<Schema extends z.ZodType>(
 ): z.infer<Schema> {
   if (payload.byteLength > maxBytes) throw malformed(what, `it is larger than ${maxBytes} bytes`);
   const message = decodeJson(payload);
-  if (message === undefined) throw malformed(what, "it is not JSON");
+  if (message === undefined) throw malformed(what, "it is not valid JSON");
   const result = schema.safeParse(message, { error: issueMessage });
   if (result.success) return result.data;
   const why = problemText(fieldProblems(result.error).slice(0, 1));

@@ -9,7 +9,7 @@ function conversationOf(member: string): Conversation {
 }
 
 describe("open attempts", () => {
-  it("are found by the peer that began them, until their time is over", () => {
+  it("are found only by the peer that started them, until they expire", () => {
     const attempts = new OpenAttempts<string>();
     const conversation = conversationOf("12D3KooWone");
     attempts.open(conversation, "192.0.2.1", "greeted", 0);
@@ -20,7 +20,7 @@ describe("open attempts", () => {
     expect(attempts.find("12D3KooWone", conversation.memberNonce, 1)).toBeUndefined();
   });
 
-  it("have their time anew with each step", () => {
+  it("restart their timeout with each step", () => {
     const attempts = new OpenAttempts<string>();
     const conversation = conversationOf("12D3KooWone");
     attempts.open(conversation, "192.0.2.1", "greeted", 0);
@@ -29,7 +29,7 @@ describe("open attempts", () => {
     expect(attempts.find("12D3KooWone", conversation.pendingNonce, 45_000)?.state).toBe("proven");
   });
 
-  it("are four from one address: one that begins more loses its own oldest one", () => {
+  it("are limited to four per address, evicting that address's oldest", () => {
     const attempts = new OpenAttempts<number>();
     const other = conversationOf("12D3KooWother");
     attempts.open(other, "192.0.2.2", 0, 0);
@@ -44,7 +44,7 @@ describe("open attempts", () => {
     expect(attempts.find("12D3KooWother", other.pendingNonce, 10)).toBeDefined();
   });
 
-  it("are 64 in all", () => {
+  it("are limited to 64 in total", () => {
     const attempts = new OpenAttempts<number>();
     for (let count = 0; count < 1_000; count++) {
       attempts.open(conversationOf(`12D3KooW${count}`), `10.0.0.${count}`, count, count);

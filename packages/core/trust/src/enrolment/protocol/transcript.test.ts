@@ -16,8 +16,8 @@ const proof = (
   said?: Uint8Array,
 ) => Buffer.from(proofOf(key, transcriptOf({ ...conversation, ...changed }, side, said))).toString("hex");
 
-describe("a proof that one knows the set-up code", () => {
-  it("is another one for each mesh, side, peer, nonce and thing that is said with it", () => {
+describe("a set-up code proof", () => {
+  it("differs for each mesh, side, peer, nonce and payload", () => {
     const proofs = [
       proof(),
       proof({ meshId: "f123456789abcdef0123456789abcdef" }),
@@ -34,7 +34,7 @@ describe("a proof that one knows the set-up code", () => {
     expect(proof()).toBe(proofs[0]);
   });
 
-  it("is another one for each code", () => {
+  it("uses a different key for each code", () => {
     const keys = Array.from({ length: 50 }, () => Buffer.from(codeKey(newSetupCode())).toString("hex"));
     expect(new Set(keys).size).toBe(50);
     expect(keys.every((text) => text.length === 64)).toBe(true);

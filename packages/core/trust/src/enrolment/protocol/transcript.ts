@@ -60,7 +60,7 @@ function lengthOf(part: Uint8Array): Uint8Array {
 }
 
 /** The bytes of a join request that the join token signs: all fields except the signature. */
-export function knockBytes(knock: Omit<EnrolmentKnock, "signature">): Uint8Array {
+export function joinRequestBytes(knock: Omit<EnrolmentKnock, "signature">): Uint8Array {
   const { node, name, joinToken, addresses, at } = knock;
   return inDomain("enrolment knock", JSON.stringify([node, name, joinToken, addresses, at]));
 }

@@ -44,7 +44,8 @@ export async function authorityStatement(
   keepers: readonly StatementOf<"user">[],
   authority: AuthorityKey,
 ): Promise<Envelope> {
-  if (keepers.length === 0) throw new MeshError("FAILED_PRECONDITION", "Somebody has to keep the authority");
+  if (keepers.length === 0)
+    throw new MeshError("FAILED_PRECONDITION", "At least one admin must hold the authority key");
   const secret = packAuthority(authority);
   try {
     const boxes: Record<UserId, Box> = {};

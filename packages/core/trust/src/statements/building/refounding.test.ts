@@ -11,7 +11,7 @@ import { newUser } from "./users.ts";
 const ADA: Restorer = { userName: "ada", password: TEST_PASSWORD, isNewPassword: false };
 const OTHER_PASSWORD = "staple-staple-staple";
 
-describe("a mesh that is founded anew", () => {
+describe("a mesh recreated from a backup", () => {
   let mesh: TestMesh;
   beforeEach(async () => {
     mesh = await testMesh();
@@ -58,7 +58,7 @@ describe("a mesh that is founded anew", () => {
       restorer,
     });
 
-  it("has the same users, with the passwords and tokens that they had, and is another mesh", async () => {
+  it("keeps its users, passwords and tokens under a new mesh id", async () => {
     const { envelopes, meshId } = await refound(ADA);
     const { rejected, view } = verifyAll(envelopes, meshId);
     expect(rejected).toEqual([]);
@@ -74,7 +74,7 @@ describe("a mesh that is founded anew", () => {
     expect(authority.seed).not.toEqual(mesh.authority.seed);
   });
 
-  it("takes an admin whose password is forgotten, with a new one, and none of the tokens that they had", async () => {
+  it("lets an admin choose a new password, which discards their tokens", async () => {
     const { envelopes, meshId } = await refound({ ...ADA, password: OTHER_PASSWORD, isNewPassword: true });
     const { rejected, view } = verifyAll(envelopes, meshId);
     expect(rejected).toEqual([]);
@@ -85,16 +85,16 @@ describe("a mesh that is founded anew", () => {
     await expect(keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD)).rejects.toThrow("Wrong");
   });
 
-  it("is founded by nobody else, and of no statements of another mesh", async () => {
+  it("requires an admin's password and statements from the original mesh", async () => {
     const fieldOf = (field: string) => ({ details: { fields: [{ field }] } });
     await expect(refound({ ...ADA, userName: "bob" })).rejects.toMatchObject(fieldOf("userName"));
     await expect(refound({ ...ADA, password: "wrong" })).rejects.toMatchObject(fieldOf("password"));
     const statements = savedStatements(mesh.trust);
     expect(() => verifySaved(statements, "0".repeat(32), mesh.node.node)).toThrow("missing");
-    expect(() => verifySaved(statements, mesh.trust.meshId, next.node)).toThrow("did not belong");
+    expect(() => verifySaved(statements, mesh.trust.meshId, next.node)).toThrow("was not a member");
   });
 
-  it("needs nothing of what unseals the mesh before", () => {
+  it("does not need the original mesh's authority or mesh secrets", () => {
     const kinds = savedStatements(mesh.trust).map(
       ({ statement }) => (JSON.parse(statement) as { kind: string }).kind,
     );

@@ -52,7 +52,7 @@ export function savedStatements(trust: Pick<Trust, "envelopes">): readonly Envel
 export function verifySaved(envelopes: readonly unknown[], meshId: string, maker: NodeId): VerifiedMesh {
   const mesh = verifyAll(envelopes, meshId);
   if (mesh.view.members.has(maker)) return mesh;
-  throw new MeshError("FAILED_PRECONDITION", "The node that made it did not belong to that mesh");
+  throw new MeshError("FAILED_PRECONDITION", "The node that made the backup was not a member of that mesh");
 }
 
 /**
@@ -125,7 +125,7 @@ async function unlock(
     return await passwordKeyring({ ...components, trust: { view } }).unlockUser({ userName }, password);
   } catch (error) {
     if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") throw error;
-    const message = "is wrong: it was another one when the backup was made, or choose a new one";
+    const message = "is wrong: enter the password from when the backup was made, or choose a new one";
     throw fieldError("Cannot restore the mesh: password", "password", message);
   }
 }

@@ -48,7 +48,7 @@ async function chain(): Promise<TestMesh> {
 }
 
 describe("revocationStatements", () => {
-  it("end one member, keep the nodes that it sponsored, and give the others a secret that it does not know", async () => {
+  it("remove one member, keep the nodes it sponsored, and rotate the mesh secret", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
     await trust.publish(await revocationStatements(trust, trust.view, second.node, "stolen", authority));
@@ -66,7 +66,7 @@ describe("revocationStatements", () => {
     });
   });
 
-  it("end for good who has left by itself, too", async () => {
+  it("also revoke a node that has already left", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
     await trust.publish([departureStatement(trust, trust.view, second.key)]);
@@ -78,7 +78,7 @@ describe("revocationStatements", () => {
 });
 
 describe("a hostile sponsor", () => {
-  it("cannot state what it may with a version so high that nobody can be revoked any more", async () => {
+  it("cannot block its revocation with a very high statement version", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
     const box = { encapsulated: "A".repeat(43), sealed: "AAAA" };
@@ -91,7 +91,7 @@ describe("a hostile sponsor", () => {
     expect(trust.view.meshSecrets.get(third.node)?.epoch).toBe(2);
   });
 
-  it("cannot have somebody among the members to whose key nothing can be sealed, so that nobody can be revoked", async () => {
+  it("cannot block its revocation by admitting a member with an invalid box key", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
     const fourth = testNode(3);
@@ -106,7 +106,7 @@ describe("a hostile sponsor", () => {
 });
 
 describe("departureStatement", () => {
-  it("ends the membership of the node that makes it, and of nobody else", async () => {
+  it("removes only the node that signs it", async () => {
     mesh = await chain();
     const { trust } = mesh;
     await trust.publish([departureStatement(trust, trust.view, second.key)]);
@@ -116,7 +116,7 @@ describe("departureStatement", () => {
 });
 
 describe("verifyAll", () => {
-  it("takes what is genuine of what somebody says of a mesh, and nothing of another mesh", async () => {
+  it("accepts only valid statements of the given mesh", async () => {
     mesh = await chain();
     const { trust } = mesh;
     const said: unknown[] = [...trust.envelopes(), { statement: "{}" }, null, "nonsense"];

@@ -13,7 +13,7 @@ export function folderError(error: unknown, folder: string, mount: Mount | undef
   const code = errorCode(error);
   switch (code) {
     case "ENOENT":
-      return new MeshError("NOT_FOUND", `${folder} or a file in it does not exist: is the drive mounted?`);
+      return new MeshError("NOT_FOUND", `${folder} or a file in it does not exist. Is the drive mounted?`);
     case "EACCES":
     case "EPERM":
       return new MeshError("PERMISSION_DENIED", whyDenied(folder, mount));
@@ -22,7 +22,7 @@ export function folderError(error: unknown, folder: string, mount: Mount | undef
     case "ENOSPC":
       return new MeshError("RESOURCE_EXHAUSTED", `The drive that holds ${folder} is full`);
     case "EDQUOT":
-      return new MeshError("RESOURCE_EXHAUSTED", `The disk quota for ${folder} is used up`);
+      return new MeshError("RESOURCE_EXHAUSTED", `The disk quota for ${folder} has been exceeded`);
     case "EFBIG":
       return new MeshError("RESOURCE_EXHAUSTED", `The file is too large for the file system of ${folder}`);
     case "ENOTDIR":
@@ -55,14 +55,14 @@ function whyDenied(folder: string, mount: Mount | undefined): string {
   // systemd hides home directories by mounting this over them.
   if (mount?.root.endsWith("/inaccessible/dir") === true) return outsideSandbox(folder);
   const user = userName();
-  const denied = `The user ${user} may not write to ${folder}`;
+  const denied = `The user ${user} is not allowed to write to ${folder}`;
   if (mount !== undefined && OWNED_BY_MOUNT_OPTION.has(mount.type)) {
-    return `${denied}. Mount the drive below /mnt with the option uid=${user}`;
+    return `${denied}. Mount the drive under /mnt with the option uid=${user}`;
   }
   const desktop = isWithin(folder, "/media")
-    ? ". A drive that the desktop mounted is private to its user, so mount it below /mnt instead"
+    ? ". A drive mounted by the desktop is private to its user, so mount it under /mnt instead"
     : "";
-  return `${denied}. Make ${user} the folder's owner, and let it enter the folders above${desktop}`;
+  return `${denied}. Make ${user} the folder's owner, and give it access to the parent folders${desktop}`;
 }
 
 function whyReadOnly(folder: string, mount: Mount | undefined): string {
@@ -75,7 +75,7 @@ function whyReadOnly(folder: string, mount: Mount | undefined): string {
 }
 
 function outsideSandbox(folder: string): string {
-  return `The service may not write to ${folder}: its sandbox only allows drives below ${DRIVE_DIRECTORIES.join(" and ")}`;
+  return `The service is not allowed to write to ${folder}: its sandbox only allows drives under ${DRIVE_DIRECTORIES.join(" and ")}`;
 }
 
 /** In a container, the user may have only a number. */

@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-it("passes the test, and leaves no file behind", async () => {
+it("passes the write test without leaving a file behind", async () => {
   const target = await folderTarget(directory);
   await testTarget(target, "test");
   expect(readdirSync(directory)).toEqual([]);
@@ -35,17 +35,17 @@ it("follows a symbolic link before .., as a shell command would", async () => {
   expect(readdirSync(join(directory, "drive", "backups"))).toEqual(["copy"]);
 });
 
-it.each(["backups", "~/backups"])("refuses the relative path %s", async (place) => {
+it.each(["backups", "~/backups"])("rejects the relative path %s", async (place) => {
   await expect(folderTarget(place)).rejects.toMatchObject({ details: { fields: [{ field: "place" }] } });
 });
 
-it("refuses a file as a folder", async () => {
+it("rejects a path that is a file", async () => {
   writeFileSync(join(directory, "file"), "");
   const test = async () => testTarget(await folderTarget(join(directory, "file")), "test");
   await expect(test()).rejects.toThrow("is a file");
 });
 
-it("writes nothing where the drive was mounted before, but is not now", async () => {
+it("does not write to the mount point of an unmounted drive", async () => {
   await expect(folderTarget(join(directory, "backups"), { lastMountPoint: directory })).rejects.toThrow(
     `nothing is mounted at ${directory}`,
   );

@@ -13,7 +13,7 @@ it.each([
   expect(defaultRegion(hostname)).toBe(region);
 });
 
-it("takes folders literally", () => {
+it("does not URL-decode folder names", () => {
   expect(parseS3Address("HTTPS://[::1]:9000/pis/a%20b/c?d#e/")).toMatchObject({
     server: { host: "[::1]:9000" },
     bucket: "pis",
@@ -29,6 +29,6 @@ it.each([
   "https://nas:port/pis",
   "https://id:secret@nas/pis",
   "https://nas/pis/../other",
-])("refuses the address %s", (place) => {
+])("rejects the address %s", (place) => {
   expect(() => parseS3Address(place)).toThrow("Invalid target: place: must");
 });

@@ -49,7 +49,7 @@ export interface S3ClientOptions {
 }
 
 /** A request that the server refused. The answer lets callers handle the refusals that they expect. */
-export class S3Refusal extends MeshError {
+export class S3ResponseError extends MeshError {
   readonly #answer: S3Answer;
 
   constructor({ code, details, message }: MeshError, answer: S3Answer) {
@@ -62,7 +62,7 @@ export class S3Refusal extends MeshError {
   }
 }
 
-/** Sends signed requests for the files of one folder. Its methods throw S3Refusal, or MeshError UNAVAILABLE. */
+/** Sends signed requests for the files of one folder. Its methods throw S3ResponseError, or MeshError UNAVAILABLE. */
 export class S3Client {
   readonly #options: S3ClientOptions;
   readonly #agent: HttpAgent;
@@ -135,7 +135,7 @@ export class S3Client {
         resolve(response);
       });
       outgoing.on("timeout", () => {
-        (incoming ?? outgoing).destroy(new Error(`it did not answer for ${timeout / 1_000} seconds`));
+        (incoming ?? outgoing).destroy(new Error(`it did not respond for ${timeout / 1_000} seconds`));
       });
       const content = body?.open().on("error", (error) => outgoing.destroy(error));
       outgoing.on("close", () => content?.destroy());
@@ -170,14 +170,14 @@ export class S3Client {
 
   /** @returns whether the error named another region, which later requests now use */
   #switchRegion(error: unknown): boolean {
-    if (this.#options.region !== undefined || !(error instanceof S3Refusal)) return false;
+    if (this.#options.region !== undefined || !(error instanceof S3ResponseError)) return false;
     const region = expectedRegion(error.answer, this.#region);
     if (region === undefined || !isWrongRegion(error.answer, this.#region)) return false;
     this.#region = region;
     return true;
   }
 
-  #refusal({ method }: S3Request, answer: S3Answer): S3Refusal {
+  #refusal({ method }: S3Request, answer: S3Answer): S3ResponseError {
     const { address, credentials } = this.#options;
     const { secretAccessKey } = credentials;
     const request = {
@@ -187,7 +187,7 @@ export class S3Client {
       secretAccessKey,
       nowMs: Date.now(),
     };
-    return new S3Refusal(refusalError(answer, request), answer);
+    return new S3ResponseError(refusalError(answer, request), answer);
   }
 
   #explain(error: unknown): MeshError {
@@ -196,7 +196,7 @@ export class S3Client {
 }
 
 function isTransient(error: unknown): boolean {
-  if (!(error instanceof S3Refusal)) return TRANSIENT_ERRORS.has(errorCode(error) ?? "");
+  if (!(error instanceof S3ResponseError)) return TRANSIENT_ERRORS.has(errorCode(error) ?? "");
   return TRANSIENT_STATUSES.has(error.answer.status) || s3ErrorCode(error.answer) === "InternalError";
 }
 

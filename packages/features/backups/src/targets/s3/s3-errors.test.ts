@@ -16,31 +16,31 @@ const error = (code: string, rest = "") =>
 const explain = (status: number, text: string, headers = {}) =>
   refusalError({ status, headers, text }, REQUEST).message;
 
-it("gives the address of a bucket in another of Amazon's regions", () => {
+it("suggests the correct address for a bucket in another AWS region", () => {
   expect(explain(301, error("PermanentRedirect"), { "x-amz-bucket-region": "eu-west-1" })).toContain(
     "place: must name the bucket's region: https://s3.eu-west-1.amazonaws.com/pis",
   );
 });
 
 it("names the missing permission", () => {
-  expect(explain(403, error("AccessDenied"))).toContain("may not delete files in the bucket pis");
+  expect(explain(403, error("AccessDenied"))).toContain("is not allowed to delete files in the bucket pis");
 });
 
-it("does not blame the region for other mistakes in the header", () => {
+it("does not blame the region for other errors in the authorization header", () => {
   const text = error("AuthorizationHeaderMalformed", "<Message>The Credential is mal-formed</Message>");
   expect(explain(400, text)).toBe(
-    "s3.example.org refuses to delete a file (HTTP 400, AuthorizationHeaderMalformed: The Credential is mal-formed)",
+    "s3.example.org refused to delete a file (HTTP 400, AuthorizationHeaderMalformed: The Credential is mal-formed)",
   );
 });
 
 it("quotes an unknown error without the signed request", () => {
   const rest = "<Message>Cap &quot;daily&quot; exceeded</Message><SignatureProvided>0a1b</SignatureProvided>";
   expect(explain(403, error("CapExceeded", rest))).toBe(
-    's3.example.org refuses to delete a file (HTTP 403, CapExceeded: Cap "daily" exceeded)',
+    's3.example.org refused to delete a file (HTTP 403, CapExceeded: Cap "daily" exceeded)',
   );
 });
 
-it("quotes other text briefly, and without secrets or control characters", () => {
+it("truncates a non-XML response, and strips secrets and control characters", () => {
   const message = explain(
     400,
     `Bad\u001b\nheader Credential=id/x, Signature=0a1b top/secret ${"x".repeat(999)}`,
@@ -49,7 +49,7 @@ it("quotes other text briefly, and without secrets or control characters", () =>
   expect(message.length).toBeLessThan(300);
 });
 
-it("names a host that DNS does not know", () => {
+it("names the host when the DNS lookup fails", () => {
   const lookup = Object.assign(new Error("getaddrinfo"), { code: "ENOTFOUND", hostname: "s3.example.org" });
   expect(connectionError(lookup, REQUEST.address).message).toContain("s3.example.org was not found");
 });

@@ -79,25 +79,25 @@ function knownError(answer: S3Answer, request: FailedRequest): MeshError | undef
   const { host } = server;
   switch (s3ErrorCode(answer) ?? "") {
     case "InvalidAccessKeyId":
-      return new MeshError("PERMISSION_DENIED", `${host} does not know this access key id`);
+      return new MeshError("PERMISSION_DENIED", `${host} does not recognize this access key id`);
     case "SignatureDoesNotMatch":
       return new MeshError(
         "PERMISSION_DENIED",
-        `${host} rejects the signature: the secret access key is wrong, or a proxy changes the Host header or the path`,
+        `${host} rejected the signature: the secret access key is wrong, or a proxy is changing the Host header or the path`,
       );
     case "AccessDenied":
       return new MeshError(
         "PERMISSION_DENIED",
-        `This access key may not ${request.action} files in the bucket ${bucket} (${quote(answer, request)})`,
+        `This access key is not allowed to ${request.action} files in the bucket ${bucket} (${quote(answer, request)})`,
       );
     case "NoSuchBucket":
-      return new MeshError("NOT_FOUND", `${host} has no bucket ${bucket}`);
+      return new MeshError("NOT_FOUND", `Bucket ${bucket} not found on ${host}`);
     case "NoSuchKey":
-      return new MeshError("NOT_FOUND", `The file is not in the bucket ${bucket}`);
+      return new MeshError("NOT_FOUND", `The file was not found in the bucket ${bucket}`);
     case "InvalidBucketName":
       return wrongField(
         "place",
-        `must have a valid bucket name after the host, but ${host} rejects "${bucket}"`,
+        `must have a valid bucket name after the host, but ${host} rejected "${bucket}"`,
       );
     case "PermanentRedirect": {
       const region = expectedRegion(answer, request.region) ?? "REGION";
@@ -130,11 +130,11 @@ function unknownError(answer: S3Answer, request: FailedRequest): MeshError {
   if (isWebPage(answer)) {
     return new MeshError(
       "UNAVAILABLE",
-      `${host} answers with a web page instead of S3 (${said}). Check the address, the port and any proxy`,
+      `${host} returned a web page instead of an S3 response (${said}). Check the address, the port and any proxy`,
     );
   }
   const code = status === 401 || status === 403 ? "PERMISSION_DENIED" : "UNAVAILABLE";
-  return new MeshError(code, `${host} refuses to ${request.action} a file (${said})`);
+  return new MeshError(code, `${host} refused to ${request.action} a file (${said})`);
 }
 
 function clockError(answer: S3Answer, { address, nowMs }: FailedRequest): MeshError | undefined {

@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { type CopyTarget, type TargetSettings, wrongField } from "../copy-target.ts";
 import { bodyOf } from "./request-body.ts";
 import { parseS3Address } from "./s3-address.ts";
-import { S3Client, S3Refusal } from "./s3-client.ts";
+import { S3Client, S3ResponseError } from "./s3-client.ts";
 import { s3ErrorCode } from "./s3-errors.ts";
 import { putObject, uploadFile } from "./upload.ts";
 
@@ -47,7 +47,7 @@ async function sizeOf(client: S3Client, name: string): Promise<number | undefine
   try {
     return await client.stream({ method: "GET", name, headers: { range: "bytes=0-0" } }, totalBytesOf);
   } catch (error) {
-    if (!(error instanceof S3Refusal)) throw error;
+    if (!(error instanceof S3ResponseError)) throw error;
     if (error.answer.status === RANGE_NOT_SATISFIABLE) return 0;
     const code = s3ErrorCode(error.answer);
     // To a key that may not list the bucket, Amazon reports a missing file as AccessDenied.
@@ -57,7 +57,7 @@ async function sizeOf(client: S3Client, name: string): Promise<number | undefine
   }
 }
 
-/** Reads a file that is known to exist. @throws S3Refusal */
+/** Reads a file that is known to exist. @throws S3ResponseError */
 async function requireReadAccess(client: S3Client): Promise<void> {
   await putObject(client, PROBE, await bodyOf(Buffer.from("Pi-Controller is checking its access.\n")));
   try {
@@ -85,6 +85,6 @@ async function remove(client: S3Client, name: string): Promise<void> {
     await client.call({ method: "DELETE", name });
   } catch (error) {
     // Amazon reports success for a missing file, but not every service does.
-    if (!(error instanceof S3Refusal && s3ErrorCode(error.answer) === "NoSuchKey")) throw error;
+    if (!(error instanceof S3ResponseError && s3ErrorCode(error.answer) === "NoSuchKey")) throw error;
   }
 }

@@ -1,6 +1,6 @@
 import { type LargeFile, PART_BYTES } from "../copy-target.ts";
 import { bodyOf, bodyOfFile, type RequestBody } from "./request-body.ts";
-import { type S3Client, S3Refusal } from "./s3-client.ts";
+import { type S3Client, S3ResponseError } from "./s3-client.ts";
 import { elementText, escapeXml } from "./xml.ts";
 
 const BINARY = { "content-type": "application/octet-stream" };
@@ -31,7 +31,7 @@ async function beginUpload(client: S3Client, name: string): Promise<string | und
     const { text } = await client.call({ method: "POST", name, query: { uploads: "" }, headers: BINARY });
     return elementText(text, "UploadId");
   } catch (error) {
-    if (error instanceof S3Refusal && UNSUPPORTED_STATUSES.has(error.answer.status)) return undefined;
+    if (error instanceof S3ResponseError && UNSUPPORTED_STATUSES.has(error.answer.status)) return undefined;
     throw error;
   }
 }

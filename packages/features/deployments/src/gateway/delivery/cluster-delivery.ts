@@ -47,7 +47,7 @@ export class ClusterDelivery implements Service {
       ownNode.observe(() => {
         if (ownNode.get()?.cluster.uid === this.#parts?.uid) return;
         this.#close().catch((error: unknown) =>
-          logger.warn({ error }, "Could not close connections to functions"),
+          logger.warn({ error }, "Failed to close connections to functions"),
         );
       }),
     );

@@ -97,8 +97,8 @@ export class EndpointWatch {
       await this.#watch.start();
     }
     await unlessLate(this.#components.clock, FIRST_LIST_MS, this.#listed.promise, () => {
-      const reason = this.#refusal ?? "the Kubernetes API does not answer";
-      return Promise.reject(new NotDelivered(`cannot find its replicas: ${reason}`));
+      const reason = this.#refusal ?? "the Kubernetes API is not responding";
+      return Promise.reject(new NotDelivered(`could not find its replicas: ${reason}`));
     });
   }
 
@@ -126,7 +126,7 @@ export class EndpointWatch {
         },
         (error: unknown) => {
           if (known !== undefined) return known.endpoints;
-          throw new NotDelivered(`cannot find its replicas: ${errorMessage(error)}`, error);
+          throw new NotDelivered(`could not find its replicas: ${errorMessage(error)}`, error);
         },
       ),
     };

@@ -76,7 +76,7 @@ function callsTo(protocol: "grpc" | "http", ...ports: number[]) {
 const textOf = (body: Uint8Array): string => Buffer.from(body).toString();
 
 describe("a web function", () => {
-  it("gets the request with its caller and class, and its response is returned whatever the status", async () => {
+  it("receives the caller and class, and its response is returned for any status", async () => {
     const port = await webFunction((request, response) => {
       const { headers, method, url } = request;
       void text(request).then((body) =>
@@ -96,7 +96,7 @@ describe("a web function", () => {
     expect(figures()).toMatchObject({ deployment: "hello", function: "web", requests: 1, errors: 1 });
   });
 
-  it("has redirects to its own host name made relative", async () => {
+  it("has its redirects to its own host name rewritten as relative URLs", async () => {
     const port = await webFunction(({ headers }, response) =>
       response.writeHead(302, { location: `http://${headers.host}/login?a=1` }).end(),
     );
@@ -113,7 +113,7 @@ describe("a web function", () => {
       "another protocol",
       (_request, response) => response.writeHead(101, { connection: "upgrade", upgrade: "x" }).end(),
     ],
-  ])("is not called again after a bad response: %s", async (message, listener) => {
+  ])("is not retried after a bad response: %s", async (message, listener) => {
     const healthy = await webFunction((_request, response) => response.end());
     await expect(callsTo("http", await webFunction(listener), healthy).invoke()).rejects.toThrow(message);
   });
@@ -126,7 +126,7 @@ describe("a gRPC function", () => {
   it.each([
     ["InvokeFn", undefined, ""],
     ["InvokeObj", "a", "\x3a\x01a"],
-  ])("is called with %s in the original's wire format", async (method, objectId, objectField) => {
+  ])("is called with %s in the oaas-rs wire format", async (method, objectId, objectField) => {
     const received: string[] = [];
     const port = await grpcFunction((call, respond) => {
       received.push(call.getPath(), call.request.toString("latin1"));
@@ -170,13 +170,13 @@ describe("a gRPC function", () => {
     await expect(callsTo("grpc", port).invoke()).rejects.toMatchObject({ code: expected, message });
   });
 
-  it("fails with an invalid message, and takes only POST", async () => {
+  it("fails on an invalid response message or a method other than POST", async () => {
     const { invoke } = callsTo("grpc", await respondWith([2, "text"]));
     await expect(invoke()).rejects.toThrow("not a valid InvocationResponse");
     await expect(invoke({ method: "GET" })).rejects.toThrow("call it with POST");
   });
 
-  it("that is really a web server gets advice", async () => {
+  it("fails with a hint to set protocol: http if it is really a web server", async () => {
     const { invoke } = callsTo("grpc", await webFunction((_request, response) => response.end()));
     await expect(invoke()).rejects.toThrow("protocol: http");
   });
@@ -207,7 +207,7 @@ describe.each(["http", "grpc"] as const)("a call over %s", (protocol) => {
     await expect(callsTo(protocol, await closedPort()).invoke()).rejects.toBeInstanceOf(NotDelivered);
   });
 
-  it("ends at its deadline", async () => {
+  it("times out at its deadline", async () => {
     const { arrived, cancelled, port } = await silent();
     const { clock, figures, invoke } = callsTo(protocol, port);
     const failure = invoke().catch((error: unknown) => error);
@@ -218,7 +218,7 @@ describe.each(["http", "grpc"] as const)("a call over %s", (protocol) => {
     await cancelled;
   });
 
-  it("ends when its caller has gone, which is not the function's error", async () => {
+  it("is cancelled when its caller aborts, without counting as a function error", async () => {
     const { arrived, cancelled, port } = await silent();
     const { figures, invoke } = callsTo(protocol, port);
     const caller = new AbortController();
@@ -230,7 +230,7 @@ describe.each(["http", "grpc"] as const)("a call over %s", (protocol) => {
     await cancelled;
   });
 
-  it("fails as soon as its node is dead, and later calls avoid that node", async () => {
+  it("fails as soon as its node is down, and later calls avoid that node", async () => {
     const { arrived, port } = await silent();
     const { invoke, kill } = callsTo(protocol, port, await healthy());
     const call = invoke();

@@ -181,7 +181,7 @@ function deadlineOf(call: Call, clock: Clock): { readonly signal: AbortSignal; e
   const cancel = (): void => {
     // The node that forwarded a call cancels it at the same deadline.
     if (call.deadlineMs - clock.monotonic() < SAME_DEADLINE_MS) expire();
-    else controller.abort(new MeshError("CANCELLED", "The caller stopped waiting"));
+    else controller.abort(new MeshError("CANCELLED", "The caller cancelled the call"));
   };
   const timer = clock.setTimer(expire, Math.max(0, call.deadlineMs - clock.monotonic()));
   if (call.signal.aborted) cancel();

@@ -34,7 +34,7 @@ export interface FunctionClient extends Connections {
 }
 
 export function cannotConnect(error: unknown): NotDelivered {
-  return new NotDelivered(`its replicas accept no connection (${errorCode(error) ?? "no answer"})`, error);
+  return new NotDelivered(`could not connect to its replicas (${errorCode(error) ?? "no response"})`, error);
 }
 
 export function connectionLost(error?: unknown): MeshError {
@@ -65,7 +65,7 @@ export class ResponseReader {
         this.#heldBytes += chunk.byteLength;
         if (bytes > MAX_RELAYED_BYTES) throw invalidAnswer(`is larger than ${MAX_RELAYED_BYTES} bytes`);
         if (this.#heldBytes > MAX_HELD_BYTES)
-          throw invalidAnswer("was dropped: too many large ones are arriving");
+          throw invalidAnswer("was dropped because too many large responses are in progress");
         chunks.push(chunk);
       }
       return Buffer.concat(chunks);

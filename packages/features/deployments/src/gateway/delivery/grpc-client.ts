@@ -58,7 +58,7 @@ export class GrpcClient implements FunctionClient {
     const body = await this.#components.reader.read(stream).catch((error: unknown) => {
       // The server promises that it has not processed such a stream (RFC 9113 section 8.7).
       if (stream.rstCode === constants.NGHTTP2_REFUSED_STREAM)
-        throw new NotDelivered("its replicas refuse calls", error);
+        throw new NotDelivered("its replicas refused the call", error);
       const isProtocolError = error instanceof MeshError && errorCode(error.cause) === "ERR_HTTP2_ERROR";
       throw isProtocolError ? invalidAnswer(`is not HTTP/2. ${WRONG_PROTOCOL}`) : error;
     });

@@ -78,7 +78,7 @@ export class HttpClient implements FunctionClient {
       outgoing.on("error", (error) => reject(isConnected ? connectionLost(error) : cannotConnect(error)));
       outgoing.once("upgrade", (_response, socket) => {
         socket.destroy();
-        reject(invalidAnswer("switches to another protocol"));
+        reject(invalidAnswer("tried to switch to another protocol"));
       });
       outgoing.end(body);
     });

@@ -11,7 +11,7 @@ function read(body: Uint8Array | string, type?: string): Map<string, Buffer> {
   return new Map(Array.from(decoded, ([key, value]) => [key, Buffer.from(value)]));
 }
 
-it("writes and reads the original's protobuf by default", () => {
+it("writes and reads the oaas-rs protobuf format by default", () => {
   const { body, headers } = objectResponse(found);
   expect(headers["content-type"]).toBe("application/x-protobuf");
   expect(Buffer.from(body).toString("latin1")).toBe(
@@ -20,7 +20,7 @@ it("writes and reads the original's protobuf by default", () => {
   expect(read(body)).toEqual(entries);
 });
 
-it("writes and reads the original's JSON", () => {
+it("writes and reads the oaas-rs JSON format", () => {
   const { body } = objectResponse(found, `${JSON_TYPE}, */*`);
   expect(JSON.parse(Buffer.from(body).toString())).toEqual({
     metadata: { cls_id: "p.C", partition_id: 1, object_id: "x" },
@@ -42,11 +42,11 @@ it.each([
   ["not valid protobuf", "\x22\x09\x0a", undefined],
   ["triggers are not supported", "\x1a\x02\x0a\x00", undefined],
   ["CRDT maps are not supported", "\x22\x07\x0a\x01a\x12\x02\x10\x01", undefined],
-])("refuses an object, and says: %s", (message, body, type) => {
+])("rejects an invalid object with: %s", (message, body, type) => {
   expect(() => read(body, type)).toThrow(message);
 });
 
-it("reads the query of a listing", () => {
+it("parses the query of a list request", () => {
   expect(listQueryOf(1, "")).toEqual({ partition: 1, prefix: "", limit: 100 });
   expect(listQueryOf(0, "prefix=Order%3A&limit=5&cursor=c")).toMatchObject({
     prefix: "order:",

@@ -41,7 +41,7 @@ export function entriesOf({ body, headers }: Pick<RelayRequest, "body" | "header
   const expected = "application/json or application/x-protobuf";
   throw new MeshError(
     "INVALID_ARGUMENT",
-    `An object must have the type ${expected}, not ${type?.slice(0, 100)}`,
+    `An object must have the content type ${expected}, not ${type?.slice(0, 100)}`,
   );
 }
 

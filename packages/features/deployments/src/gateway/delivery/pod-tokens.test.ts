@@ -29,7 +29,7 @@ function verifier() {
   };
 }
 
-it("recognizes only the tokens of pods", () => {
+it("recognizes only pod tokens", () => {
   const token = (claims: unknown) =>
     `head.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
   expect(audienceOfPodToken(token({ aud: [audience] }))).toBe(audience);
@@ -37,7 +37,7 @@ it("recognizes only the tokens of pods", () => {
     expect(audienceOfPodToken(other)).toBeUndefined();
 });
 
-it("has a token reviewed once a minute", async () => {
+it("caches a token review for a minute", async () => {
   const { api, clock, verify } = verifier();
   expect(await Promise.all([verify(), verify()])).toEqual([pod, pod]);
   await verify();
@@ -50,7 +50,7 @@ it("has a token reviewed once a minute", async () => {
 it.each([
   ["another audience", { audiences: ["api"] }],
   ["another namespace", { user: { username: "system:serviceaccount:apps-2:default" } }],
-])("refuses a token of %s", async (_name, changes) => {
+])("rejects a token for %s", async (_name, changes) => {
   const { api, verify } = verifier();
   api.status = { ...accepted, ...changes };
   await expect(verify()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
@@ -67,7 +67,7 @@ it("accepts known tokens for ten minutes while the API is down, but no new ones"
   await expect(verify()).rejects.toMatchObject({ code: "UNAVAILABLE" });
 });
 
-it("does not keep calls with a known token waiting for an API that is silent", async () => {
+it("does not block calls with a known token while the API hangs", async () => {
   const { api, clock, verify } = verifier();
   await verify();
   api.status = "silent";
@@ -79,7 +79,7 @@ it("does not keep calls with a known token waiting for an API that is silent", a
   expect(api.reviews).toBe(2);
 });
 
-it("limits the reviews that one address can cause", async () => {
+it("rate-limits token reviews per address", async () => {
   const { api, verify } = verifier();
   api.status = {};
   await Promise.allSettled(Array.from({ length: 50 }, (_, index) => verify(`token-${index}`)));

@@ -80,12 +80,12 @@ export class PodTokens {
         kind: "TokenReview",
         spec: { token, audiences: [audience] },
       });
-      const giveUp = () => Promise.reject(new Error("The review is late"));
+      const giveUp = () => Promise.reject(new Error("The token review timed out"));
       review = await (hasGrace ? unlessLate(clock, OUTAGE_WAIT_MS, reviewing, giveUp) : reviewing);
     } catch (error) {
       // The caller may be a stranger, so the message says nothing about the API.
       if (!hasGrace)
-        throw new MeshError("UNAVAILABLE", "The cluster cannot verify the token now", { cause: error });
+        throw new MeshError("UNAVAILABLE", "The cluster cannot verify the token right now", { cause: error });
       this.#accepted.set(key, { reviewedMs, untilMs: clock.monotonic() + OUTAGE_RETRY_MS });
       return;
     }
@@ -94,7 +94,10 @@ export class PodTokens {
     const isOurs = user?.username?.startsWith(`system:serviceaccount:${NAMESPACE}:`) === true;
     if (authenticated !== true || !audiences.includes(audience) || !isOurs) {
       this.#accepted.delete(key);
-      throw new MeshError("UNAUTHENTICATED", "The token is not that of a function in this node's cluster");
+      throw new MeshError(
+        "UNAUTHENTICATED",
+        "The token does not belong to a function in this node's cluster",
+      );
     }
     this.#accepted.set(key, { reviewedMs: clock.monotonic(), untilMs: clock.monotonic() + ACCEPTED_MS });
   }

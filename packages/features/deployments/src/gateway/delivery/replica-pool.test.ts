@@ -28,14 +28,14 @@ function poolOf(...names: string[]) {
 
 const never = () => new Promise<string>(() => undefined);
 
-it("lets idle replicas take turns, and passes over a busy one", async () => {
+it("rotates among idle replicas and skips a busy one", async () => {
   const { inTurn, run } = poolOf("a", "b", "c");
   expect(await inTurn(6)).toBe("abcabc");
   void run(never);
   expect(await inTurn(6)).not.toContain("a");
 });
 
-it("uses a suspect node only as a last resort, and a dead one never", async () => {
+it("uses an unresponsive node only as a last resort, and never one that is down", async () => {
   const { inTurn, run, states } = poolOf("a", "b");
   states["a"] = "suspect";
   expect(await inTurn(2)).toBe("bb");
@@ -55,7 +55,7 @@ it("tries another replica if one refuses the connection, and avoids that one for
   expect(await inTurn(2)).toContain("a");
 });
 
-it("queues calls beyond max_concurrency in order, until a replica is free or new", async () => {
+it("queues calls beyond max_concurrency in order until a replica is available", async () => {
   const { run, set } = poolOf("a");
   const limit = { maxConcurrency: 1 };
   const first = Promise.withResolvers<string>();
@@ -72,7 +72,7 @@ it("queues calls beyond max_concurrency in order, until a replica is free or new
   expect(await third).toBe("b");
 });
 
-it("limits the queue, and frees the place of a caller that has gone", async () => {
+it("limits the queue and frees the slot of a cancelled call", async () => {
   const { run, set } = poolOf("a");
   const limit = { maxConcurrency: 1 };
   const caller = new AbortController();

@@ -106,7 +106,7 @@ export function readRequirements(fields: Fields): Requirements {
 
 export function readStore(fields: Fields): DeploymentRequest["store"] {
   fields.ignore("objects are kept in Valkey or etcd, not in ODGM", "collections", "env_node_ids", "log");
-  fields.ignore("the class's consistency_model chooses the store", "shard_type");
+  fields.ignore("the class's consistency_model determines the store", "shard_type");
   return {
     partitions: read(fields.optional("partition_count"), values.integer(1, 256)) ?? 1,
     replicas: read(fields.optional("replica_count"), values.integer(1, 9)),

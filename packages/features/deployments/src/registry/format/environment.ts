@@ -46,7 +46,7 @@ function readText(name: string, field: Field): string {
   const text = isEmpty(field.node) ? "" : field.text(MAX_VALUE_LENGTH);
   if (looksSecret(name, text)) {
     field.fail(
-      "looks like a secret, and every node and user can read packages. Put it into a Kubernetes Secret and write " +
+      "looks like a secret, and every node and user can read packages. Store it in a Kubernetes Secret and write " +
         "{secret: NAME, key: KEY}, or write {public: VALUE} if it is not a secret",
     );
   }

@@ -79,26 +79,26 @@ describe("an exported file", () => {
     "name: a\nimage: a",
     "name: a\nimage: a\nstate: true",
     "name: a\nimage: a\nstate: false\nstore: {size: 1G}",
-  ])("gives the same web app and package (%#)", (source) => {
+  ])("parses back to the same web app and package (%#)", (source) => {
     const original = parse(source);
     const text = exportFile(original.request, original.stored);
     expect(parse(text)).toEqual(original);
     expect(text).not.toMatch(/[\u009b\u202e\u2028]/);
   });
 
-  it("leaves out defaults", () => {
+  it("omits default values", () => {
     const { request, stored } = parse("name: a\nimage: a:1");
     expect(exportFile(request, stored)).toBe('name: "a"\nimage: "a:1"\nport: 80\nprotocol: "http"\n');
   });
 
-  it("refers to a larger package, and keeps the deployment's overrides", () => {
+  it("references a larger package and keeps the deployment's overrides", () => {
     const { request, stored } = parse(SHOP);
     const text = exportFile(request, stored);
     expect(text).toMatch(/^key: /);
     expect(parse(text, stored)).toEqual({ request, stored: undefined });
   });
 
-  it("says so if the package has changed", () => {
+  it("includes a warning if the package has changed", () => {
     const { stored } = parse(SHOP.replace("name: total", "name: sum"));
     expect(exportFile(parse(SHOP).request, stored)).toMatch(/^# The package has been changed/);
   });

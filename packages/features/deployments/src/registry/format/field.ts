@@ -53,7 +53,7 @@ export class Field {
     const { node } = this;
     if (node.kind !== "scalar") return this.fail("must be a single value");
     if (node.lostPrefix || uncutText(node) !== undefined)
-      this.fail(`has characters that YAML does not take literally: ${USE_QUOTES}`);
+      this.fail(`contains characters that have a special meaning in YAML: ${USE_QUOTES}`);
     if (node.text.length > maxLength) this.fail(`must have at most ${maxLength} characters`);
     if (node.text.includes("\0")) this.fail("must not contain a null character");
     return node.isPlain && IN_CURLY_QUOTES.test(node.text) ? withoutQuotes(node.text) : node.text;
@@ -73,7 +73,7 @@ export class Field {
   /** The entries of a map whose keys the user chooses. */
   entries(maxCount: number): Map<string, Field> {
     const { node } = this;
-    if (node.kind !== "map") return this.fail("must have fields, as NAME: VALUE");
+    if (node.kind !== "map") return this.fail("must be a map of NAME: VALUE fields");
     if (node.entries.length > maxCount) this.fail(`must have at most ${maxCount} fields`);
     const entries = new Map<string, Field>();
     for (const { key, line, value } of node.entries) {

@@ -52,12 +52,12 @@ const DEPLOYMENTS = `deployments:
 `;
 const shop = parse(SHOP).package as Package;
 
-it("points from replicas to min_replicas", () => {
+it("suggests min_replicas when a file sets replicas", () => {
   expect(() => parse(`${WEB_APP}replicas: 3`)).toThrow(/^Line 3: replicas .* Set min_replicas/);
 });
 
-describe("a package in the layout of oaas-rs", () => {
-  it("keeps numbers as they were typed, and takes the port from HTTP_PORT", () => {
+describe("a package in the oaas-rs format", () => {
+  it("preserves numbers as written and reads the port from HTTP_PORT", () => {
     expect(shop.version).toBe("1.10");
     expect(shop.functions[0]).toMatchObject({
       name: "cart-total",
@@ -69,7 +69,7 @@ describe("a package in the layout of oaas-rs", () => {
     });
   });
 
-  it("gives each of its deployments a copy of the class and of the functions that it binds", () => {
+  it("copies the class and its bound functions into each deployment", () => {
     expect(parse(SHOP + DEPLOYMENTS).deployments).toMatchObject([
       {
         name: "cart",
@@ -97,21 +97,21 @@ describe("a package in the layout of oaas-rs", () => {
     expect(file).toMatchObject({ package: undefined, deployments: [{ package: { version: "1.10" } }] });
   });
 
-  it.each(["WASM", "BUILTIN", "MACRO", "LOGICAL"])("refuses a %s function by name", (type) => {
+  it.each(["WASM", "BUILTIN", "MACRO", "LOGICAL"])("rejects a %s function and names it", (type) => {
     expect(() => parse(SHOP.replace("CUSTOM", type))).toThrow(
       `Line 15: functions[0].function_type is ${type}, so the function Cart.total cannot run here`,
     );
   });
 
   it.each([
-    ["shop/total:2", "oaas-rs/random-fn:dev", /Cart.total reaches its objects through Zenoh/],
-    ["RATE", "OPRC_ZENOH_PEERS", /Cart.total reaches its objects through Zenoh/],
+    ["shop/total:2", "oaas-rs/random-fn:dev", /Cart.total accesses its objects through Zenoh/],
+    ["RATE", "OPRC_ZENOH_PEERS", /Cart.total accesses its objects through Zenoh/],
     ["max_concurrency: 0", "wasm_module_url: x", /WASM module, so the function Cart.total cannot run/],
     ["example.com", `\${REGISTRY}`, /container_image contains a variable/],
     ["function_key: Cart.total", "function_key: Cart.sum", /Line 9: .* Cart.sum, which is not among/],
     ["Cart.unbound", "cart_total", /functions\[1\] repeats cart-total/],
     ["{container_image: other}", "{}", /Cart.unbound needs provision_config.container_image/],
-  ])("refuses %s replaced with %s", (before, after, message) => {
+  ])("is rejected when %s is replaced with %s", (before, after, message) => {
     expect(() => parse(SHOP.replace(before, after))).toThrow(message);
   });
 });
@@ -142,14 +142,14 @@ describe("a deployment of a stored package", () => {
     ]);
   });
 
-  it("says what exists when a class or version does not", () => {
+  it("lists the available classes or versions when one is not found", () => {
     expect(() => parse("{package_name: shop, class_key: Basket}", shop)).toThrow("which has: Cart");
-    expect(() => parse("{package_name: shop, package_version: 2}", shop)).toThrow("It has: 1.10");
+    expect(() => parse("{package_name: shop, package_version: 2}", shop)).toThrow("Available versions: 1.10");
   });
 });
 
 describe("the short form", () => {
-  it("makes a package, a class and a deployment of one web container", () => {
+  it("expands one web container into a package, a class and a deployment", () => {
     const file = parse(`${WEB_APP}port: 8080
 availability: 99.9%
 throughput: 200
@@ -189,7 +189,7 @@ placement: {pins: [GPIO17:output, 4], buses: [i2c-1:0x48:0x49, spi-0-1], min_mem
     ["state: strong", { consistency: "strong" }],
     ["store: {size: 1Gi}", { consistency: "none" }],
     ["state: false", null],
-  ])("reads %s", (line, state) => {
+  ])("parses %s", (line, state) => {
     expect(parse(WEB_APP + line).deployments[0]?.class.state).toEqual(state);
   });
 
@@ -199,21 +199,21 @@ placement: {pins: [GPIO17:output, 4], buses: [i2c-1:0x48:0x49, spi-0-1], min_mem
     ["port: 70000", "Line 3: port must be a whole number from 1 to 65535"],
     ["port: 80\nPort: 81", "Line 4: Port is set twice"],
     ["memory_limit: 64", "memory_limit must be a size"],
-    ["min_replicas: 3\nmax_replicas: 2", "minimum of replicas above its maximum"],
-    ["command: node server.js", "command must be a list of words"],
+    ["min_replicas: 3\nmax_replicas: 2", "minimum replica count above its maximum"],
+    ["command: node server.js", "command must be a list of arguments"],
     ["clusters: [home, home]", "clusters[1] repeats home"],
     ["placement: {buses: i2c-1}", "must be an I2C bus with its addresses"],
     ["env: {__proto__: x}", "is not a valid name"],
     ["<<: {port: 81}", "is a merge key"],
-    ["port: [", "Line 3 cannot be understood"],
-  ])("refuses %j", (line, message) => {
+    ["port: [", "Line 3 cannot be parsed"],
+  ])("rejects %j", (line, message) => {
     expect(() => parse(WEB_APP + line)).toThrow(message);
   });
 });
 
-describe("secrets", () => {
+describe("checking for secrets", () => {
   it.each(["DB_PASSWORD: hunter2", "apiKey: hunter2", "DATABASE_URL: postgres://shop:hunter2@db/shop"])(
-    "refuses %s without repeating the value",
+    "rejects %s without echoing the value",
     (line) => {
       const attempt = () => parse(`${WEB_APP}env:\n  ${line}`);
       expect(attempt).toThrow(/^Line 4: env.\w+ looks like a secret/);
@@ -221,7 +221,7 @@ describe("secrets", () => {
     },
   );
 
-  it("accepts references, switches, and values that are declared public", () => {
+  it("accepts secret references, flags and values declared public", () => {
     const file = parse(`${WEB_APP}env:
   DB_PASSWORD: {secret: db, key: password}
   DATABASE_URL: postgres://shop:$(DB_PASSWORD)@db/shop
@@ -240,11 +240,15 @@ describe("a malformed file", () => {
 
   it.each([
     ["only a comment", "# nothing", "The file is empty"],
-    ["prose", "hello", "The file must have fields"],
+    ["only plain text", "hello", "The file must be a map"],
     ["no image", "name: hello", "The file needs the field image"],
-    ["aliases that multiply", `${WEB_APP}env:\n  A: &long ${"x".repeat(9_000)}\n${variables}`, "too large"],
+    [
+      "exponentially expanding aliases",
+      `${WEB_APP}env:\n  A: &long ${"x".repeat(9_000)}\n${variables}`,
+      "too large",
+    ],
     ["deep nesting", `${WEB_APP}args: ${"[".repeat(5_000)}${"]".repeat(5_000)}`, /^Line 3/],
-  ])("with %s is refused", (_name, text, message) => {
+  ])("is rejected if it has %s", (_name, text, message) => {
     expect(() => parse(text)).toThrow(message);
   });
 });

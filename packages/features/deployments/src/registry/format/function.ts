@@ -135,7 +135,7 @@ function readImage(field: Field): string {
 
 function readWords(field: Field): string[] {
   if (field.node.kind !== "list" && /\s/.test(field.text(8_192)))
-    field.fail("must be a list of words, such as [node, server.js]");
+    field.fail("must be a list of arguments, such as [node, server.js]");
   return field.items(100).map((word) => word.text(8_192));
 }
 
@@ -153,8 +153,8 @@ function problemOf({ env, image, maxReplicas, minReplicas, resources }: Function
   const exceeds = (low = 0, high = Number.POSITIVE_INFINITY): boolean => low > high;
   if (image === "") return "needs provision_config.container_image";
   if (ZENOH_IMAGE.test(image) || Object.keys(env).some((name) => ZENOH_VARIABLE.test(name)))
-    return "reaches its objects through Zenoh and ODGM, but objects are kept in Valkey or etcd here";
-  if (exceeds(minReplicas, maxReplicas)) return "has a minimum of replicas above its maximum";
+    return "accesses its objects through Zenoh and ODGM, but Pi-Controller stores objects in Valkey or etcd";
+  if (exceeds(minReplicas, maxReplicas)) return "has a minimum replica count above its maximum";
   if (exceeds(resources.cpuRequestMillis, resources.cpuLimitMillis))
     return "has a cpu_request above its cpu_limit";
   if (exceeds(resources.memoryRequestBytes, resources.memoryLimitBytes))

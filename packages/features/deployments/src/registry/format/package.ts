@@ -8,7 +8,7 @@ import { read, readList, readUnique } from "./values.ts";
 
 /** The version of a package whose file names none. */
 export const DEFAULT_VERSION = "latest";
-export const SET_BY_THE_MESH = "the mesh sets it";
+export const SET_BY_THE_MESH = "it is set by the mesh";
 
 export const CONSISTENCY_MODELS = {
   NONE: "none",
@@ -79,7 +79,7 @@ function readClass(fields: Fields, functions: readonly FunctionSpec[]): ClassSpe
 }
 
 function readState(fields: Fields): NonNullable<ClassSpec["state"]> {
-  fields.ignore("objects are maps of any keys to bytes", "key_specs", "serialization_format");
+  fields.ignore("objects are maps from arbitrary keys to bytes", "key_specs", "serialization_format");
   fields.ignore("objects are always kept on disk, in Valkey or etcd", "default_provider", "persistent");
   return {
     consistency: read(fields.optional("consistency_model"), values.choice(CONSISTENCY_MODELS)) ?? "none",

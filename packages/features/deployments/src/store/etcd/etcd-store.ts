@@ -120,13 +120,13 @@ export class EtcdStore implements ObjectStore {
     const target = { host: ip, port: this.#location.clientPort, path: `/v3/kv/${method}`, headers: { host } };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request({ ...target, method: "POST", agent: this.#agent, signal }, resolve)
-        .on("error", (error) => reject(signal.aborted ? new Error("etcd did not answer in time") : error))
+        .on("error", (error) => reject(signal.aborted ? new Error("the request to etcd timed out") : error))
         .end(JSON.stringify(body));
     });
     // The certificate proves that this is our etcd, which limits the size of a value.
     const answer = answerSchema.parse(await json(response));
     if (response.statusCode === 200) return answer;
-    throw new Error(answer.message?.slice(0, 200) ?? `etcd answered ${response.statusCode}`);
+    throw new Error(answer.message?.slice(0, 200) ?? `etcd responded with status ${response.statusCode}`);
   }
 }
 

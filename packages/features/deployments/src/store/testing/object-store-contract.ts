@@ -9,7 +9,7 @@ export function entriesOf(values: Readonly<Record<string, string>>): ObjectEntri
 export function describeObjectStoreContract(store: () => ObjectStore): void {
   const at = (id: string) => ({ partition: 100, id });
 
-  it("replaces all entries of an object, and deletes it any number of times", async () => {
+  it("replaces all entries of an object, and deletes it idempotently", async () => {
     expect(await store().get(at("cart"))).toBeUndefined();
     await store().put(at("cart"), entriesOf({ apples: "3", pears: "1" }));
     await store().put(at("cart"), entriesOf({ apples: "4" }));
@@ -19,13 +19,13 @@ export function describeObjectStoreContract(store: () => ObjectStore): void {
     expect(await store().get(at("cart"))).toBeUndefined();
   });
 
-  it("tells an object without entries from a missing one, and keeps partitions apart", async () => {
+  it("distinguishes an empty object from a missing one, per partition", async () => {
     await store().put(at("empty"), new Map());
     expect(await store().get(at("empty"))).toEqual(new Map());
     expect(await store().get({ partition: 101, id: "empty" })).toBeUndefined();
   });
 
-  it("keeps any bytes under any name", async () => {
+  it("stores arbitrary bytes under arbitrary names", async () => {
     const entries = new Map([
       ["__proto__", Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))],
       ["größe\r\n*1", Buffer.alloc(0)],
@@ -34,7 +34,7 @@ export function describeObjectStoreContract(store: () => ObjectStore): void {
     expect(await store().get(at("../a b/\r\n🙂"))).toEqual(entries);
   });
 
-  it("holds an object at both limits, and refuses one more byte without changing it", async () => {
+  it("stores an object at both size limits, and rejects one more byte", async () => {
     const keys = Array.from({ length: MAX_ENTRIES }, (_, index) => String(index).padStart(4, "0"));
     const value = Buffer.alloc(MAX_OBJECT_BYTES / MAX_ENTRIES - 4, 7);
     const entries = new Map(keys.map((key) => [key, value]));
@@ -45,7 +45,7 @@ export function describeObjectStoreContract(store: () => ObjectStore): void {
     expect(keys.filter((key) => !value.equals(found.get(key) ?? Buffer.alloc(0)))).toEqual([]);
   });
 
-  it("lists one partition page by page, and takes a prefix literally", async () => {
+  it("lists one partition in pages, treating a prefix literally", async () => {
     const ids = [...Array.from({ length: 30 }, (_, index) => `a${index}`), "a*", "a[1]\\", "b🙂"];
     await Promise.all(ids.map((id) => store().put({ partition: 102, id }, new Map())));
     await store().put({ partition: 1020, id: "elsewhere" }, new Map());

@@ -37,7 +37,7 @@ export class ValkeyConnection {
     const fail = (error: unknown): never => {
       client.disconnect();
       if (this.#current?.client === client) this.#current = undefined;
-      throw storeUnavailable(`Valkey does not answer (${errorMessage(error)})`);
+      throw storeUnavailable(`Valkey is not responding (${errorMessage(error)})`);
     };
     await opened.catch(fail);
     return work((...commands) => send(client, commands).catch(fail));

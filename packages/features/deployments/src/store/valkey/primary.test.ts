@@ -10,7 +10,7 @@ function reports(text: string): SentinelReport[] {
   }));
 }
 
-describe("the reports of three Sentinels", () => {
+describe("the votes of three Sentinels", () => {
   it.each([
     { text: "a a a", primary: "a", isSafe: true },
     { text: "a a", primary: "a", isSafe: true },
@@ -21,7 +21,7 @@ describe("the reports of three Sentinels", () => {
     { text: "a b0", primary: undefined, isSafe: false },
     { text: "a b2 b2", primary: "b", isSafe: false },
     { text: "a? a?", primary: undefined, isSafe: false },
-  ])("$text name $primary, and confirm a write on a: $isSafe", ({ text, primary, isSafe }) => {
+  ])("$text: the primary is $primary, and a write to a is safe: $isSafe", ({ text, primary, isSafe }) => {
     expect(agreedPrimary(reports(text), 3)).toBe(primary);
     expect(isUndisputed("a", reports(text), 3)).toBe(isSafe);
   });

@@ -219,6 +219,6 @@ async function runIdOf(send: Send): Promise<string> {
 function refusal({ message }: Error): MeshError {
   if (message.startsWith("OOM")) return storeFull();
   if (message.startsWith("NOREPLICAS"))
-    return storeUnavailable("a majority of its replicas is not connected");
-  return storeUnavailable(`Valkey answered ${message.slice(0, 200)}`);
+    return storeUnavailable("a majority of its replicas are not connected");
+  return storeUnavailable(`Valkey returned an error: ${message.slice(0, 200)}`);
 }

@@ -158,7 +158,7 @@ export class OutputController {
     if (actor.type !== "rule" && !command.isApplied) this.#demandWritable();
     const stuck = this.#facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
-      const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not go off`;
+      const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
       throw new MeshError("FAILED_PRECONDITION", message);
     }
     const state = this.#state;
@@ -213,8 +213,7 @@ export class OutputController {
 
   #hold(): Decision | undefined {
     if (!this.#isHeld) return undefined;
-    const text =
-      "its node started from an old copy of its card, so it waits for a person to operate or edit it";
+    const text = "its node started from an old copy of its card, so someone must operate or edit it first";
     return { ...this.#resting({ type: "restart" }, "old-card", text), endsCommands: true };
   }
 
@@ -361,7 +360,7 @@ export class OutputController {
       maxOnMs: maxOnMsOf(this.#record.settings),
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
-      safety: this.#hold() ?? (block && this.#resting({ type: "stop" }, "stop", "a safety stop holds it")),
+      safety: this.#hold() ?? (block && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
       interlock: this.#interlock?.group.factsFor(this.#interlock.member),
       command: commands.current,
       thermostat,

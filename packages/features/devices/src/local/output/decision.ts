@@ -119,7 +119,11 @@ function byInterlock({ command, interlock, nowMs, position }: Facts, wish: Decis
     return { ...held, by: commanded.by, text: `interlocked with ${commanded.name}, which is on` };
   if (isOn(position)) return undefined;
   if (energized?.isStuck === true)
-    return { ...held, text: `interlocked with ${energized.name}, which did not go off`, endsCommands: true };
+    return {
+      ...held,
+      text: `interlocked with ${energized.name}, which did not switch off`,
+      endsCommands: true,
+    };
   if (energized !== undefined) return { ...held, text: `interlocked with ${energized.name}, which is on` };
   return deadUntilMs > nowMs
     ? { ...held, text: "its interlock's dead time", untilMs: deadUntilMs }
@@ -150,7 +154,7 @@ function byThermostat({ nowMs, position, switchedMs, thermostat }: Facts): Decis
   if (isOn(wish) === wasOn || (wasOn && thermostat.problem !== undefined)) return wish;
   const untilMs = switchedMs + (wasOn ? thermostat.minOnSeconds : thermostat.minOffSeconds) * 1_000;
   if (untilMs <= nowMs) return wish;
-  const text = `its shortest time ${wasOn ? "on" : "off"}`;
+  const text = `its minimum ${wasOn ? "on" : "off"} time`;
   return { value: position.value, by: wish.by, source: "shortest-time", text, untilMs, overruled: wish };
 }
 

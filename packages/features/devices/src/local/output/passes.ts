@@ -14,7 +14,7 @@ export class Passes {
     this.#reconciler = new Reconciler(clock, async () => {
       await Promise.resolve();
       this.#begun++;
-      await pass().catch((error: unknown) => logger.error({ error }, "Controlling an output failed"));
+      await pass().catch((error: unknown) => logger.error({ error }, "Failed to control an output"));
       this.#ended++;
       this.#nextEnd?.resolve();
       this.#nextEnd = undefined;

@@ -16,7 +16,7 @@ export const gpioWriteSchema = z.strictObject({
     .min(1_000)
     .max(7 * 24 * 3_600_000)
     .optional()
-    .describe("If the node is offline, apply the value when it returns within this time"),
+    .describe("If the node is down, apply the value when it returns within this time"),
 });
 export type GpioWrite = z.infer<typeof gpioWriteSchema>;
 

@@ -17,7 +17,7 @@ import type { OwnRequest } from "./own-request.ts";
 /**
  * Implements `PinOwner.reserve` for an authorised caller. Runs in the change queue.
  *
- * @param haltsBefore `StandingStops.halts` when the request arrived
+ * @param haltsBefore `ActiveStops.halts` when the request arrived
  */
 export async function reserve(
   parts: OwnerParts,
@@ -67,7 +67,7 @@ export async function grantNext(parts: OwnerParts): Promise<void> {
 
 /** Drops the queued requests of users who can no longer log in, so that they block nobody. */
 async function dismissGone(parts: OwnerParts): Promise<void> {
-  const { registry, endings, knowsUser } = parts;
+  const { registry, releaser, knowsUser } = parts;
   const gone = registry
     .all()
     .filter(
@@ -75,7 +75,7 @@ async function dismissGone(parts: OwnerParts): Promise<void> {
         phase === "waiting" && holder.userId !== null && knowsUser(holder.userName)?.userId !== holder.userId,
     );
   if (gone.length === 0) return;
-  await endings.finish(endings.begin(gone, "gave up waiting", "owner"));
+  await releaser.finish(releaser.begin(gone, "gave up waiting", "owner"));
 }
 
 async function putInLine(
@@ -99,13 +99,13 @@ async function takeFrom(
   reservation: Reservation,
   context: CallOrigin,
 ): Promise<void> {
-  const { registry, records, endings, events, notes } = parts;
+  const { registry, records, releaser, events, notes } = parts;
   const { correlationId, requester } = context;
   const leaving = preempted.flatMap((id) => registry.get(id) ?? []);
   const record = grantedRecord(parts, reservation);
   if (leaving.length > 0) {
-    const ending = endings.begin(leaving, "preempted", requester.userName);
-    const unsafe = await endings.finish(ending, { grant: record, correlationId });
+    const ending = releaser.begin(leaving, "preempted", requester.userName);
+    const unsafe = await releaser.finish(ending, { grant: record, correlationId });
     if (unsafe.length > 0) {
       const { resource } = reservation.record;
       throw new MeshError("UNAVAILABLE", `${resource} was taken from its holder, but is not safe yet`);
@@ -170,7 +170,7 @@ async function takeBack(parts: OwnerParts, reservation: Reservation, cause: unkn
     await records.replace([reservation.id]);
     registry.forget(reservation);
   } catch (error) {
-    onError(error, "Could not take back a grant whose pin could not be set up");
+    onError(error, "Failed to roll back a grant whose pin could not be set up");
     onUnfinished();
   }
 }
@@ -183,7 +183,7 @@ async function grantWaiting(parts: OwnerParts, reservation: Reservation): Promis
     record = grantedRecord(parts, reservation);
     await records.replace([], record);
   } catch (error) {
-    onError(error, "Could not grant a pin to the next in line");
+    onError(error, "Failed to grant a pin to the next request in the queue");
     onUnfinished();
     return;
   }

@@ -40,7 +40,7 @@ function countRecordWrites(): () => number {
 }
 
 describe("changing a pin's mode", () => {
-  it("keeps the reservation, its token and its lease, and gives the queue no chance", async () => {
+  it("keeps the reservation, token and lease, without granting the pin to the queue", async () => {
     const held = await reserve({ mode: INPUT });
     await machine.reserve({ resource: "GPIO17", waitMs: 60_000 }, originOf("bob"));
     await machine.run(1_000);
@@ -56,7 +56,7 @@ describe("changing a pin's mode", () => {
     expect(machine.told("gpio.reservation.granted")).toHaveLength(1);
   });
 
-  it("takes one driver call, and never releases the line or interrupts a signal that goes on", async () => {
+  it("uses one driver call, without releasing the line or interrupting a running signal", async () => {
     const held = await reserve({ mode: HIGH });
     const { gpio, pwm } = machine.hardware;
     const [configure, release, end] = [
@@ -73,7 +73,7 @@ describe("changing a pin's mode", () => {
     expect(end).not.toHaveBeenCalled();
   });
 
-  it("is for the holder only, with the current token and the right to update", async () => {
+  it("requires the holder, the current token and the right to update", async () => {
     const held = await reserve({ mode: INPUT });
     const viewer = { ...originOf(), requester: user("ada", ({ verb }) => verb === "update") };
     expect(await codeOf(setMode(held, HIGH, originOf("bob")))).toBe("PERMISSION_DENIED");
@@ -95,7 +95,7 @@ describe("changing a pin's mode", () => {
     expect((await current())?.record).toEqual(held.record);
   });
 
-  it("respects the PWM quota and the channels of other pins, and passes on what it gives up", async () => {
+  it("respects the PWM quota and other pins' channels, and frees what it no longer needs", async () => {
     const hardware: Mode = { kind: "pwm", method: "hardware" };
     const first = await reserve({ resource: "GPIO18", mode: hardware });
     const second = await reserve({ resource: "GPIO12" });
@@ -130,7 +130,7 @@ describe("changing a pin's mode", () => {
     expect(machine.drives(17)).toBe("input");
   });
 
-  it("refuses writes meanwhile, and does not outrun a stop that arrives while the old signal ends", async () => {
+  it("blocks writes while in progress, and yields to a stop that arrives meanwhile", async () => {
     const held = await reserve({ mode: SERVO });
     const { pwm } = machine.hardware;
     const end = pwm.end.bind(pwm);
@@ -185,7 +185,7 @@ describe("a changed mode", () => {
     expect(stored()?.mode.kind).toBe("output");
   }
 
-  it("is on the disk at once, without the value that was kept for the old one", async () => {
+  it("is saved immediately, without the old mode's kept value", async () => {
     const held = await reserve({ ttlMs: null });
     await machine.write(held, "low");
     await setMode(held, HIGH);
@@ -193,7 +193,7 @@ describe("a changed mode", () => {
     expect(machine.drives(17)).toBe("high");
   });
 
-  it("does not bring back its initial level at a restart, if its lease expires and no value is kept", async () => {
+  it("does not reapply its initial level at a restart if it has a lease and no kept value", async () => {
     const held = await reserve({ mode: INPUT });
     await setMode(held, HIGH);
     await machine.write(held, "low");
@@ -204,7 +204,7 @@ describe("a changed mode", () => {
     expect(machine.drives(17)).toBe("high");
   });
 
-  it("costs a record write every 15 s while it keeps changing, and is exact afterwards", async () => {
+  it("is saved every 15 s while it keeps changing, and once more afterwards", async () => {
     const held = await reserve({ ttlMs: null });
     const writes = countRecordWrites();
     for (let second = 0; second < 60; second++) {
@@ -218,7 +218,7 @@ describe("a changed mode", () => {
     expect(stored()).toEqual({ ...held.record, mode: gpioModeSchema.parse(HIGH) });
   });
 
-  it("survives kills while its record lags behind", async () => {
+  it("survives a kill while its record is out of date", async () => {
     await flip(await reserve());
     await machine.restart();
     await machine.restart();
@@ -233,7 +233,7 @@ describe("a changed mode", () => {
     expect(machine.drives(17)).toBe("input");
   });
 
-  it("is written when the peer stops", async () => {
+  it("is saved when the peer shuts down", async () => {
     await flip(await reserve());
     await machine.end();
     machine.reboot();

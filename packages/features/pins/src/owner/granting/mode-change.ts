@@ -11,7 +11,7 @@ interface Before extends ClaimedMode {
   readonly value: GpioValue | null;
   readonly kept: GpioValue | null;
   readonly wasStopped: boolean;
-  /** `StandingStops.halts` at that time. */
+  /** `ActiveStops.halts` at that time. */
   readonly halts: number;
 }
 
@@ -19,7 +19,7 @@ interface Before extends ClaimedMode {
  * Implements `PinOwner.setMode` in the change queue. The hardware comes first, so that a mode which it refuses never reaches
  * the disk.
  *
- * @param haltsBefore `StandingStops.halts` when the request arrived
+ * @param haltsBefore `ActiveStops.halts` when the request arrived
  */
 export async function changeMode(
   parts: OwnerParts,
@@ -86,7 +86,7 @@ async function goBack(parts: OwnerParts, reservation: Reservation, before: Befor
     if (!reservation.isDriven || !isStopped()) await pins.setUp(reservation, before.value);
     else if ((await safety.makeSafe([reservation], "stopped")).length > 0) onUnfinished();
   } catch (error) {
-    onError(error, `Could not put ${reservation.record.resource} back into its mode`);
+    onError(error, `Could not restore the previous mode of ${reservation.record.resource}`);
     if (hasEnded()) return;
     reservation.setMode(before, isStopped() ? null : before.kept);
     reservation.phase = "setting-up";

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import { risingIds } from "./rising-ids.ts";
 
-describe("ids of reservations", () => {
-  it("are new ULIDs, and count on from the highest that there is when those would be lower", () => {
+describe("reservation ids", () => {
+  it("are new ULIDs, or increment the highest existing id if a ULID would be lower", () => {
     const ulids = ["01ARZ3NDEKTSV4RRFFQ69G5FAV", "01ARZ3NDEK0000000000000000", "01ARZ3NDEM0000000000000000"];
     const present: string[] = [];
     const newId = risingIds(
@@ -18,7 +18,7 @@ describe("ids of reservations", () => {
     expect(next()).toBe("01ARZ3NDEN0000000000000001");
   });
 
-  it("put nobody ahead in line whose clock was set back, over a restart neither", async () => {
+  it("preserve queue order when the clock is set back, even across a restart", async () => {
     const machine = new OwnerFixture();
     await machine.begin();
     await machine.reserve({ resource: "GPIO18", ttlMs: null });

@@ -33,7 +33,7 @@ async function grant(tokens: Tokens): Promise<string> {
 }
 
 describe("Tokens", () => {
-  it("keeps rising after an old copy of the card is put back", async () => {
+  it("keeps increasing after an old copy of the card is restored", async () => {
     await grant(start());
     const copy = { ...card };
     await grant(start());
@@ -42,25 +42,25 @@ describe("Tokens", () => {
     expect(compareTokens(await grant(start()), lost)).toBeGreaterThan(0);
   });
 
-  it("stores the epoch before the first token, so that a version which only counts starts continues above it", async () => {
+  it("saves the epoch before the first token, so that an older version continues above it", async () => {
     const { bootEpoch } = parseToken(await grant(start()));
     expect(card.epoch).toBe(bootEpoch);
   });
 
-  it("writes to the card once in a run, and only if it grants something", async () => {
+  it("writes to the card once per run, and only if it grants something", async () => {
     const tokens = start();
     expect(card.writes).toBe(0);
     for (let count = 0; count < 20; count++) await grant(tokens);
     expect(card.writes).toBe(1);
   });
 
-  it("keeps rising when the clock is set back", async () => {
+  it("keeps increasing when the clock is set back", async () => {
     const before = await grant(start());
     clockErrorMs = -DAY_MS;
     expect(compareTokens(await grant(start()), before)).toBeGreaterThan(0);
   });
 
-  it("catches up once a copy that started with the time of its image learns the right time", async () => {
+  it("catches up once a card copy that booted with a stale clock learns the time", async () => {
     const copy = { ...card };
     const lost = await grant(start());
     card = copy;
@@ -71,7 +71,7 @@ describe("Tokens", () => {
     expect(compareTokens(await grant(tokens), lost)).toBeGreaterThan(0);
   });
 
-  it("does not repeat a token of a copy whose count a wrong clock has left in the future", async () => {
+  it("does not repeat a token on a card copy whose epoch a wrong clock put in the future", async () => {
     clockErrorMs = 365 * DAY_MS;
     await grant(start());
     clockErrorMs = 0;
@@ -81,20 +81,20 @@ describe("Tokens", () => {
     expect(compareTokens(await grant(start()), lost)).toBeGreaterThan(0);
   });
 
-  it("leaves the epoch of a record from a lost run, whose later tokens it cannot know", async () => {
+  it("moves past the epoch of a record from a lost run", async () => {
     const tokens = start();
     const { bootEpoch } = parseToken(await grant(tokens));
     tokens.observe({ token: `${bootEpoch + 50}.1` } as ReservationRecord);
     expect(parseToken(await grant(tokens)).bootEpoch).toBe(bootEpoch + 51);
   });
 
-  it("reports a full disk as such", async () => {
+  it("reports a full disk", async () => {
     const saveBootEpoch = () => Promise.reject(Object.assign(new Error("no space"), { code: "ENOSPC" }));
     const tokens = new Tokens({ clock, saveBootEpoch, trustedNow: () => clock.now() }, { bootEpoch: 1 });
     await expect(tokens.prepare()).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
   });
 
-  it("gives out no token while the epoch cannot be stored", async () => {
+  it("issues no token while the epoch cannot be saved", async () => {
     const tokens = start();
     card.isBroken = true;
     await expect(grant(tokens)).rejects.toMatchObject({ code: "UNAVAILABLE" });

@@ -71,7 +71,7 @@ export class Tokens {
       await saveBootEpoch(epoch).catch((cause: unknown) => {
         if (errorCode(cause) === "ENOSPC")
           throw new MeshError("RESOURCE_EXHAUSTED", "Could not grant the pin: the disk is full", { cause });
-        throw new MeshError("UNAVAILABLE", "Could not store the epoch of this node's tokens", { cause });
+        throw new MeshError("UNAVAILABLE", "Could not save this node's token epoch", { cause });
       });
       this.#epoch = epoch;
       this.#seq = 0;

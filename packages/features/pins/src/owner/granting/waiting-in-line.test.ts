@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { GpioQuota } from "../../contract/schemas/safety.ts";
 import { author, codeOf, NODE, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 
-describe("who gets a pin", () => {
+describe("granting a pin", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -13,7 +13,7 @@ describe("who gets a pin", () => {
   const states = async () =>
     (await machine.list()).map(({ record, position }) => [record.holder.userName, record.state, position]);
 
-  it("lets people wait in line, and gives it to the first of the highest priority when it becomes free", async () => {
+  it("queues requests, and grants a freed pin to the first one with the highest priority", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000, priority: 5, ttlMs: 2_000 }, originOf("eve"));
@@ -40,7 +40,7 @@ describe("who gets a pin", () => {
     ]);
   });
 
-  it("takes out of the line who has waited long enough, or gives up", async () => {
+  it("removes a request from the queue when it times out or is cancelled", async () => {
     await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.reserve({ resource: "GPIO18", waitMs: 1_000 }, originOf("bob"));
     const eve = await machine.reserve({ resource: "GPIO18", waitMs: 5_000 }, originOf("eve"));
@@ -54,7 +54,7 @@ describe("who gets a pin", () => {
     expect(await states()).toEqual([["ada", "granted", null]]);
   });
 
-  it("gives nothing to a user who was removed while waiting, and goes on with the next", async () => {
+  it("skips a queued user who has been removed", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000, ttlMs: null }, originOf("bob"));
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("eve"));
@@ -68,7 +68,7 @@ describe("who gets a pin", () => {
     ]);
   });
 
-  it("keeps the line over a restart", async () => {
+  it("keeps the queue across a restart", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
     await machine.kill();
@@ -82,7 +82,7 @@ describe("who gets a pin", () => {
     expect(await states()).toEqual([["bob", "granted", null]]);
   });
 
-  it("takes a pin from a holder of lower priority who has agreed to that, safe state first", async () => {
+  it("preempts a preemptible holder of lower priority, applying the safe state first", async () => {
     const held = await machine.reserve({ resource: "GPIO18", preemptible: true, onExpire: "low" });
     await machine.write(held, "high");
     const cursor = machine.service.changes.cursor();
@@ -101,7 +101,7 @@ describe("who gets a pin", () => {
     ]);
   });
 
-  it("does once what is asked twice with the same key, at the same time and after a restart", async () => {
+  it("is idempotent for one key, both concurrently and after a restart", async () => {
     const request = wanted({ resource: "GPIO18", ttlMs: null });
     const ask = () => machine.owner.reserve(request, originOf("ada", "the-same-key"));
     const [one, other] = await machine.finish(Promise.all([ask(), ask()]));
@@ -123,7 +123,7 @@ describe("who gets a pin", () => {
     expect((await machine.finish(bobs)).record.holder.userName).toBe("bob");
   });
 
-  it("tries again under the same key what has failed", async () => {
+  it("retries a failed request that is repeated with the same key", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     const ask = () => machine.reserve({ resource: "GPIO18" }, originOf("bob", "bobs-own-key"));
     expect(await codeOf(ask())).toBe("ALREADY_EXISTS");
@@ -131,7 +131,7 @@ describe("who gets a pin", () => {
     expect(await codeOf(ask())).toBe("ok");
   });
 
-  it("keeps tenants to their quotas, and the board to its power", async () => {
+  it("enforces tenant quotas and the board's power budget", async () => {
     const quota: GpioQuota = { namespace: "default", pins: 1 };
     await machine.finish(machine.settings.setQuota("default", quota, author()));
     await machine.reserve({ resource: "GPIO18" });
@@ -154,7 +154,7 @@ describe("who gets a pin", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO17" }))).toBe("RESOURCE_EXHAUSTED");
   });
 
-  it("names the field that is wrong", async () => {
+  it("names the invalid field", async () => {
     const fieldOf = async (wants: Parameters<OwnerFixture["reserve"]>[0]) => {
       const work = machine.reserve(wants);
       await expect(work).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });

@@ -1,13 +1,13 @@
 import { SingleTimer } from "@pi-controller/runtime";
 import { overdue } from "../../ledger/overdue.ts";
 import type { BaseParts } from "../base-parts.ts";
-import { type Endings, finishAll } from "./endings.ts";
+import { finishAll, type ReservationReleaser } from "./reservation-releaser.ts";
 
 /** Caps the timer delay, because the longest leases exceed the range of timers. */
 const MAX_WAIT_MS = 3_600_000;
 
 interface Parts extends Pick<BaseParts, "registry" | "clock" | "machineTime" | "enqueue" | "onFreed"> {
-  readonly endings: Endings;
+  readonly releaser: ReservationReleaser;
 }
 
 export interface Expiry {
@@ -22,7 +22,7 @@ export interface Expiry {
  * they leave the timer alone: it fires, finds nothing overdue, and is set again.
  */
 export function leaseExpiry(parts: Parts): Expiry {
-  const { registry, clock, machineTime, endings, enqueue } = parts;
+  const { registry, clock, machineTime, releaser, enqueue } = parts;
   const timer = new SingleTimer(clock, look);
   let isRunning = false;
 
@@ -34,7 +34,7 @@ export function leaseExpiry(parts: Parts): Expiry {
     if (nextMs !== null) timer.set(Math.min(nextMs - nowMs, MAX_WAIT_MS));
     const begun = ended.flatMap(({ id, reason }) => {
       const reservation = registry.get(id);
-      return reservation === undefined ? [] : [endings.begin([reservation], reason, "owner")];
+      return reservation === undefined ? [] : [releaser.begin([reservation], reason, "owner")];
     });
     if (begun.length > 0) enqueue(() => finishAll(parts, begun));
   }

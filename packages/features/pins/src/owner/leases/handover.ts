@@ -89,7 +89,7 @@ function holderNamed(parts: OwnerParts, userName: string): ReservationRecord["ho
 
 /** Implements `PinOwner.release` in the change queue. */
 export async function release(
-  { registry, endings, logger, safety, onFreed }: OwnerParts,
+  { registry, releaser, logger, safety, onFreed }: OwnerParts,
   id: ReservationId,
   options: ReleaseOptions,
   { requester, correlationId }: CallOrigin,
@@ -107,8 +107,8 @@ export async function release(
     logger.warn({ reservation: id, resource, by: requester.userName }, "Gave up sending a safe transaction");
   }
   const reason = options.force ? "forced" : "released";
-  const ending = endings.begin([reservation], reason, requester.userName);
-  const unsafe = await endings.finish(ending, { correlationId });
+  const ending = releaser.begin([reservation], reason, requester.userName);
+  const unsafe = await releaser.finish(ending, { correlationId });
   await onFreed();
   if (unsafe.length === 0) return;
   const problem = reservation.pin.fault ?? "the hardware has a fault";

@@ -14,14 +14,14 @@ const leases: Leases = {
   stops: [],
 };
 
-describe("the file of leases", () => {
+describe("LeaseFile", () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "gpio-leases-"));
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  it("gives back what was saved, in one page", async () => {
+  it("loads what was saved, from a single page", async () => {
     const path = join(folder, "leases");
     const file = new LeaseFile({ snapshot: () => leases, page: unsyncedPageFile({ path }) });
     expect(await file.load()).toBeUndefined();
@@ -31,7 +31,7 @@ describe("the file of leases", () => {
     expect(await loaded(path)).toEqual(leases);
   });
 
-  it("has what stood when the last save was asked for, whatever was under way then", async () => {
+  it("contains the state of the last save when saves overlap", async () => {
     let now = { ...leases };
     const path = join(folder, "leases");
     const file = new LeaseFile({ snapshot: () => now, page: unsyncedPageFile({ path }) });
@@ -47,7 +47,7 @@ describe("the file of leases", () => {
     await file.close();
   });
 
-  it("reads a file that is shorter or longer than the one before", async () => {
+  it("reads a file that is shorter or longer than the previous one", async () => {
     const path = join(folder, "leases");
     const many = Object.fromEntries(
       Array.from({ length: 300 }, (_, index) => [
@@ -64,17 +64,17 @@ describe("the file of leases", () => {
   });
 
   it.each([
-    ["empty", ""],
-    ["of somebody else", "hello\n"],
-    ["whose checksum is of something else", "00000000 2\n{}"],
-    ["that says it is longer than it is", "bfd7c0ba 900\n{}"],
-  ])("counts one %s as none", async (_, text) => {
+    ["is empty", ""],
+    ["has another format", "hello\n"],
+    ["has a wrong checksum", "00000000 2\n{}"],
+    ["is shorter than its stated length", "bfd7c0ba 900\n{}"],
+  ])("ignores a file that %s", async (_, text) => {
     const path = join(folder, "leases");
     writeFileSync(path, text);
     expect(await loaded(path)).toBeUndefined();
   });
 
-  it("never takes a torn one for a whole one", () => {
+  it("never accepts a torn write as valid", () => {
     const whole = encodePage(leases);
     for (let seed = 1; seed <= 500; seed++) {
       const random = seededRandom(seed);

@@ -30,7 +30,7 @@ export function leaseNotes({ leases, expiry, clock, onError }: Parts): LeaseNote
     try {
       await leases.save();
     } catch (error) {
-      onError(error, "Could not note when leases end: a restart may end them early");
+      onError(error, "Failed to save lease expiry times: a restart may end leases early");
     }
   }
 

@@ -39,20 +39,20 @@ const leases: Leases = {
   stops: [],
 };
 
-describe("a lease at the start", () => {
+describe("a lease at startup", () => {
   it("survives a restart but not a reboot if it is tied to one boot", () => {
     const record = { ...recordOf(null), onlyInBoot: "one" };
     expect(termAtStart(record, leases, at(0))).toMatchObject({ kind: "stands" });
     expect(termAtStart(record, leases, at(0, { bootId: "two" }))).toEqual({ kind: "over" });
   });
 
-  it("goes on to its very end while the machine went on, whatever the wall clock says", () => {
+  it("uses uptime rather than the wall clock if the machine has not rebooted", () => {
     const now = { ...at(9_999), wallMs: GRANTED_MS - 3_600_000 };
     expect(termAtStart(recordOf(10_000), leases, now)).toMatchObject({ kind: "stands", endsAtMs: 110_000 });
     expect(termAtStart(recordOf(10_000), leases, at(10_000)).kind).toBe("over");
   });
 
-  it("goes by what was granted when that was after the others were written down, and by no wall clock", () => {
+  it("uses the grant's uptime deadline if the grant is newer than the lease file", () => {
     const granted = { ...recordOf(10_000), uptimeEnd: { bootId: "one", endsAtMs: 112_000 } };
     const now = { ...at(4_000), wallMs: 0 };
     const terms = { kind: "stands", endsAtMs: 112_000 };
@@ -68,30 +68,30 @@ describe("a lease at the start", () => {
     expect(termAtStart(granted, undefined, other)).toMatchObject({ endsAtMs: 20 + 6_000 });
   });
 
-  it("goes by the wall clock after a restart of the machine", () => {
+  it("uses the wall clock after a reboot", () => {
     const now = at(4_000, { bootId: "other", uptimeMs: 20 });
     expect(termAtStart(recordOf(10_000), leases, now)).toMatchObject({ endsAtMs: 20 + 6_000 });
     expect(termAtStart(recordOf(10_000), leases, at(10_000, { bootId: "other" })).kind).toBe("over");
   });
 
-  it("is over when the clock is behind what was known already", () => {
+  it("has expired if the clock is behind the last known time", () => {
     expect(termAtStart(recordOf(10_000), leases, at(999, { bootId: "other" })).kind).toBe("over");
     expect(termAtStart(recordOf(10_000), undefined, at(-1)).kind).toBe("over");
   });
 
-  it("never has longer than one term", () => {
+  it("never has more than one full term left", () => {
     const ahead = { ...leases, leases: { [ULID]: { endsAtMs: 999_000, ttlMs: 10_000 } } };
     expect(termAtStart(recordOf(10_000), ahead, at(1_000))).toMatchObject({ endsAtMs: 101_000 + 10_000 });
   });
 
-  it("goes by what was granted when nothing was written down of it", () => {
+  it("falls back to the grant if the lease file has no entry for it", () => {
     for (const none of [undefined, { ...leases, leases: {} }]) {
       expect(termAtStart(recordOf(10_000), none, at(4_000))).toMatchObject({ endsAtMs: 110_000 });
       expect(termAtStart(recordOf(10_000), none, at(10_000)).kind).toBe("over");
     }
   });
 
-  it("stands for ever when it has no term, unless its end has begun", () => {
+  it("never expires if it has no term, unless it is already being ended", () => {
     expect(termAtStart(recordOf(null), undefined, at(1e12))).toMatchObject({
       kind: "stands",
       endsAtMs: null,
@@ -100,7 +100,7 @@ describe("a lease at the start", () => {
     expect(termAtStart(markedAsEnded(recordOf(10_000)), leases, at(1_000)).kind).toBe("over");
   });
 
-  it("waits no longer than it wanted to, whatever the clock was set to", () => {
+  it("does not extend a queued request's wait when the clock changes", () => {
     const waiting = { ...recordOf(null), waitsUntil: iso(GRANTED_MS + 5_000) };
     expect(waitAtStart(waiting, at(2_000))).toBe(102_000 + 3_000);
     expect(waitAtStart(waiting, { ...at(2_000), wallMs: 0 })).toBe(102_000 + 5_000);

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, EPOCH, LEASES, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 
-describe("leases of pins", () => {
+describe("pin leases", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -9,7 +9,7 @@ describe("leases of pins", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  it("grants a pin to one, who drives it, and refuses it to another", async () => {
+  it("give one holder exclusive use of a pin", async () => {
     const held = await machine.reserve({ resource: "18", mode: { initial: "high" } });
     expect(held).toMatchObject({
       gpio: 18,
@@ -22,7 +22,7 @@ describe("leases of pins", () => {
     expect(machine.told("gpio.reservation.granted")).toMatchObject([{ resource: "GPIO18", holder: "ada" }]);
   });
 
-  it("lets only the holder write, with the token of the grant", async () => {
+  it("allow writes only by the holder, with the grant's token", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     expect(await machine.write(held, "high", originOf("bob"))).toBe("PERMISSION_DENIED");
     const { record } = held;
@@ -33,7 +33,7 @@ describe("leases of pins", () => {
     expect(machine.level(18)).toBe("low");
   });
 
-  it("puts a pin into its safe state when the lease ends, and refuses its holder from then on", async () => {
+  it("put the pin into its safe state at expiry, and reject the holder afterwards", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000, onExpire: "high" });
     await machine.run(999);
     expect(machine.level(18)).toBe("low");
@@ -47,7 +47,7 @@ describe("leases of pins", () => {
     expect(next.record.token).toMatch(/^\d+\.2$/);
   });
 
-  it("refuses a holder who was paused past their lease before any timer has gone off", async () => {
+  it("reject a holder after expiry, even before the timer has fired", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000, onExpire: "low" });
     // Time passes for the machine while nothing of this process runs.
     const uptimeMs = machine.uptimeMs.bind(machine);
@@ -61,7 +61,7 @@ describe("leases of pins", () => {
     expect(machine.level(18)).toBe("low");
   });
 
-  it("goes on with a lease that is renewed, and puts none of that into the document", async () => {
+  it("are extended by a renewal, without a write to the document", async () => {
     const { record } = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
     const before = machine.documents.status().nodeBytes;
     for (let time = 0; time < 5; time++) {
@@ -80,7 +80,7 @@ describe("leases of pins", () => {
     expect(await machine.list()).toEqual([]);
   });
 
-  it("ends a lease whose holder does not write for as long as they agreed to", async () => {
+  it("end when the holder does not write within the watchdog timeout", async () => {
     const held = await machine.reserve({
       resource: "GPIO18",
       ttlMs: 60_000,
@@ -102,7 +102,7 @@ describe("leases of pins", () => {
     ["high", "high"],
     ["hold", "high"],
     ["input", "low"],
-  ] as const)("leaves a pin as %s on release", async (onExpire, level) => {
+  ] as const)("leave the pin as %s on release", async (onExpire, level) => {
     const held = await machine.reserve({ resource: "GPIO18", onExpire });
     await machine.write(held, "high");
     await machine.release(held);
@@ -112,7 +112,7 @@ describe("leases of pins", () => {
     if (onExpire === "input") expect(machine.level(18)).toBe("high");
   });
 
-  it("lets go of a pin of which nobody knows any more, and says so to nobody", async () => {
+  it("can be released twice, with only one event", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     await machine.release(held);
     await machine.release(held);
@@ -120,7 +120,7 @@ describe("leases of pins", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("ok");
   });
 
-  it("takes a pin from its holder by force only for those who may", async () => {
+  it("can be released by force only with the required right", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     const force = { token: undefined, force: true };
     const mayNot = {
@@ -139,7 +139,7 @@ describe("leases of pins", () => {
     expect(machine.told("gpio.reservation.ended")).toMatchObject([{ reason: "forced", by: "bob" }]);
   });
 
-  it("hands a lease over with a new token, and the pin as it is", async () => {
+  it("can be transferred, with a new token and an unchanged pin", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     await machine.write(held, "high");
     const { id, token } = held.record;
@@ -160,14 +160,14 @@ describe("leases of pins", () => {
     expect(machine.told("gpio.reservation.transferred")).toMatchObject([{ from: "ada", holder: "bob" }]);
   });
 
-  it("answers nothing before its start and after its stop", async () => {
+  it("are unavailable before the owner starts and after it stops", async () => {
     await machine.end();
     expect(await codeOf(machine.owner.list(undefined, originOf()))).toBe("UNAVAILABLE");
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("UNAVAILABLE");
   });
 });
 
-describe("leases over a restart", () => {
+describe("a restart", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -175,7 +175,7 @@ describe("leases over a restart", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  it("restores what still stands: the same grant under the same token", async () => {
+  it("restores active grants with the same tokens", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 10_000, mode: { initial: "high" } });
     await machine.write(held, "low");
     await machine.restart();
@@ -189,7 +189,7 @@ describe("leases over a restart", () => {
     expect(await machine.write(held, "low")).toBe("ABORTED");
   });
 
-  it("knows of renewals that no document has", async () => {
+  it("preserves renewals that are not in any document", async () => {
     const { record } = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
     await machine.run(900);
     await machine.finish(machine.owner.renew(record.id, { token: record.token ?? "" }, originOf()));
@@ -199,7 +199,7 @@ describe("leases over a restart", () => {
     expect(restored).toMatchObject({ record: { id: record.id }, remainingMs: 500 });
   });
 
-  it("ends what was over while the process was away, with the safe state on the pin", async () => {
+  it("ends leases that expired in the meantime, and makes their pins safe", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000, onExpire: "high" });
     await machine.kill();
     await machine.run(1_000);
@@ -212,7 +212,7 @@ describe("leases over a restart", () => {
     expect(machine.told("gpio.reservation.ended")).toHaveLength(1);
   });
 
-  it("goes by the wall clock after a reboot of the machine, and never longer than one term", async () => {
+  it("uses the wall clock after a reboot, capped at one term", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 10_000 });
     await machine.kill();
     machine.reboot();
@@ -228,7 +228,7 @@ describe("leases over a restart", () => {
     expect(await machine.list()).toEqual([]);
   });
 
-  it("restores a grant that ends at a reboot after a restart, but makes its pin safe after a reboot", async () => {
+  it("restores a grant that is tied to one boot, but a reboot makes its pin safe", async () => {
     const request = wanted({ resource: "GPIO18", ttlMs: null, mode: { initial: "high" }, onExpire: "low" });
     await machine.finish(machine.owner.reserve({ ...request, endsAtReboot: true }, originOf()));
     await machine.kill();
@@ -241,7 +241,7 @@ describe("leases over a restart", () => {
     expect(await machine.list()).toEqual([]);
   });
 
-  it("goes by what was granted when the file of leases is torn", async () => {
+  it("falls back to the grants when the lease file is torn", async () => {
     await machine.reserve({ resource: "GPIO18", ttlMs: 10_000 });
     await machine.reserve({ resource: "GPIO17", ttlMs: 1_000 });
     await machine.kill();
@@ -251,7 +251,7 @@ describe("leases over a restart", () => {
     expect(await machine.list()).toMatchObject([{ remainingMs: 8_000, record: { resource: "GPIO18" } }]);
   });
 
-  it("keeps what stands until it is released, and its last value", async () => {
+  it("keeps a reservation without a lease, and its last value", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.write(held, "high");
     await machine.kill();
@@ -262,7 +262,7 @@ describe("leases over a restart", () => {
     expect(await machine.write(held, "low")).toBe("ok");
   });
 
-  it("leaves outputs safe when the peer stops in good order, and takes them up again", async () => {
+  it("restores outputs that a clean shutdown left safe", async () => {
     const kept = await machine.reserve({ resource: "GPIO18", ttlMs: null, onExpire: "low" });
     const left = await machine.reserve({ resource: "GPIO17", ttlMs: null, onExpire: "hold" });
     await machine.write(kept, "high");
@@ -274,7 +274,7 @@ describe("leases over a restart", () => {
     expect(machine.told("gpio.reservation.ended")).toEqual([]);
   });
 
-  it("leaves kept outputs as they are while the peer restarts, and makes all others safe", async () => {
+  it("leaves kept outputs unchanged, and makes all others safe", async () => {
     const wants = { onExpire: "low", mode: { initial: "high" } } as const;
     const stay = [
       await machine.reserve({ ...wants, resource: "GPIO17", ttlMs: null }),
@@ -297,7 +297,7 @@ describe("leases over a restart", () => {
     expect(levels()).toEqual(["low", "low", "low", "low", "low"]);
   });
 
-  it("has outputs be safe after a reboot, and drives nothing that was granted, where it may not use its pins", async () => {
+  it("of a suspended node puts outputs into their safe states instead of restoring them", async () => {
     const relay = await machine.reserve({ resource: "GPIO18", ttlMs: null, keep: true, onExpire: "high" });
     const pump = await machine.reserve({ resource: "GPIO17", ttlMs: null, keep: true, onExpire: "low" });
     expect([await machine.write(relay, "low"), await machine.write(pump, "high")]).toEqual(["ok", "ok"]);

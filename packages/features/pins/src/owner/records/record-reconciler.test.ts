@@ -4,12 +4,12 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
 import { EPOCH, OwnerFixture, originOf, testSeal } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { type Envelope, Sealed } from "./sealing.ts";
+import { type Envelope, SealedCollection } from "./sealing.ts";
 
-const sealed = new Sealed(testSeal, reservationsCollection);
-const sealedAsStop = new Sealed(testSeal, stopsCollection);
+const sealed = new SealedCollection(testSeal, reservationsCollection);
+const sealedAsStop = new SealedCollection(testSeal, stopsCollection);
 
-describe("what comes into the own document of a node from elsewhere", () => {
+describe("a foreign change to a node's own document", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -46,7 +46,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     return { held, kept };
   };
 
-  it("is ignored and taken out when the node did not write it; said once", async () => {
+  it("is ignored, removed and logged once", async () => {
     const held = await machine.reserve({ resource: "GPIO17" });
     // From an earlier run, like the records recovered after a disk loss.
     const forged = otherOf(held, { resource: "GPIO18", mode: { ...output, initial: "high" }, token: "0.5" });
@@ -55,10 +55,10 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(machine.drives(18)).toBe("input");
     expect(await resources()).toEqual(["GPIO17"]);
     expect(storedIds()).toEqual([held.record.id]);
-    expect(machine.log).toEqual([expect.stringContaining("is undone")]);
+    expect(machine.log).toEqual([expect.stringContaining("Reverting changes")]);
   });
 
-  it("is not believed after a restart either, nor under another key than its own", async () => {
+  it("is ignored after a restart too, as is a genuine record under the wrong key", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null });
     const genuine = stored().get(held.record.id) ?? {};
     const forged = otherOf(held, { resource: "GPIO18", mode: { ...output, initial: "high" } });
@@ -72,7 +72,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(await machine.write(held, "high")).toBe("ok");
   });
 
-  it("keeps no token and no id from being given out, however high those of a forged record are", async () => {
+  it("cannot exhaust tokens or ids with very high values", async () => {
     const held = await machine.reserve({ resource: "GPIO17" });
     const id = `${held.record.id.slice(0, 8)}-7${"Z".repeat(25)}`;
     const { mac } = stored().get(held.record.id) ?? {};
@@ -86,7 +86,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(next.record.id > held.record.id && next.record.id < id).toBe(true);
   });
 
-  it("changes nothing of what stands: it is written again as it was, and goes on from there", async () => {
+  it("cannot roll back or delete an active reservation", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     const before = stored().get(held.record.id) ?? {};
     const transfer = { token: held.record.token ?? "", to: "bob" };
@@ -107,7 +107,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect((await machine.list())[0]?.record.holder.userName).toBe("bob");
   });
 
-  it("brings no grant back that has ended, neither in this life nor after a restart", async () => {
+  it("cannot revive an ended grant, before or after a restart", async () => {
     const { held, kept } = await endedOne();
     await put(held.record.id, kept);
     expect([machine.drives(18), await resources(), storedIds()]).toEqual(["low", [], []]);
@@ -117,14 +117,14 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(machine.level(18)).toBe("low");
   });
 
-  it("brings none back that comes between the look at the disk and the start of the owner", async () => {
+  it("cannot revive an ended grant during startup", async () => {
     const { held, kept } = await endedOne();
     machine.whileStarting = () => stored().put(held.record.id, kept);
     await machine.restart();
     expect([machine.level(18), await resources(), storedIds()]).toEqual(["low", [], []]);
   });
 
-  it("brings back what stands of a node that has lost its disk, once", async () => {
+  it("restores active grants once if the node has lost its disk", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     const other = await machine.reserve({ resource: "GPIO27", ttlMs: null }, originOf("bob"));
     await machine.write(held, "high");
@@ -144,7 +144,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(await resources()).toEqual(["GPIO27"]);
   });
 
-  it("neither sets nor clears an emergency stop of the node", async () => {
+  it("can neither set nor clear the node's emergency stop", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null });
     const forged = {
       id: "forged",

@@ -59,7 +59,7 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
     hasToldOfOthers = true;
     logger.warn(
       { reservations: reservations.slice(0, 10) },
-      "Somebody has changed what this node's own document says of its reservations: that is undone",
+      "Reverting changes that another peer made to this node's reservation records",
     );
   }
 

@@ -2,7 +2,7 @@ import type { ReadonlyCollection, Transaction, WritableDocument } from "@pi-cont
 import type { ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { reservationsCollection } from "../../collections.ts";
 import type { Reservation } from "../reservation.ts";
-import { type Envelope, type Genuine, type Seal, Sealed } from "./sealing.ts";
+import { type Envelope, type Genuine, type Seal, SealedCollection } from "./sealing.ts";
 
 /**
  * This node's persistent reservation records. Writes are on disk when they resolve, and throw as `transact`. It tracks
@@ -10,14 +10,14 @@ import { type Envelope, type Genuine, type Seal, Sealed } from "./sealing.ts";
  */
 export class Records {
   readonly #own: WritableDocument;
-  readonly #sealed: Sealed<ReservationRecord>;
+  readonly #sealed: SealedCollection<ReservationRecord>;
   readonly #macs: ReadonlyCollection<Pick<Envelope, "mac">>;
   /** The MAC of each record's latest version, by id, including writes in flight. */
   readonly #latest = new Map<ReservationId, string>();
 
   constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
     this.#own = components.own;
-    this.#sealed = new Sealed(components.seal, reservationsCollection);
+    this.#sealed = new SealedCollection(components.seal, reservationsCollection);
     this.#macs = components.own.collection(this.#sealed.macs);
   }
 

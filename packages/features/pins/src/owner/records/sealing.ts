@@ -32,7 +32,7 @@ export interface Genuine<T> {
  * believe that it lost part of it, so each record carries a MAC. The MAC covers all stored fields, including those
  * unknown to this version.
  */
-export class Sealed<T extends { readonly id: string }> {
+export class SealedCollection<T extends { readonly id: string }> {
   /** The raw collection. Its records must not be trusted until `open` has verified them. */
   readonly collection: CollectionDefinition<Envelope>;
   /** The same collection without the records' content, which is cheaper to read. */
@@ -119,8 +119,8 @@ export class StoredAtStart {
   read(): void {
     if (this.#reservations !== undefined) return;
     const { own, seal } = this.#components;
-    this.#reservations = new Sealed(seal, reservationsCollection).in(own);
-    this.#stops = new Sealed(seal, stopsCollection).in(own);
+    this.#reservations = new SealedCollection(seal, reservationsCollection).in(own);
+    this.#stops = new SealedCollection(seal, stopsCollection).in(own);
   }
 
   get reservations(): ReadonlyMap<string, Genuine<ReservationRecord>> {

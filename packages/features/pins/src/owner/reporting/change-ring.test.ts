@@ -17,8 +17,8 @@ const change = (gpio: number, n: number): GpioChange => ({
   kernelTimestampNs: String(n),
 });
 
-describe("the ring of changes", () => {
-  it("gives each reader what came after its cursor, in order, as much as it takes", () => {
+describe("ChangeRing", () => {
+  it("returns the changes after a reader's cursor, in order and up to its limit", () => {
     const ring = new ChangeRing("1");
     const cursor = ring.cursor();
     for (let number = 0; number < 5; number++) ring.add(change(4, number));
@@ -29,7 +29,7 @@ describe("the ring of changes", () => {
     expect([first.coalesced, rest.coalesced]).toEqual([0, 0]);
   });
 
-  it("tells a slow reader how many it missed, and the last change of each pin among them", () => {
+  it("gives a slow reader the number of missed changes, and the last one for each pin", () => {
     const ring = new ChangeRing("1", 4);
     const cursor = ring.cursor();
     ring.add(change(4, 0));
@@ -40,7 +40,7 @@ describe("the ring of changes", () => {
     expect(coalesced).toBe(3);
   });
 
-  it("counts what the kernel lost, once for each reader", () => {
+  it("reports edges that the kernel lost once to each reader", () => {
     const ring = new ChangeRing("1");
     const cursor = ring.cursor();
     ring.add(change(4, 0), 7);
@@ -52,7 +52,7 @@ describe("the ring of changes", () => {
   });
 
   it.each(["", "2.0.0", "1.99.0", "1.-1.0", "1.0", "1.x.0", "1.0.5"])(
-    "begins anew for the cursor %o",
+    "starts afresh for the cursor %o",
     (cursor) => {
       const ring = new ChangeRing("1");
       ring.add(change(4, 0));
@@ -60,7 +60,7 @@ describe("the ring of changes", () => {
     },
   );
 
-  it("calls those who wait once until somebody reads", () => {
+  it("notifies waiters only once until the next read", () => {
     const ring = new ChangeRing("1");
     let calls = 0;
     const unsubscribe = ring.observe(() => calls++);
@@ -76,7 +76,7 @@ describe("the ring of changes", () => {
     expect(calls).toBe(2);
   });
 
-  it("accounts for every change, no matter who reads when and how much", () => {
+  it("accounts for every change under any read pattern", () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seededRandom(seed);
       const ring = new ChangeRing("1", 8);

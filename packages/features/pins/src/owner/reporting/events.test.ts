@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
-describe("what an owner tells of reservations", () => {
-  it("is bounded for each tenant, and leaves stops and other tenants as they are", async () => {
+describe("reservation events", () => {
+  it("are rate-limited per tenant, without affecting stops or other tenants", async () => {
     const machine = new OwnerFixture();
     await machine.begin();
     for (let round = 0; round < 300; round++) {
@@ -11,7 +11,7 @@ describe("what an owner tells of reservations", () => {
     const told = () => machine.told("gpio.reservation.granted");
     expect(told().length).toBeGreaterThanOrEqual(100);
     expect(told().length).toBeLessThan(110);
-    expect(machine.log).toEqual([expect.stringContaining("left out")]);
+    expect(machine.log).toEqual([expect.stringContaining("some were dropped")]);
     await machine.reserve({ resource: "GPIO17", namespace: "quiet" });
     expect(told().at(-1)).toMatchObject({ namespace: "quiet" });
     await machine.finish(machine.owner.stop({ reason: "" }, originOf()));

@@ -28,10 +28,7 @@ export function budgetedEvents(
       const teller = "namespace" in data ? data.namespace : `hardware:${type}`;
       if (!isStop && tellers.take(teller, clock.monotonic()) > 0) {
         limiter.limit("budget", (suppressed) =>
-          logger.warn(
-            { type, teller, suppressed },
-            "More happens at pins than is told; some events are left out",
-          ),
+          logger.warn({ type, teller, suppressed }, "Pin events exceeded the rate limit; some were dropped"),
         );
         return;
       }

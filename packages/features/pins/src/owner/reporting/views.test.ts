@@ -3,7 +3,7 @@ import { OwnerFixture } from "../../testing/owner.fixture.ts";
 import { Registry } from "../registry.ts";
 import { describeOwn } from "./views.ts";
 
-describe("what a node tells of its header", () => {
+describe("a node's header description", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -11,7 +11,7 @@ describe("what a node tells of its header", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  it("is which pins carry a bus or a UART at the moment", () => {
+  it("shows which pins a bus or UART currently uses", () => {
     const hardware = { ...machine.wire.hardware(machine.hardware), uarts: ["uart-1"] };
     const asOf = "2026-01-01T00:00:00.000Z";
     const own = describeOwn({ hardware, registry: new Registry(), stops: [], boardMilliwatts: null, asOf });

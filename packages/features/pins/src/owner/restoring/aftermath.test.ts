@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 /** What is left behind by a disk, hardware or requests that fail in the middle of something. */
-describe("after something failed half way", () => {
+describe("after a partial failure, the owner", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -14,7 +14,7 @@ describe("after something failed half way", () => {
   const states = async () =>
     (await machine.list()).map(({ record }) => [record.holder.userName, record.state] as const);
 
-  it("grants a pin to the next in line as soon as the disk takes it, though nothing else ends", async () => {
+  it("grants a pin to the next queued request as soon as the disk recovers", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
     await machine.reserve({ resource: "GPIO18", ttlMs: null, waitMs: 3_600_000 }, originOf("bob"));
     // The end of the lease is written down, and then the disk is full.
@@ -35,7 +35,7 @@ describe("after something failed half way", () => {
     expect(await states()).toEqual([["bob", "granted"]]);
   });
 
-  it("tries to stop outputs again although the disk is full", async () => {
+  it("retries stopping outputs even if the disk is full", async () => {
     const ends = await machine.reserve({ resource: "GPIO17", ttlMs: 1_000 });
     const motor = await machine.reserve({ resource: "GPIO18", ttlMs: null, onExpire: "low" });
     await machine.write(motor, "high");
@@ -51,7 +51,7 @@ describe("after something failed half way", () => {
     machine.disk.isFull = false;
   });
 
-  it("gives the pin to the next in line when what pre-empted its holder cannot be set up", async () => {
+  it("grants the pin to the next queued request if a preempting one cannot be set up", async () => {
     await machine.reserve({ resource: "GPIO12", ttlMs: null, preemptible: true });
     await machine.reserve({ resource: "GPIO12", waitMs: 60_000 }, originOf("bob"));
     Object.assign(machine.hardware.pwm, {
@@ -71,7 +71,7 @@ describe("after something failed half way", () => {
     expect(await states()).toEqual([["bob", "granted"]]);
   });
 
-  it("keeps the value that was written last, whatever was on its way to the disk before it", async () => {
+  it("keeps the last written value, regardless of earlier pending saves", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     const { id, token } = held.record;
     const write = (level: "low" | "high") =>
@@ -88,7 +88,7 @@ describe("after something failed half way", () => {
     }
   });
 
-  it("tries once more at a stop to make safe what could not be made safe when its lease ended", async () => {
+  it("retries at shutdown a safe state that failed at the end of a lease", async () => {
     const held = await machine.reserve({ resource: "GPIO18", onExpire: "low" });
     await machine.write(held, "high");
     const works = machine.breakGpio();
@@ -99,7 +99,7 @@ describe("after something failed half way", () => {
     expect(machine.level(18)).toBe("low");
   });
 
-  it("ends a PWM signal whose end has failed before", async () => {
+  it("retries ending a PWM signal", async () => {
     const pwm = await machine.reserve({
       resource: "GPIO17",
       mode: { kind: "pwm", frequencyHz: 50, dutyCycle: 0.5 },
@@ -123,7 +123,7 @@ describe("after something failed half way", () => {
     expect([...levels]).toEqual(["low"]);
   });
 
-  it("stops outputs in front of however many writes", async () => {
+  it("stops outputs ahead of any backlog of writes", async () => {
     const pwm = await machine.reserve({
       resource: "GPIO17",
       mode: { kind: "pwm", frequencyHz: 50, dutyCycle: 1 },

@@ -81,7 +81,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
       expect(await machine.write(result as OwnedReservation, "high", originOf("bob"))).toBe("ok");
     },
   },
-  "a release that somebody waits for": {
+  "a release with a queued request": {
     ends: true,
     before: async (machine) => {
       const held = await machine.reserve({ resource: "GPIO18" });
@@ -100,7 +100,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
       expect(await machine.write(granted as OwnedReservation, "high", originOf("bob"))).toBe("ok");
     },
   },
-  "a value that is kept": {
+  "saving a kept value": {
     ends: false,
     before: async (machine) => [await machine.reserve({ resource: "GPIO18", ttlMs: null })],
     change: async (machine, [held]) => {
@@ -115,23 +115,20 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   },
 };
 
-describe("an owner that is killed in the middle", () => {
-  it.each(Object.entries(scenarios))(
-    "of %s, at any step, loses nothing and grants nothing twice",
-    async (_, scenario) => {
-      for (let steps = 0; steps < MAX_STEPS; steps++) {
-        const machine = new OwnerFixture();
-        try {
-          if (await survives(machine, scenario, steps)) return;
-        } catch (error) {
-          throw new Error(`Killed after ${steps} steps`, { cause: error });
-        } finally {
-          await machine.cleanUp();
-        }
+describe("an owner that is killed at any step", () => {
+  it.each(Object.entries(scenarios))("of %s loses nothing and grants nothing twice", async (_, scenario) => {
+    for (let steps = 0; steps < MAX_STEPS; steps++) {
+      const machine = new OwnerFixture();
+      try {
+        if (await survives(machine, scenario, steps)) return;
+      } catch (error) {
+        throw new Error(`Killed after ${steps} steps`, { cause: error });
+      } finally {
+        await machine.cleanUp();
       }
-      expect.unreachable(`it takes more than ${MAX_STEPS} steps`);
-    },
-  );
+    }
+    expect.unreachable(`it takes more than ${MAX_STEPS} steps`);
+  });
 });
 
 /** @returns whether all was done before the cut came */

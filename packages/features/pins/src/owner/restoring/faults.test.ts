@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
-describe("hardware that fails", () => {
+describe("a hardware failure", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -9,7 +9,7 @@ describe("hardware that fails", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  it("is told to who writes, in what is observed and once as an event; the lease stands", async () => {
+  it("is reported to the writer, in the pin's state and in one event, and keeps the lease", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     machine.simulation.pins.failWrites(18, 2);
     expect(await machine.write(held, "high")).toBe("UNAVAILABLE");
@@ -21,7 +21,7 @@ describe("hardware that fails", () => {
     expect(machine.told("gpio.hardware.failed")).toHaveLength(1);
   });
 
-  it("keeps a pin whose safe state cannot be set from everybody else, until it is set", async () => {
+  it("blocks a pin for others until its safe state has been set", async () => {
     const held = await machine.reserve({ resource: "GPIO18", onExpire: "low" });
     await machine.write(held, "high");
     const works = machine.breakGpio();
@@ -39,7 +39,7 @@ describe("hardware that fails", () => {
     expect(machine.told("gpio.reservation.ended")).toHaveLength(1);
   });
 
-  it("keeps trying to stop outputs that an emergency stop could not stop", async () => {
+  it("during an emergency stop is retried until the outputs are stopped", async () => {
     const bad = await machine.reserve({ resource: "GPIO18", onExpire: "low" });
     const good = await machine.reserve({ resource: "GPIO17", onExpire: "low" });
     await machine.write(bad, "high");
@@ -52,7 +52,7 @@ describe("hardware that fails", () => {
     expect(machine.level(18)).toBe("low");
   });
 
-  it("fails a grant whose pin cannot be set up, and leaves nothing of it", async () => {
+  it("during setup fails the grant, and leaves no trace of it", async () => {
     machine.simulation.pins.take(18, "another program");
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("FAILED_PRECONDITION");
     expect(await machine.list()).toEqual([]);
@@ -62,7 +62,7 @@ describe("hardware that fails", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("ok");
   });
 
-  it("keeps no peer from starting, and nobody from their lease", async () => {
+  it("neither prevents startup nor ends leases", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.write(held, "high");
     await machine.kill();
@@ -77,7 +77,7 @@ describe("hardware that fails", () => {
     expect(await machine.write(held, "low")).toBe("ok");
   });
 
-  it("is waited for as long as it may take, and no longer", async () => {
+  it("is reported when a driver call times out", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     const works = machine.breakGpio(undefined, () => new Promise(() => {}));
     expect(await machine.write(held, "high")).toBe("UNAVAILABLE");
@@ -85,7 +85,7 @@ describe("hardware that fails", () => {
     expect(await machine.write(held, "high")).toBe("ok");
   });
 
-  it("does not mistake a value that it cannot do for a fault", async () => {
+  it("is not reported for an unsupported value", async () => {
     const pwm = await machine.reserve({ resource: "GPIO12", mode: { kind: "pwm", frequencyHz: 50 } });
     const { id, token } = pwm.record;
     const write = { id, token: token ?? "", value: { frequencyHz: 20_000_000 } };
@@ -95,7 +95,7 @@ describe("hardware that fails", () => {
     expect((await machine.list())[0]?.observed).toMatchObject({ fault: null, frequencyHz: 50 });
   });
 
-  it("hides what is none of the asker's business", async () => {
+  it("does not leak internal error details to the caller", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     machine.breakGpio(undefined, async () => {
       throw new TypeError("cannot read properties of undefined (reading 'handle')");
@@ -107,7 +107,7 @@ describe("hardware that fails", () => {
     expect(JSON.stringify(result)).not.toContain("undefined");
   });
 
-  it("does not lose an acknowledged grant when the disk refuses the end of another", async () => {
+  it("does not lose an acknowledged grant when saving the end of another fails", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
     machine.disk.isFull = true;
     await machine.run(1_000);

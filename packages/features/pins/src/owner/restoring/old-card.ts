@@ -6,8 +6,8 @@ import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 import type { EmergencyStops } from "../stopping/emergency-stops.ts";
 
-/** Takes back whatever an old card says and the mesh does not confirm. None of this needs a MAC, because it only switches off. */
-export class OldCard {
+/** Reverts state from an old card that the mesh does not confirm. This needs no MAC, because it only switches outputs off. */
+export class OldCardRecovery {
   readonly #parts: OwnerParts;
   readonly #emergency: Pick<EmergencyStops, "adopt">;
   /** The stops that were taken over in this run, which a user may have cleared since. */
@@ -35,13 +35,13 @@ export class OldCard {
 
   /** Takes effect before it returns, and resolves when the drivers have answered. Never rejects. Follow it with `save`. */
   async apply(copy: NewerCopy): Promise<void> {
-    const { endings, onUnfinished, registry, safety, stored } = this.#parts;
+    const { releaser, onUnfinished, registry, safety, stored } = this.#parts;
     for (const stop of copy.all(stopsCollection)) if (!stored.stops.has(stop.id)) this.#adopt(stop);
     const newer = new Map(copy.all(reservationsCollection).map((record) => [record.id, record]));
     const verdicts = Map.groupBy(registry.all(), (each) =>
       judge(each, stored.reservations.get(each.id)?.record, newer.get(each.id)),
     );
-    const ending = endings.begin(verdicts.get("end") ?? [], "old card", "owner");
+    const ending = releaser.begin(verdicts.get("end") ?? [], "old card", "owner");
     const outdated = verdicts.get("drop value") ?? [];
     for (const reservation of outdated) {
       reservation.record = withoutValue(reservation.record);
@@ -55,9 +55,9 @@ export class OldCard {
 
   /** Puts the results on the disk. Call from the change queue. @throws as `Records` */
   async save(): Promise<void> {
-    const { endings, onFreed, records, registry, stops } = this.#parts;
+    const { releaser, onFreed, records, registry, stops } = this.#parts;
     const ended = registry.all().filter(({ end }) => end?.reason === "old card");
-    await endings.finish(endings.begin(ended, "old card", "owner"));
+    await releaser.finish(releaser.begin(ended, "old card", "owner"));
     const unsaved = [...this.#unsaved];
     // A holder may have kept a new value in the meantime.
     await records.change(unsaved, (record, { kept }) => ({ ...withoutValue(record), desired: kept }));

@@ -17,7 +17,7 @@ export interface Repairs {
  * stop, setting up granted pins, and persisting stops.
  */
 export function ownerRepairs(parts: OwnerParts): Repairs {
-  const { registry, endings, safety, stops, clock, random, enqueue, onFreed } = parts;
+  const { registry, releaser, safety, stops, clock, random, enqueue, onFreed } = parts;
   let failures = 0;
   const timer = new SingleTimer(clock, () => enqueue(repair));
   let isStopped = false;
@@ -38,7 +38,7 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
     await storeStops();
     const ended = registry.all().filter(({ phase }) => phase === "ended");
     // Removes those that are now safe and whose records can be deleted.
-    await endings.finish(endings.begin(ended, "expired", ""));
+    await releaser.finish(releaser.begin(ended, "expired", ""));
     // Even if nothing ended: the failed write may have been the grant to the next queued request.
     await onFreed();
     if (!timer.isSet) failures = 0;

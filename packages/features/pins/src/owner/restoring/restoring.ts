@@ -1,7 +1,7 @@
 import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { bringUp } from "../granting/bring-up.ts";
-import { type Ending, finishAll } from "../leases/endings.ts";
 import type { Leases } from "../leases/lease-file.ts";
+import { type Ending, finishAll } from "../leases/reservation-releaser.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
@@ -54,13 +54,13 @@ function resumeAfterWait(parts: OwnerParts, standing: readonly Reservation[]): r
   const granted = standing.filter(({ phase }) => phase === "setting-up");
   for (const reservation of granted) reservation.lastWriteMs = nowMs;
   const expired = granted.filter(({ endsAtMs }) => endsAtMs !== null && endsAtMs <= nowMs);
-  return expired.length === 0 ? [] : [parts.endings.begin(expired, "expired", "owner")];
+  return expired.length === 0 ? [] : [parts.releaser.begin(expired, "expired", "owner")];
 }
 
 function endAll(parts: OwnerParts, over: RestorePlan["over"]): readonly Ending[] {
   return [...Map.groupBy(over, ({ reason }) => reason)].map(([reason, group]) => {
     const reservations = group.map(({ reservation }) => reservation);
-    return parts.endings.begin(reservations, reason, "owner");
+    return parts.releaser.begin(reservations, reason, "owner");
   });
 }
 
@@ -72,7 +72,7 @@ async function bringUpAgain(parts: OwnerParts, reservation: Reservation): Promis
     if (!(await bringUp(parts, reservation)) && reservation.ownsHardware) onUnfinished();
   } catch (error) {
     reservation.pin.fault ??= asHardwareError(error).message;
-    onError(error, `Could not set up ${reservation.record.resource} again`);
+    onError(error, `Could not restore ${reservation.record.resource}`);
     onUnfinished();
   }
 }

@@ -54,7 +54,7 @@ describe("a request that waited for a pin during a stop", () => {
   });
 
   it.each(["high", "input"] as const)(
-    "does not change the pin at the clearing, with onExpire %s",
+    "does not change the pin when the stop is cleared, with onExpire %s",
     async (onExpire) => {
       await machine.reserve({ ...startsHigh, onExpire, waitMs: 600_000 }, originOf("bob"));
       await stop();
@@ -67,7 +67,7 @@ describe("a request that waited for a pin during a stop", () => {
     },
   );
 
-  it("takes its own safe state if the pin becomes free after the clearing", async () => {
+  it("applies its own safe state if the pin becomes free after the stop is cleared", async () => {
     await wait();
     await stop();
     await clear();
@@ -87,7 +87,7 @@ describe("a request that waited for a pin during a stop", () => {
     expect(machine.drives(17)).toBe("low");
   });
 
-  it("stays safe if the stop came and went while the node was off", async () => {
+  it("stays safe if the stop was set and cleared while the node was off", async () => {
     await wait();
     const since = new Date(machine.clock.now()).toISOString();
     machine.catchUp = async () => {
@@ -144,7 +144,7 @@ describe("after a stop is cleared", () => {
     expect(machine.drives(17)).toBe("low");
   });
 
-  it("a pin that did not obey the stop is still made safe", async () => {
+  it("a pin that failed to stop is still made safe", async () => {
     await machine.write(held, "high");
     const repair = machine.breakGpio([17]);
     await stop();

@@ -20,7 +20,7 @@ describe("emergency stops", () => {
     return machine.finish(machine.settings.setPolicy(record, author()));
   };
 
-  it("leave each output in its safe state at once, before anything is on a disk", async () => {
+  it("make every output safe immediately, before anything is saved", async () => {
     const low = await machine.reserve({ resource: "GPIO17", onExpire: "low" });
     const held = await machine.reserve({ resource: "GPIO18", onExpire: "hold" });
     await machine.write(low, "high");
@@ -35,7 +35,7 @@ describe("emergency stops", () => {
     machine.disk.isFull = false;
   });
 
-  it("let nobody write an output, nor get one; inputs and renewals go on", async () => {
+  it("block writing and reserving outputs, but not inputs or renewals", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: 1_000 });
     const input = await machine.reserve({ resource: "GPIO22", mode: { kind: "input" } });
     const [stood] = await stop();
@@ -52,7 +52,7 @@ describe("emergency stops", () => {
     expect(machine.told("gpio.stop.set")).toMatchObject([{ scope: "node", by: "ada" }]);
   });
 
-  it("are in the log: when one is set, what does not obey, and when it is cleared; each once", async () => {
+  it("are logged once each when set, when a pin fails to stop, and when cleared", async () => {
     await machine.reserve({ resource: "GPIO17", mode: { initial: "high" }, onExpire: "low" });
     const repair = machine.breakGpio([17]);
     await stop();
@@ -70,7 +70,7 @@ describe("emergency stops", () => {
     expect(machine.log.filter((text) => text.includes("Emergency stop cleared"))).toHaveLength(2);
   });
 
-  it("refuse a write, which passes when it is asked for again under the same key after they were cleared", async () => {
+  it("reject a write, which succeeds with the same key after they are cleared", async () => {
     const held = await machine.reserve({ resource: "GPIO17" });
     await stop();
     const by = originOf("ada", "key-00001");
@@ -83,7 +83,7 @@ describe("emergency stops", () => {
     expect(machine.level(17)).toBe("low");
   });
 
-  it("stop each time, under an idempotency key that was used for one that Emergency stop cleared, too", async () => {
+  it("take effect when they reuse the idempotency key of a cleared stop", async () => {
     const held = await machine.reserve({ resource: "GPIO17", onExpire: "low" });
     const by = originOf("ada", "key-00001");
     for (let time = 0; time < 2; time++) {
@@ -95,7 +95,7 @@ describe("emergency stops", () => {
     }
   });
 
-  it("stand over a restart, and are over when somebody clears them; nothing springs back", async () => {
+  it("persist across a restart until cleared, and outputs stay safe afterwards", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null, onExpire: "low" });
     await machine.write(held, "high");
     await stop();
@@ -113,7 +113,7 @@ describe("emergency stops", () => {
     expect(machine.told("gpio.stop.cleared")).toMatchObject([{ scope: "node", by: "ada" }]);
   });
 
-  it("leave an output safe over a restart after they were cleared, until somebody writes", async () => {
+  it("leave an output safe after clearing and a restart, until it is written", async () => {
     const held = await machine.reserve({
       resource: "GPIO17",
       ttlMs: null,
@@ -129,7 +129,7 @@ describe("emergency stops", () => {
     expect(machine.level(17)).toBe("high");
   });
 
-  it("forget a value, too, that was on its way to the disk", async () => {
+  it("discard a value that was still being saved", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null, onExpire: "low" });
     const { id, token } = held.record;
     const write = { id, token: token ?? "", value: { level: "high" } } as const;
@@ -145,7 +145,7 @@ describe("emergency stops", () => {
     }
   });
 
-  it("of all nodes stop this one through the document, and until that says otherwise", async () => {
+  it("of the whole mesh apply through the document until they are cleared there", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null, onExpire: "high" });
     const record: EmergencyStop = {
       id: "stop-of-all",
@@ -165,7 +165,7 @@ describe("emergency stops", () => {
     expect(await machine.write(held, "low")).toBe("ok");
   });
 
-  it("of all nodes are told directly, too, and only in one's own name", async () => {
+  it("of the whole mesh can be sent directly, but only in the caller's own name", async () => {
     const since = new Date(machine.clock.now()).toISOString();
     const record: EmergencyStop = { id: "stop-of-all", cause: "user", by: "eve", reason: "", since };
     const told = (by: string) => machine.finish(machine.owner.stop({ reason: "" }, originOf(by), record));
@@ -175,7 +175,7 @@ describe("emergency stops", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("FAILED_PRECONDITION");
   });
 
-  it("need the right to stop, and the right to clear", async () => {
+  it("require separate rights to set and to clear", async () => {
     const watcher = {
       ...originOf("eve"),
       requester: user("eve", ({ resource }) => resource === "gpio-stops"),
@@ -184,7 +184,7 @@ describe("emergency stops", () => {
     expect(await codeOf(machine.owner.clear(undefined, watcher))).toBe("PERMISSION_DENIED");
   });
 
-  it("give a pin to who waits for it only when they are over", async () => {
+  it("delay grants to queued requests until they are cleared", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
     await stop();
@@ -195,7 +195,7 @@ describe("emergency stops", () => {
     expect(await machine.list()).toMatchObject([{ record: { state: "granted" } }]);
   });
 
-  it("are set by alarms where the policy says so, and cleared with them where it says that", async () => {
+  it("are set and cleared by alarms according to the policy", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null });
     machine.service.onAlarm("under-voltage", true);
     expect(await machine.write(held, "high")).toBe("ok");
@@ -223,7 +223,7 @@ describe("emergency stops", () => {
     ]);
   });
 
-  it("are on the disk as soon as it takes them, unless they were cleared before", async () => {
+  it("are saved as soon as the disk recovers, unless they were already cleared", async () => {
     const held = await machine.reserve({ resource: "GPIO17", ttlMs: null, onExpire: "low" });
     const stopOnFullDisk = async () => {
       machine.disk.isFull = true;
@@ -242,7 +242,7 @@ describe("emergency stops", () => {
     expect(await machine.write(held, "high")).toBe("ok");
   });
 
-  it("do not end the lease of a holder who goes on writing, by its watchdog", async () => {
+  it("do not trip the watchdog of a holder who keeps trying to write", async () => {
     const held = await machine.reserve({ resource: "GPIO17", watchdogMs: 500 });
     await stop();
     for (let times = 0; times < 5; times++) {
@@ -256,7 +256,7 @@ describe("emergency stops", () => {
     expect(await machine.write(held, "high")).toBe("ABORTED");
   });
 
-  it("stop PWM, whose pin is low from then on", async () => {
+  it("stop PWM and leave its pin low", async () => {
     const pwm = await machine.reserve({ resource: "GPIO12", mode: { kind: "pwm", frequencyHz: 50 } });
     const { id, token } = pwm.record;
     const write = { id, token: token ?? "", value: { dutyCycle: 0.5 } };

@@ -7,13 +7,13 @@ import type { StopRequest } from "../../contract/schemas/safety.ts";
 import type { AlarmKind } from "../components.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
-import type { StopScope } from "./standing-stops.ts";
+import type { StopScope } from "./active-stops.ts";
 
 /** Outputs are already off, so more stops would only bloat the document. */
 const MAX_STOPS = 32;
 /** The `by` of an automatic stop. */
 const BY_POLICY = "policy";
-const FORGETTING_FAILED = "Could not write down that stopped outputs have no wanted value any more";
+const FORGETTING_FAILED = "Failed to clear the saved values of stopped outputs";
 
 interface Parts extends OwnerParts {
   readonly newStopId: () => string;
@@ -127,7 +127,7 @@ export class EmergencyStops {
     const ids = stops.of("node").flatMap(({ id, cause }) => (cause === kind ? [id] : []));
     if (ids.length === 0) return;
     this.#clear(ids, BY_POLICY, undefined).catch((error: unknown) =>
-      onError(error, "Could not clear the stop of an alarm that is over"),
+      onError(error, "Failed to clear an emergency stop after its alarm ended"),
     );
   }
 
@@ -139,7 +139,7 @@ export class EmergencyStops {
     // One id per cause, so that a flapping alarm adds no further stops.
     const stop = { id: `policy-${kind}`, cause: kind, by: BY_POLICY, reason: "", since: this.#now() };
     this.#set(stop, "node", undefined).catch((error: unknown) =>
-      onError(error, "Could not write down the stop of an alarm"),
+      onError(error, "Failed to save an emergency stop that an alarm triggered"),
     );
   }
 
@@ -190,7 +190,7 @@ export class EmergencyStops {
     repaired.then(
       () => this.#onDocuments(),
       (error: unknown) =>
-        onError(error, "Could not undo what others did to the stops of this node's own document"),
+        onError(error, "Failed to revert changes that another peer made to this node's emergency stops"),
     );
   }
 

@@ -11,7 +11,7 @@ describe("pausing outputs", () => {
 
   const pause = () => machine.finish(machine.service.pause("This node is restarting"));
 
-  it("makes them safe, and refuses to drive any until it is resumed", async () => {
+  it("makes them safe, and rejects writes until they are resumed", async () => {
     const held = await machine.reserve({ resource: "GPIO17", onExpire: "low" });
     await machine.write(held, "high");
     await pause();
@@ -25,7 +25,7 @@ describe("pausing outputs", () => {
     expect(machine.drives(17)).toBe("high");
   });
 
-  it("leaves kept values for the next start", async () => {
+  it("preserves kept values for the next start", async () => {
     const held = await machine.reserve({ resource: "GPIO17", onExpire: "low", keep: true, ttlMs: null });
     await machine.write(held, "high");
     await pause();
@@ -35,7 +35,7 @@ describe("pausing outputs", () => {
     expect(machine.drives(17)).toBe("high");
   });
 
-  it("names a pin that does not obey", async () => {
+  it("names a pin that fails to reach its safe state", async () => {
     await machine.reserve({ resource: "GPIO17", mode: { initial: "high" }, onExpire: "low" });
     const repair = machine.breakGpio([17]);
     await expect(pause()).rejects.toThrow("These pins did not reach their safe state: GPIO17");

@@ -10,7 +10,7 @@ import {
   type Wanted,
 } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { Sealed } from "../records/sealing.ts";
+import { SealedCollection } from "../records/sealing.ts";
 
 const ON = 0xff;
 const OFF = 0x00;
@@ -85,7 +85,7 @@ describe("a safe transaction is sent", () => {
     expect(received).toEqual([ON, OFF]);
   });
 
-  it("at a start that finds the lease over", async () => {
+  it("at a start that finds the lease expired", async () => {
     await switchedOn({ ttlMs: 1_000 });
     await machine.kill();
     await machine.run(1_000);
@@ -111,7 +111,7 @@ describe("a safe transaction is sent", () => {
     expect(received).toEqual([ON, OFF]);
   });
 
-  it("at the start of a node that may not use its pins", async () => {
+  it("at the start of a suspended node", async () => {
     await switchedOn();
     await machine.kill();
     await machine.begin({ isSuspended: true });
@@ -130,7 +130,7 @@ describe("a safe transaction is sent", () => {
 });
 
 describe("a device with a safe transaction", () => {
-  it("gets nothing when a stop is cleared", async () => {
+  it("is sent nothing when a stop is cleared", async () => {
     await switchedOn();
     await stop();
     await clear();
@@ -152,7 +152,7 @@ describe("a device with a safe transaction", () => {
   it.each([
     ["a stop", stop],
     ["a shutdown", () => machine.end()],
-  ])("gets no queued write of its holder after %s", async (_what, act) => {
+  ])("receives none of its holder's queued writes after %s", async (_what, act) => {
     const held = await switchedOn();
     const recover = stallBus();
     const writes = [switchOn(held), switchOn(held)].map(codeOf);
@@ -174,17 +174,17 @@ describe("a device with a safe transaction", () => {
     }
   });
 
-  it("is not sent that of a request which leaves the queue", async () => {
+  it("is not sent the safe transaction of a request that leaves the queue", async () => {
     await switchedOn();
     await machine.reserve({ ...relays, safeTransaction, waitMs: 1_000 }, originOf("bob"));
     await machine.run(1_000);
     expect(received).toEqual([ON]);
   });
 
-  it("has a record that is authentic and readable for a version which does not know the field", async () => {
+  it("has a record that older versions can still verify and read", async () => {
     const { record } = await switchedOn();
     const schema = reservationRecordSchema.omit({ safeTransaction: true });
-    const earlier = new Sealed(testSeal, { name: reservationsCollection.name, schema });
+    const earlier = new SealedCollection(testSeal, { name: reservationsCollection.name, schema });
     const { safeTransaction: _, ...known } = record;
     expect(earlier.in(machine.documents.own).get(record.id)?.record).toEqual(known);
   });
@@ -212,7 +212,7 @@ describe("a safe transaction that fails", () => {
     expect(await machine.list()).toMatchObject([{ observed: { stopped: true, fault: null } }]);
   });
 
-  it("keeps the device from its next holder until it succeeds, across a restart", async () => {
+  it("blocks the device for its next holder until it succeeds, even across a restart", async () => {
     const held = await switchedOn();
     unplug();
     expect(await codeOf(machine.release(held))).toBe("UNAVAILABLE");
@@ -235,7 +235,7 @@ describe("a safe transaction that fails", () => {
     expect(received).toEqual([ON, OFF]);
   });
 
-  it("can be given up by a forced release after a minute", async () => {
+  it("can be abandoned by a forced release after a minute", async () => {
     const { record } = await switchedOn();
     const force = () =>
       codeOf(machine.finish(machine.owner.release(record.id, { token: undefined, force: true }, originOf())));

@@ -16,7 +16,7 @@ const policy: GpioPolicy = {
 };
 
 /** Whatever stops outputs is known before one is driven and before anybody is answered. */
-describe("what stops outputs, at a start", () => {
+describe("at startup, the owner", () => {
   let machine: OwnerFixture;
   let motor: OwnedReservation;
   beforeEach(async () => {
@@ -67,28 +67,31 @@ describe("what stops outputs, at a start", () => {
   };
 
   const causes: [string, () => Promise<() => void>][] = [
-    ["a weak supply", alarm("under-voltage")],
-    ["heat", alarm("over-temperature")],
-    ["somebody", async () => ask()],
-    ["somebody who stops all nodes", async () => ask(stopOfAll())],
+    ["an under-voltage alarm", alarm("under-voltage")],
+    ["an over-temperature alarm", alarm("over-temperature")],
+    ["a user", async () => ask()],
+    ["a user for all nodes", async () => ask(stopOfAll())],
   ];
 
-  it.each(causes)("holds a stop by %s that no document had yet when the power failed", async (_, prepare) => {
-    const stop = await prepare();
-    // The simulated card delays the document store only.
-    machine.disk.stall(60_000);
-    stop();
-    await machine.settle();
-    expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
-    machine.disk.isFull = true;
-    await cutPower();
-    machine.disk.isFull = false;
-    await machine.run(60_000);
-    await machine.begin();
-    expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
-  });
+  it.each(causes)(
+    "keeps a stop by %s that was not yet in a document when the power failed",
+    async (_, prepare) => {
+      const stop = await prepare();
+      // The simulated card delays the document store only.
+      machine.disk.stall(60_000);
+      stop();
+      await machine.settle();
+      expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
+      machine.disk.isFull = true;
+      await cutPower();
+      machine.disk.isFull = false;
+      await machine.run(60_000);
+      await machine.begin();
+      expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
+    },
+  );
 
-  it("acknowledges a repeated stop only when it is on the disk", async () => {
+  it("acknowledges a repeated stop only once it is saved", async () => {
     const stop = stopOfAll();
     machine.disk.stall(60_000);
     ask(stop)();
@@ -98,7 +101,7 @@ describe("what stops outputs, at a start", () => {
     expect(await machine.outcome(repeated)).toEqual({ value: [] });
   });
 
-  it("keeps a stop cleared when the power fails right after", async () => {
+  it("keeps a stop cleared if the power failed right after it was cleared", async () => {
     await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     await machine.run(60_000);
     await machine.finish(machine.owner.clear(undefined, originOf()));
@@ -123,7 +126,7 @@ describe("what stops outputs, at a start", () => {
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
   });
 
-  it("keeps outputs safe, until they are written, after a stop that was set and cleared while it was off", async () => {
+  it("keeps outputs safe until written, after a stop was set and cleared while it was off", async () => {
     await cutPower();
     const levels = watchMotor();
     machine.catchUp = async () => {
@@ -166,7 +169,7 @@ describe("what stops outputs, at a start", () => {
     expect(machine.drives(17)).toBe("low");
   });
 
-  it("still knows of a missed stop after a start that was interrupted", async () => {
+  it("remembers a missed stop after an interrupted start", async () => {
     await cutPower();
     machine.catchUp = async () => {
       await missStop();
@@ -180,7 +183,7 @@ describe("what stops outputs, at a start", () => {
     expect(machine.drives(17)).toBe("low");
   });
 
-  it("restores outputs if no other node answers, and waits longer after a boot", async () => {
+  it("restores outputs if no other node responds, and waits longer after a boot", async () => {
     const waits: number[] = [];
     machine.catchUp = async (withinMs) => {
       waits.push(withinMs);
@@ -195,7 +198,7 @@ describe("what stops outputs, at a start", () => {
     expect(machine.log).toContainEqual(expect.stringContaining("No other node answered"));
   });
 
-  it("does not wait for the mesh without outputs", async () => {
+  it("does not wait for the mesh if it has no outputs", async () => {
     await machine.release(motor);
     await machine.reserve({ resource: "GPIO18", mode: { kind: "input" }, ttlMs: null });
     machine.catchUp = () => Promise.reject(new Error("The mesh was asked"));
@@ -203,7 +206,7 @@ describe("what stops outputs, at a start", () => {
     expect(await machine.list()).toHaveLength(1);
   });
 
-  it("does not drive an output whose lease ends during the wait, and does not count the wait against a watchdog", async () => {
+  it("counts the wait for the mesh against leases, but not against watchdogs", async () => {
     await machine.release(motor);
     const mode = { initial: "high" };
     await machine.reserve({ resource: "GPIO17", mode, ttlMs: 2_000, onExpire: "low" });
@@ -217,7 +220,7 @@ describe("what stops outputs, at a start", () => {
   });
 
   it.each(causes)(
-    "holds a stop by %s that no document had yet when the process was killed",
+    "keeps a stop by %s that was not yet in a document when the process was killed",
     async (_, prepare) => {
       const stop = await prepare();
       machine.disk.stall(60_000);
@@ -236,7 +239,7 @@ describe("what stops outputs, at a start", () => {
     },
   );
 
-  it("lets a stop stay cleared when the process is killed right after", async () => {
+  it("keeps a stop cleared if the process was killed right after it was cleared", async () => {
     await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     await machine.finish(machine.owner.clear(undefined, originOf()));
     await machine.restart();
@@ -244,7 +247,7 @@ describe("what stops outputs, at a start", () => {
   });
 
   it.each<AlarmKind>(["under-voltage", "over-temperature"])(
-    "measures the machine first where outputs are to stop for %s",
+    "checks for %s before restoring outputs if the policy stops them for it",
     async (kind) => {
       await machine.finish(machine.settings.setPolicy(policy, author()));
       await machine.kill();
@@ -265,7 +268,7 @@ describe("what stops outputs, at a start", () => {
     },
   );
 
-  it("goes on without a measurement that does not end", async () => {
+  it("continues if the hardware measurement hangs", async () => {
     await machine.finish(machine.settings.setPolicy(policy, author()));
     await machine.kill();
     machine.alarms = () => new Promise(() => {});
@@ -273,7 +276,7 @@ describe("what stops outputs, at a start", () => {
     expect(await stopped()).toEqual(["high", "ok"]);
   });
 
-  it("goes by what all nodes have agreed on while this one was being started", async () => {
+  it("applies mesh-wide settings that arrive while it is starting", async () => {
     machine.settingCheckMs = 100;
     machine.whileStarting = () => putSigned("quota/default", { namespace: "default", pins: 1 });
     await machine.restart();

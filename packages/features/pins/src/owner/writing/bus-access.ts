@@ -18,7 +18,7 @@ interface BusRequest {
   readonly kind: "i2c" | "spi";
   /** Whether it can change the state of the device. */
   readonly writes: boolean;
-  /** `StandingStops.halts` when it arrived. */
+  /** `ActiveStops.halts` when it arrived. */
   readonly haltsBefore: number;
 }
 

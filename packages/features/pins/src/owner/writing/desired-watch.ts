@@ -35,7 +35,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
       try {
         await take(desired);
       } catch (error) {
-        onError(error, "Could not take a value that was written while this node was away");
+        onError(error, "Failed to apply a value that was written while this node was down");
         reconciler.retryLater();
       }
     }
@@ -74,9 +74,9 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
     try {
       const requester = await evidence.verifyIntent(signature, desiredDigest(desired));
       const before = done.get(id)?.writtenAt ?? registry.get(id)?.record.desiredAt ?? "";
-      if (writtenAt < before) return "older than what was written or looked at before it";
+      if (writtenAt < before) return "older than a deferred value that was already processed";
       const isOverwritten = Date.parse(writtenAt) < (registry.get(id)?.valueOfMs ?? 0);
-      if (isOverwritten) return "older than what was written since";
+      if (isOverwritten) return "older than the latest write";
       // The same write was already processed before a restart.
       if (writtenAt === before && !done.has(id)) return undefined;
       const context = { requester, correlationId: id, idempotencyKey: undefined };

@@ -8,7 +8,7 @@ import type { OwnedReservation } from "../pin-owner.ts";
 
 const HIGH: GpioValue = { level: "high" };
 
-describe("values that were written while the owner was away", () => {
+describe("deferred values", () => {
   let machine: OwnerFixture;
   let held: OwnedReservation;
   beforeEach(async () => {
@@ -43,7 +43,7 @@ describe("values that were written while the owner was away", () => {
   };
   const discarded = () => machine.told("gpio.desired.discarded");
 
-  it("are driven when it returns, and taken out of the document", async () => {
+  it("are applied when the owner returns, and removed from the document", async () => {
     // Put there by others while this peer does not look.
     await machine.end();
     await machine.begin();
@@ -55,7 +55,7 @@ describe("values that were written while the owner was away", () => {
     expect(machine.level(18)).toBe("high");
   });
 
-  it("are found at the start, too", async () => {
+  it("are also applied at startup", async () => {
     const put = machine.wire;
     put.cut();
     await leave();
@@ -68,10 +68,10 @@ describe("values that were written while the owner was away", () => {
 
   it.each<[string, Partial<DesiredRecord>, string, string]>([
     ["too late", { applyBefore: "2025-12-31T00:00:00.000Z" }, "ada", "too late"],
-    ["under the token of another grant", { token: "0.7" }, "ada", "token"],
-    ["by somebody who does not hold the pin", {}, "bob", "reserved by ada"],
-    ["of a kind that the pin does not take", { value: { dutyCycle: 0.5 } }, "ada", "output"],
-    ["with the signature of something else", { signature: "ada 0000" }, "ada", "signed"],
+    ["written with another grant's token", { token: "0.7" }, "ada", "token"],
+    ["written by someone other than the holder", {}, "bob", "reserved by ada"],
+    ["of the wrong kind for the pin", { value: { dutyCycle: 0.5 } }, "ada", "output"],
+    ["wrongly signed", { signature: "ada 0000" }, "ada", "signed"],
   ])("are discarded when they are %s", async (_, changes, by, reason) => {
     await leave(changes, by);
     expect(machine.level(18)).toBe("low");
@@ -99,7 +99,7 @@ describe("values that were written while the owner was away", () => {
     expect(machine.level(18)).toBe("high");
   });
 
-  it("are discarded when the lease is over, or an emergency stop stands", async () => {
+  it("are discarded when the lease has expired, or an emergency stop is active", async () => {
     await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     await leave();
     expect(collection().all()).toEqual([]);
@@ -115,7 +115,7 @@ describe("values that were written while the owner was away", () => {
     ]);
   });
 
-  it("are not brought back after a restart by who kept them, nor is an older one", async () => {
+  it("cannot be replayed after a restart", async () => {
     const nowMs = machine.clock.now();
     const older = { writtenAt: new Date(nowMs - 1_000).toISOString() };
     const kept = { writtenAt: new Date(nowMs).toISOString() };
@@ -133,31 +133,28 @@ describe("values that were written while the owner was away", () => {
     expect(machine.level(18)).toBe("high");
   });
 
-  it.each([null, 60_000])(
-    "are discarded when something was written straight to the owner since they were signed (ttlMs: %s)",
-    async (ttlMs) => {
-      await machine.release(held);
-      held = await machine.reserve({ resource: "GPIO18", ttlMs });
-      const late = { writtenAt: new Date(machine.clock.now()).toISOString() };
-      await machine.run(1_000);
-      await machine.write(held, "high");
-      await machine.write(held, "low");
-      await leave(late);
-      expect(machine.level(18)).toBe("low");
-      expect(collection().all()).toEqual([]);
-      expect(discarded()).toMatchObject([{ reason: expect.stringContaining("older") as string }]);
-      // When two writes were both signed before either arrived, the later one wins.
-      await machine.run(1_000);
-      const first = { writtenAt: new Date(machine.clock.now() - 500).toISOString() };
-      await leave(first);
-      expect(machine.level(18)).toBe("high");
-      const second = { writtenAt: new Date(machine.clock.now() - 400).toISOString() };
-      await leave({ ...second, value: { level: "low" } });
-      expect(machine.level(18)).toBe("low");
-    },
-  );
+  it.each([null, 60_000])("are discarded after a newer direct write (ttlMs: %s)", async (ttlMs) => {
+    await machine.release(held);
+    held = await machine.reserve({ resource: "GPIO18", ttlMs });
+    const late = { writtenAt: new Date(machine.clock.now()).toISOString() };
+    await machine.run(1_000);
+    await machine.write(held, "high");
+    await machine.write(held, "low");
+    await leave(late);
+    expect(machine.level(18)).toBe("low");
+    expect(collection().all()).toEqual([]);
+    expect(discarded()).toMatchObject([{ reason: expect.stringContaining("older") as string }]);
+    // When two writes were both signed before either arrived, the later one wins.
+    await machine.run(1_000);
+    const first = { writtenAt: new Date(machine.clock.now() - 500).toISOString() };
+    await leave(first);
+    expect(machine.level(18)).toBe("high");
+    const second = { writtenAt: new Date(machine.clock.now() - 400).toISOString() };
+    await leave({ ...second, value: { level: "low" } });
+    expect(machine.level(18)).toBe("low");
+  });
 
-  it("are discarded after a restart, too, when a value that is kept was written since", async () => {
+  it("are discarded after a newer write of a kept value, even across a restart", async () => {
     const late = { writtenAt: new Date(machine.clock.now()).toISOString() };
     await machine.run(1_000);
     await machine.write(held, "high");
@@ -168,7 +165,7 @@ describe("values that were written while the owner was away", () => {
     expect(discarded()).toMatchObject([{ reason: expect.stringContaining("older") as string }]);
   });
 
-  it("are tried again while the hardware fails, until it works", async () => {
+  it("are retried until failing hardware recovers", async () => {
     const works = machine.breakGpio();
     await leave();
     expect(collection().all()).toHaveLength(1);
@@ -178,7 +175,7 @@ describe("values that were written while the owner was away", () => {
     expect(collection().all()).toEqual([]);
   });
 
-  it("are left alone when they are for another node", async () => {
+  it("are ignored when they are for another node", async () => {
     await leave({ node: "node-other-0000" });
     expect(machine.level(18)).toBe("low");
     expect(collection().all()).toHaveLength(1);

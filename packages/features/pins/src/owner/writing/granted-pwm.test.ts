@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 // The first release let hardware round: 300 Hz through pigpiod were 320.
-describe("a PWM that would not be granted any more", () => {
+describe("a granted PWM setting that would now be rejected", () => {
   const inner = simulatedPwm({ pins: headerOf({ family: "pi-4", gpioChips: [] }).pwm });
   let isExact = false;
   const set: PwmDriver["set"] = async (line, method, setting, granted) => {
@@ -34,7 +34,7 @@ describe("a PWM that would not be granted any more", () => {
     return [Math.round(frequencyHz), Math.round(dutyCycle * 100)];
   };
 
-  it("goes on after an update, and takes new duty cycles", async () => {
+  it("keeps running after an upgrade, and accepts new duty cycles", async () => {
     const held = await machine.reserve({ resource: "GPIO18", mode, ttlMs: null });
     isExact = true;
     await machine.restart();

@@ -32,7 +32,7 @@ export class HardwareCalls {
   /** Returns an error while too many calls are outstanding. */
   refusal(what: keyof typeof MAX_DRIVING): MeshError | undefined {
     if (this.#unanswered < MAX_DRIVING[what]) return undefined;
-    return new MeshError("RESOURCE_EXHAUSTED", "This hardware is overloaded: try again in a moment", {
+    return new MeshError("RESOURCE_EXHAUSTED", "The hardware is overloaded: try again in a moment", {
       retryAfterMs: 1_000,
     });
   }

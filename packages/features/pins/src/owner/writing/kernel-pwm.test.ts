@@ -5,7 +5,7 @@ import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
 
 // The kernel gives such a pin to PWM once, at its start: taking it as a line ends that for good.
-describe("pins whose PWM is the kernel's", () => {
+describe("pins that are dedicated to kernel PWM", () => {
   const pwm = simulatedPwm({ pins: headerOf({ family: "pi-4", gpioChips: [] }).pwm, fixedFunction: true });
   const mode = { kind: "pwm", method: "hardware", frequencyHz: 50, dutyCycle: 0.5 };
   let machine: OwnerFixture;
@@ -37,7 +37,7 @@ describe("pins whose PWM is the kernel's", () => {
     return result !== undefined && "error" in result ? result.error.code : "ok";
   };
 
-  it("become low at the end of a lease without being taken as lines, and make PWM for the next one", async () => {
+  it("go low at the end of a lease, and still provide PWM for the next one", async () => {
     for (const onExpire of ["low", "input", "low"] as const) {
       const held = await reserve(onExpire);
       expect(duty()).toBe(0.5);
@@ -58,7 +58,7 @@ describe("pins whose PWM is the kernel's", () => {
     expect(duty()).toBeNull();
   });
 
-  it("are low under an emergency stop, or high, until somebody writes after it", async () => {
+  it("stay in their safe state after an emergency stop until they are written", async () => {
     const expected = { low: null, input: null, hold: null, high: 1 } as const;
     for (const [onExpire, still] of Object.entries(expected)) {
       const held = await reserve(onExpire as keyof typeof expected);
@@ -73,7 +73,7 @@ describe("pins whose PWM is the kernel's", () => {
     }
   });
 
-  it("are safe when the peer stops, and when a lease ended while it was killed", async () => {
+  it("are made safe at shutdown, and if a lease expired while the peer was killed", async () => {
     const held = await reserve("low", { ttlMs: 10_000, keep: true });
     await machine.end();
     expect(duty()).toBeNull();
@@ -87,7 +87,7 @@ describe("pins whose PWM is the kernel's", () => {
     expect(await drive(held, 0.25)).toBe("ABORTED");
   });
 
-  it("are nothing else: no inputs, no outputs, no PWM by software", async () => {
+  it("cannot be used as inputs, outputs or software PWM", async () => {
     for (const other of [{ kind: "input" }, { kind: "output" }, { ...mode, method: "software" }]) {
       const refused = machine.reserve({ resource: "GPIO18", mode: other });
       expect(await codeOf(refused)).toBe("FAILED_PRECONDITION");

@@ -12,7 +12,7 @@ describe("pins and buses", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  it("are written together: those that can be, with a result for each in its place", async () => {
+  it("can be written in a batch, with a result for each write in order", async () => {
     const one = await machine.reserve({ resource: "GPIO17" });
     const other = await machine.reserve({ resource: "GPIO18" });
     const write = (held: typeof one, level: "low" | "high", token = held.record.token): PinWrite => ({
@@ -31,7 +31,7 @@ describe("pins and buses", () => {
     expect([machine.level(17), machine.level(18)]).toEqual(["low", "high"]);
   });
 
-  it("are listed for who may get or list them, and for nobody else", async () => {
+  it("are listed only for users who may get or list them", async () => {
     await machine.reserve({ resource: "GPIO18" });
     const countFor = async (...verbs: readonly string[]) => {
       const requester = user("eve", ({ verb }) => !verbs.includes(verb));
@@ -40,7 +40,7 @@ describe("pins and buses", () => {
     expect(await Promise.all([countFor("list"), countFor("get"), countFor("watch")])).toEqual([1, 1, 0]);
   });
 
-  it("tell what happens at them: edges with the kernel's time, writes, safe states", async () => {
+  it("report edges with kernel timestamps, writes and safe states", async () => {
     const input = await machine.reserve({ resource: "GPIO22", mode: { kind: "input", edges: "both" } });
     const output = await machine.reserve({ resource: "GPIO18", name: "pump", onExpire: "low" });
     const { changes } = machine.service;
@@ -62,7 +62,7 @@ describe("pins and buses", () => {
     expect(changes.read(batch.cursor, 100).changes).toEqual([]);
   });
 
-  it("count edges that nobody could fetch in time", async () => {
+  it("count edges that were not read in time", async () => {
     await machine.reserve({ resource: "GPIO22", mode: { kind: "input", edges: "both" } });
     const { changes } = machine.service;
     const cursor = changes.cursor();
@@ -87,7 +87,7 @@ describe("pins and buses", () => {
     expect(told + coalesced).toBe(edges);
   });
 
-  it("are set up as inputs with what was asked of them", async () => {
+  it("are set up as inputs with the requested options", async () => {
     const input = await machine.reserve({
       resource: "GPIO22",
       mode: { kind: "input", pull: "up", activeLow: true },
@@ -99,7 +99,7 @@ describe("pins and buses", () => {
     expect(await machine.write(input, "high")).toBe("INVALID_ARGUMENT");
   });
 
-  it("read and write a device on a bus for its holder alone", async () => {
+  it("allow only the holder to read and write a bus device", async () => {
     const device = await machine.reserve({ resource: "i2c-1:0x48", mode: { kind: "i2c" } });
     const { id, token } = device.record;
     const transaction = {
@@ -122,7 +122,7 @@ describe("pins and buses", () => {
     expect(await codeOf(read())).toBe("ABORTED");
   });
 
-  it("refuse a transaction whose lease ended while it waited for the bus", async () => {
+  it("reject a transaction whose lease expired while it waited for the bus", async () => {
     const device = await machine.reserve({ resource: "i2c-1:0x48", mode: { kind: "i2c" }, ttlMs: 1_000 });
     const { id, token } = device.record;
     const transaction = {
@@ -148,7 +148,7 @@ describe("pins and buses", () => {
     });
   });
 
-  it("leave nothing behind at a bus that hangs, to be done when its lease is over", async () => {
+  it("do not run queued transactions on a hung bus after the lease has expired", async () => {
     const device = await machine.reserve({ resource: "i2c-1:0x48", mode: { kind: "i2c" } });
     const { id, token } = device.record;
     const transaction: I2cTransaction = { token: token ?? "", operations: [{ op: "write", bytes: [1] }] };
@@ -175,12 +175,12 @@ describe("pins and buses", () => {
     Object.assign(i2c, { transact });
   });
 
-  it("say which addresses of a bus answer", async () => {
+  it("report which addresses on a bus respond", async () => {
     expect(await machine.finish(machine.owner.scan(1, originOf()))).toEqual([0x48]);
     expect(await codeOf(machine.owner.scan(7, originOf()))).toBe("NOT_FOUND");
   });
 
-  it("are described with who holds them, and what buses are on", async () => {
+  it("are described with their holders and the enabled buses", async () => {
     const { record } = await machine.reserve({ resource: "GPIO18" });
     Object.assign(machine.hardware.header, { note: "It depends on the carrier board" });
     const own = await machine.finish(machine.owner.describe());
@@ -194,7 +194,7 @@ describe("pins and buses", () => {
     expect(own.limits.source).not.toBe("");
   });
 
-  it("leave a PWM signal on where that was asked for, until somebody else wants its channel", async () => {
+  it("leave a PWM signal running on request, until its channel is needed", async () => {
     const pwm = await machine.reserve({
       resource: "GPIO12",
       mode: { kind: "pwm", frequencyHz: 50, dutyCycle: 0.5 },
@@ -219,7 +219,7 @@ describe("pins and buses", () => {
     };
   }
 
-  it("are had by rules that name their reservation, and by those alone", async () => {
+  it("are accessible under an RBAC rule only if it names their reservation", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     const other = await machine.reserve({ resource: "GPIO17" });
     const verbs: Rule["verbs"] = ["get", "update", "delete"];

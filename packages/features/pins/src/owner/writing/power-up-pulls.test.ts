@@ -5,7 +5,7 @@ import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 const atPowerUp = { 4: "high", 17: "low" } as const;
 
 // Without a pull the gate of a transistor floats, and what hangs on it may be on.
-describe("a pin whose safe state is an input has its pull of power-up", () => {
+describe("a pin whose safe state is input returns to its power-up pull", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
     machine = new OwnerFixture();
@@ -24,7 +24,7 @@ describe("a pin whose safe state is an input has its pull of power-up", () => {
   const ways: Record<string, () => Promise<unknown>> = {
     "the end of a lease": () => machine.run(6_000),
     "an emergency stop": () => machine.finish(machine.owner.stop({ reason: "" }, originOf())),
-    "the end of the peer": () => machine.end(),
+    "the peer shuts down": () => machine.end(),
   };
 
   it.each(Object.entries(ways))("after %s", async (_, end) => {
@@ -34,7 +34,7 @@ describe("a pin whose safe state is an input has its pull of power-up", () => {
     expect(levels()).toEqual(atPowerUp);
   });
 
-  it("after a release, also of an input that had another pull", async () => {
+  it("after a release, even if it was an input with another pull", async () => {
     for (const held of await reserve()) await machine.release(held);
     expect(levels()).toEqual(atPowerUp);
     for (const pull of ["none", "up", "down"]) {
@@ -43,13 +43,13 @@ describe("a pin whose safe state is an input has its pull of power-up", () => {
     }
   });
 
-  it("after a watchdog", async () => {
+  it("after a watchdog timeout", async () => {
     await reserve({ watchdogMs: 200, ttlMs: null });
     await machine.run(300);
     expect(levels()).toEqual(atPowerUp);
   });
 
-  it("after a restart that finds the lease over", async () => {
+  it("after a restart that finds the lease expired", async () => {
     await reserve();
     await machine.kill();
     expect(levels()).toEqual({ 4: "low", 17: "high" });
@@ -66,7 +66,7 @@ describe("a pin whose safe state is an input has its pull of power-up", () => {
     expect(levels()).toEqual(atPowerUp);
   });
 
-  it("after a grant that failed", async () => {
+  it("after a failed grant", async () => {
     let calls = 0;
     const repair = machine.breakGpio([17], async () => {
       if (++calls > 1) repair();

@@ -1,0 +1,60 @@
+import type { NodeId } from "@pi-controller/schema";
+import { CongestionDetector } from "./congestion.ts";
+
+/** A timer that fires this late shows that the process is short of CPU or memory, or was blocked. */
+const NOTABLE_LAG_MS = 100;
+/** Each ms of lag makes this peer count as busy for this many more. */
+const HOLD_PER_LAG = 20;
+/** Each second of overload makes it count as busy for this long, which bridges the pauses of a build. */
+const HOLD_PER_OVERLOAD_MS = 5_000;
+const MAXIMUM_HOLD_MS = 30_000;
+/** How long a member counts as busy after it said so. Its predecessor on the ring asks far more often. */
+const CLAIM_LIFETIME_MS = 5_000;
+
+/**
+ * Tracks whether this peer is busy, and which members say that they are. A busy process may stall for
+ * seconds, and a busy observer may miss an answer, so both extend the timeout. Times are monotonic, in ms.
+ */
+export class LoadTracker {
+  readonly congestion = new CongestionDetector();
+  #busyUntilMs = -Infinity;
+  readonly #claimedAtMs = new Map<NodeId, number>();
+
+  isSelfBusy(nowMs: number): boolean {
+    return nowMs < this.#busyUntilMs;
+  }
+
+  /** Refutations alone are no reason to back off, because a lossy network causes them too. */
+  mustBackOff(nowMs: number): boolean {
+    return this.isSelfBusy(nowMs) && this.congestion.isActive(nowMs);
+  }
+
+  /** Records how late this process woke up. */
+  lagged(lateMs: number, nowMs: number): void {
+    if (lateMs >= NOTABLE_LAG_MS) this.#hold(lateMs * HOLD_PER_LAG, nowMs);
+  }
+
+  /** Records that the machine is overloaded, which usually shows before the first long stall. */
+  overloaded(nowMs: number): void {
+    this.#hold(HOLD_PER_OVERLOAD_MS, nowMs);
+  }
+
+  /** Records that a member said that it is busy. */
+  claimed(id: NodeId, nowMs: number): void {
+    this.#claimedAtMs.set(id, nowMs);
+  }
+
+  /** Whether a member said that it was busy shortly before it fell silent. */
+  hasClaimed(id: NodeId, silentSinceMs: number): boolean {
+    return silentSinceMs - (this.#claimedAtMs.get(id) ?? -Infinity) < CLAIM_LIFETIME_MS;
+  }
+
+  drop(id: NodeId): void {
+    this.#claimedAtMs.delete(id);
+  }
+
+  /** Evidence adds up, so a brief burst is soon forgotten and a lasting load is not. */
+  #hold(durationMs: number, nowMs: number): void {
+    this.#busyUntilMs = Math.min(Math.max(this.#busyUntilMs, nowMs) + durationMs, nowMs + MAXIMUM_HOLD_MS);
+  }
+}

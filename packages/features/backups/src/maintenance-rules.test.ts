@@ -1,0 +1,157 @@
+import { describe, expect, it } from "vitest";
+import type { Trial } from "./contract/index.ts";
+import type { Listed } from "./directory.ts";
+import {
+  clusterBackupsToKeep,
+  holdersOf,
+  isDue,
+  isDueHere,
+  kept,
+  makersInOrder,
+  problemOf,
+} from "./maintenance-rules.ts";
+
+const HOUR_MS = 3_600_000;
+const NOW_MS = Date.UTC(2026, 5, 10);
+const GB = 1024 ** 3;
+
+function backup(hoursAgo: number, state: Trial["state"] = "passed", problem: string | null = null): Listed {
+  const madeAt = new Date(NOW_MS - hoursAgo * HOUR_MS).toISOString();
+  return {
+    id: `${1000 - hoursAgo}`,
+    node: "maker",
+    madeAt,
+    by: null,
+    bytes: 1,
+    sha256: `${hoursAgo}`,
+    recipient: "age1",
+    summary: { users: [], quotas: [], nodes: [], reservations: 0, clusters: [] },
+    trial: { state, at: madeAt, problem },
+  };
+}
+
+describe("a scheduled backup", () => {
+  const due = (hoursAgo: number | undefined, turn: number) =>
+    isDue(
+      { everyHours: 24 },
+      { nowMs: NOW_MS, newestMs: hoursAgo === undefined ? undefined : NOW_MS - hoursAgo * HOUR_MS, turn },
+    );
+
+  it("is made by the first node in order, or by the next one if it is late", () => {
+    expect([due(23, 0), due(24, 0), due(24, 1), due(24.5, 1), due(undefined, 0), due(undefined, 1)]).toEqual([
+      false,
+      true,
+      false,
+      true,
+      true,
+      false,
+    ]);
+    expect(isDue({ everyHours: null }, { nowMs: NOW_MS, newestMs: undefined, turn: 0 })).toBe(false);
+    // Dated by a clock that was years ahead.
+    expect(due(-20_000, 0)).toBe(true);
+  });
+
+  it("is still made if one member falsely claims to have made it", () => {
+    const alive = ["a", "b", "c"].map((id) => ({ id, memoryBytes: GB }));
+    const startMs = NOW_MS - 10 * 24 * HOUR_MS;
+    /** How many backups honest nodes make in 10 days. */
+    const made = (hostile?: string) => {
+      const all: { node: string; madeAt: string }[] = [];
+      let count = 0;
+      for (let nowMs = startMs; nowMs < NOW_MS; nowMs += HOUR_MS / 2) {
+        for (const { id: self } of alive) {
+          const isMade = isDueHere(all, { everyHours: 24 }, { alive, nowMs, self, sinceMs: startMs });
+          if (isMade || self === hostile) all.unshift({ node: self, madeAt: new Date(nowMs).toISOString() });
+          if (isMade && self !== hostile) count++;
+        }
+      }
+      return count;
+    };
+    expect(made()).toBe(10);
+    for (const { id } of alive) expect(made(id)).toBeGreaterThanOrEqual(4);
+  });
+
+  it("prefers a node with enough memory for the trial restore", () => {
+    const small = ["a", "b", "c", "d"].map((id) => ({ id, memoryBytes: GB / 2 }));
+    expect(makersInOrder([...small, { id: "large", memoryBytes: 4 * GB }])[0]).toBe("large");
+    expect(makersInOrder(small)).toHaveLength(4);
+  });
+
+  it("is stored on the same three nodes when other nodes leave", () => {
+    const members = ["maker", "a", "b", "c", "d", "e"];
+    const holders = holdersOf(backup(1), members);
+    expect(holders).toHaveLength(3);
+    expect(holders[0]).toBe("maker");
+    const bystander = members.find((member) => !holders.includes(member));
+    expect(
+      holdersOf(
+        backup(1),
+        members.filter((member) => member !== bystander),
+      ),
+    ).toEqual(holders);
+  });
+
+  it("is kept if it is among the newest, or is the last known good one", () => {
+    const [one, two, three] = [backup(1, "failed"), backup(2, "skipped"), backup(3)];
+    const all = [one, two, three, backup(4)];
+    expect(kept(all, { keep: 2 })).toEqual([one, two, three]);
+    expect(kept([backup(0), ...all], { keep: 2 })).toHaveLength(2);
+  });
+
+  it("is kept as its node's last good backup for the current kit, despite others' claims", () => {
+    const claimed = [1, 2, 3].map((hoursAgo) => ({ ...backup(hoursAgo), node: "hostile" }));
+    const all = [...claimed, backup(4), backup(5)];
+    expect(kept(all, { keep: 2, recipient: "age1" })).toEqual([claimed[0], claimed[1], backup(4)]);
+    expect(kept(all, { keep: 2, recipient: "age2" })).toHaveLength(2);
+  });
+});
+
+describe("the overall backup status", () => {
+  const said = (all: readonly Listed[], hasKit = true) =>
+    problemOf(all, { everyHours: 24 }, { hasKit, nowMs: NOW_MS });
+
+  it.each([
+    ["nothing when all is well", [backup(1, "running"), backup(2)], null],
+    ["that the last trial restore failed", [backup(1, "failed", "no users"), backup(2)], "no users"],
+    ["that the last backup is overdue", [backup(49)], "49 hours old"],
+    [
+      "that no backup has passed a trial restore",
+      [backup(1, "skipped", "too little memory")],
+      "too little memory",
+    ],
+  ])("reports %s", (_, all, expected) => {
+    if (expected === null) expect(said(all)).toBeNull();
+    else expect(said(all)).toContain(expected);
+  });
+
+  it("reports a missing emergency kit before any other problem", () => {
+    expect(said([], false)).toContain("create an emergency kit");
+  });
+});
+
+describe("a cluster backup", () => {
+  it("is kept as long as its mesh backup, even while that one is not listed", () => {
+    const all = [backup(1), backup(24), backup(48)];
+    const clusters = [...all, backup(12), backup(72)].map(({ id }) => ({ backup: id }));
+    const found = clusterBackupsToKeep([...clusters, { backup: null }], { all, wanted: all.slice(0, 2) });
+    expect(found.map((each) => each.backup)).toEqual(["999", "976", "988", null]);
+  });
+});
+
+it("names every failing target", () => {
+  const targets = [
+    { nodeName: "pi-a", place: "/mnt/one", problem: "The drive is full" },
+    { nodeName: "pi-a", place: "/mnt/two", problem: null },
+    { nodeName: "pi-b", place: "nas/backups", problem: "The node is down" },
+  ];
+  const problemWith = (count: number) =>
+    problemOf(
+      [backup(1)],
+      { everyHours: 24 },
+      { hasKit: true, nowMs: NOW_MS, targets: targets.slice(0, count) },
+    );
+  expect(problemWith(2)).toBe("pi-a cannot copy backups to /mnt/one: The drive is full");
+  expect(problemWith(3)).toBe(
+    "2 backup targets are not receiving copies: /mnt/one (pi-a), nas/backups (pi-b)",
+  );
+});

@@ -1,0 +1,193 @@
+import { rendezvousOrder } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { ListedCluster } from "./clusters/cluster-directory.ts";
+import type { BackupSchedule, TargetView } from "./contract/index.ts";
+import type { Listed } from "./directory.ts";
+
+const HOUR_MS = 3_600_000;
+/** How long each node in line has to make a due backup before the next one steps in. */
+const TURN_MS = 30 * 60_000;
+/** The memory that leaves room for a trial's second peer. */
+const ROOMY_BYTES = 900 * 1024 ** 2;
+/** The number of nodes that keep a copy, besides the one that made the backup. */
+const COPIES = 2;
+/** For this many nodes the last good backup is kept, however many newer ones other nodes make. */
+const MAKERS = 8;
+
+export interface Maker {
+  readonly id: NodeId;
+  readonly memoryBytes: number | undefined;
+}
+
+/**
+ * The order in which nodes take turns at scheduled backups. Those with enough memory for a trial come first.
+ *
+ * @param last the node that made the newest backup, which goes last in its group
+ */
+export function makersInOrder(alive: readonly Maker[], last?: NodeId): readonly NodeId[] {
+  const roomy = alive.filter(({ memoryBytes = 0 }) => memoryBytes >= ROOMY_BYTES).map(({ id }) => id);
+  const others = alive.map(({ id }) => id).filter((id) => !roomy.includes(id));
+  return [roomy, others].flatMap((nodes) =>
+    rendezvousOrder("backups\0", nodes).toSorted(
+      (one, other) => Number(one === last) - Number(other === last),
+    ),
+  );
+}
+
+/**
+ * Whether this node has to make a backup now. One member's backups cannot be verified from outside, so the others make one after
+ * twice the interval, whatever that member claims.
+ *
+ * @param all newest first
+ * @param options.sinceMs the earliest time at which a backup could have been made
+ */
+export function isDueHere(
+  all: readonly Pick<Listed, "madeAt" | "node">[],
+  { everyHours }: Pick<BackupSchedule, "everyHours">,
+  {
+    alive,
+    nowMs,
+    self,
+    sinceMs,
+  }: {
+    readonly alive: readonly Maker[];
+    readonly nowMs: number;
+    readonly self: NodeId;
+    readonly sinceMs: number;
+  },
+): boolean {
+  const [newest] = all;
+  const order = makersInOrder(alive, newest?.node);
+  const newestMs = newest && Date.parse(newest.madeAt);
+  if (isDue({ everyHours }, { nowMs, newestMs, turn: order.indexOf(self) })) return true;
+  if (newest === undefined || newest.node === self || everyHours === null) return false;
+  const latestMs = nowMs + HOUR_MS;
+  const other = all.find(({ madeAt, node }) => node !== newest.node && Date.parse(madeAt) <= latestMs);
+  return isDue(
+    { everyHours: 2 * everyHours },
+    {
+      nowMs,
+      newestMs: other === undefined ? sinceMs : Date.parse(other.madeAt),
+      // One turn later than the next regular backup, which would make this one unnecessary.
+      turn: order.filter((node) => node !== newest.node).indexOf(self) + 1,
+    },
+  );
+}
+
+/** Whether a node has to make a backup now. @param newestMs when the last one was made; undefined if there is none */
+export function isDue(
+  { everyHours }: Pick<BackupSchedule, "everyHours">,
+  {
+    nowMs,
+    newestMs,
+    turn,
+  }: { readonly nowMs: number; readonly newestMs: number | undefined; readonly turn: number },
+): boolean {
+  if (everyHours === null || turn < 0) return false;
+  // A backup from the future was dated by a wrong clock.
+  if (newestMs === undefined || newestMs > nowMs + HOUR_MS) return turn === 0;
+  return nowMs >= newestMs + everyHours * HOUR_MS + turn * TURN_MS;
+}
+
+/**
+ * The backups to keep: the newest ones, and the last one that passed its trial, however old. Nobody can check a node's claims about
+ * its backups, so each node's last proved one is kept too. That way a hostile node cannot push out all others.
+ *
+ * @param all newest first
+ * @param options.recipient the current kit's; backups for an earlier kit get no such extension
+ */
+export function kept(
+  all: readonly Listed[],
+  { keep, recipient }: Pick<BackupSchedule, "keep"> & { readonly recipient?: string | undefined },
+): readonly Listed[] {
+  const newest = all.slice(0, keep);
+  const proved = all.filter(({ trial }) => trial.state === "passed");
+  const makers = new Set<NodeId>();
+  const last = proved.filter((backup, index) => {
+    const isLast = index === 0 || (backup.recipient === recipient && !makers.has(backup.node));
+    makers.add(backup.node);
+    return isLast;
+  });
+  return [...newest, ...last.slice(0, MAKERS).filter((backup) => !newest.includes(backup))];
+}
+
+/**
+ * The cluster backups to keep: each as long as its mesh backup, and uploads until a user deletes them. An unlisted mesh backup may
+ * belong to a revoked node, and still be adopted by another.
+ */
+export function clusterBackupsToKeep<T extends { readonly backup: string | null }>(
+  clusters: readonly T[],
+  {
+    all,
+    wanted,
+  }: { readonly all: readonly Pick<Listed, "id">[]; readonly wanted: readonly Pick<Listed, "id">[] },
+): readonly T[] {
+  const listed = new Set(all.map(({ id }) => id));
+  const ids = wanted.map(({ id }) => id).toSorted();
+  // Ids sort by time.
+  const isRecent = (id: string) => ids[0] === undefined || id > ids[0];
+  return clusters.filter(
+    ({ backup }) => backup === null || ids.includes(backup) || (!listed.has(backup) && isRecent(backup)),
+  );
+}
+
+/** The nodes that should hold a copy of a backup. */
+export function holdersOf(
+  { id, node }: Pick<Listed, "id" | "node">,
+  members: readonly NodeId[],
+): readonly NodeId[] {
+  const others = members.filter((member) => member !== node);
+  return [node, ...rendezvousOrder(`${id}\0`, others).slice(0, COPIES)];
+}
+
+/** Describes what is wrong with the mesh's backups, for users. @param all newest first */
+export function problemOf(
+  all: readonly Listed[],
+  { everyHours }: Pick<BackupSchedule, "everyHours">,
+  {
+    clusters = [],
+    hasKit,
+    nowMs,
+    targets = [],
+  }: {
+    readonly hasKit: boolean;
+    readonly nowMs: number;
+    readonly clusters?: readonly Pick<ListedCluster, "backup" | "cluster" | "trial">[];
+    readonly targets?: readonly Pick<TargetView, "nodeName" | "place" | "problem">[];
+  },
+): string | null {
+  if (!hasKit) return "This mesh is not backed up: create an emergency kit to start backups";
+  const done = all.filter(({ trial }) => trial.state !== "running");
+  const [last] = done;
+  if (last?.trial.state === "failed") {
+    return `The last backup failed its trial restore: ${last.trial.problem ?? "see the log"}`;
+  }
+  const dueMs = (everyHours ?? Number.POSITIVE_INFINITY) * 2 * HOUR_MS;
+  const [newest] = all;
+  if (newest === undefined) return null;
+  const ageMs = nowMs - Date.parse(newest.madeAt);
+  if (ageMs > dueMs)
+    return `The last backup is ${Math.floor(ageMs / HOUR_MS)} hours old, but one is due every ${everyHours} h`;
+  const proved = done.find(({ trial }) => trial.state === "passed");
+  if (proved === undefined && done.length > 0) {
+    const reason = last?.trial.problem ?? "the trial was skipped";
+    return `No backup has passed a trial restore yet: ${reason}. Make a backup on another node`;
+  }
+  const lacking = clusters.find(({ backup, trial }) => backup === newest.id && trial.state === "failed");
+  if (lacking !== undefined) {
+    return `Cluster ${lacking.cluster} could not be backed up: ${lacking.trial.problem}`;
+  }
+  return problemOfTargets(targets);
+}
+
+function problemOfTargets(
+  targets: readonly Pick<TargetView, "nodeName" | "place" | "problem">[],
+): string | null {
+  const failing = targets.filter(({ problem }) => problem !== null);
+  const [first] = failing;
+  if (first === undefined) return null;
+  if (failing.length === 1)
+    return `${first.nodeName} cannot copy backups to ${first.place}: ${first.problem}`;
+  const names = failing.map(({ nodeName, place }) => `${place} (${nodeName})`);
+  return `${failing.length} backup targets are not receiving copies: ${names.join(", ")}`;
+}

@@ -1,0 +1,352 @@
+import { hash } from "node:crypto";
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Documents, levelStore } from "@pi-controller/document";
+import {
+  anySize,
+  chunksOf,
+  contentOf,
+  FilesMesh,
+  type FilesNode,
+  patiently,
+} from "@pi-controller/files/testing";
+import type { CallContext } from "@pi-controller/procedures";
+import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { DeletedBackups } from "./deleted-backups.ts";
+import { Directory } from "./directory.ts";
+import { EmergencyKit } from "./emergency-kit.ts";
+import { BackupMaintenance } from "./maintenance.ts";
+import { type BackupRecord, backupsCollection, kitCollection, MESH, targetsCollection } from "./records.ts";
+import { TargetSecrets, Targets } from "./targets/targets.ts";
+
+const KIT = { recipient: "age1", createdAt: new Date().toISOString(), createdBy: "ada" };
+const KEEP = 2;
+const SOON = { timeout: 10_000 };
+let folder: string;
+let mesh: FilesMesh;
+let members: string[];
+let offline: string[];
+/** Whether the token is revoked that ada signs with. */
+let isAdaGone: boolean;
+let nodes: Started[];
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), "pi-controller-upkeep-"));
+  mesh = new FilesMesh();
+  members = [];
+  offline = [];
+  nodes = [];
+  isAdaGone = false;
+  for (const node of await mesh.startMany(3)) nodes.push(await startNode(node));
+});
+afterEach(async () => {
+  for (const node of nodes) await node.documents.stop();
+  await mesh.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+type Started = Awaited<ReturnType<typeof startNode>>;
+async function startNode({ gossip, id: self, network, store: files }: FilesNode) {
+  const common = { clock: systemClock(), random: seededRandom(1), logger: silentLogger, network, gossip };
+  const now = () => common.clock.now();
+  const documents = new Documents({
+    ...common,
+    store: levelStore({ directory: join(folder, self) }),
+    reachablePeers: () => network.status().connections.map(({ peer }) => peer),
+  });
+  await documents.start(new AbortController().signal);
+  members.push(self);
+  const parts = {
+    ...common,
+    own: documents.own,
+    documentOf: (node: string) => documents.node(node),
+    files,
+    nodes: {
+      self,
+      nameOf: (node: string) => node,
+      all: () => members,
+      isAlive: (node: string) => members.includes(node) && !offline.includes(node),
+      memoryBytesOf: () => undefined,
+    },
+    now,
+  };
+  const vault = { seal: (text: string) => text, open: (sealed: string) => sealed };
+  const secrets = new TargetSecrets({ vault }, { path: join(folder, `${self}-targets`) });
+  let nextId = 900;
+  const targets = new Targets({ ...parts, secrets, newId: () => idOf(nextId++) });
+  const accepted = new Set<string>();
+  const isOfAda = (signature: string, digest: string) => signature === `ada signs ${digest}`;
+  const deleted = new DeletedBackups({
+    ...parts,
+    mesh: documents.mesh,
+    async isSigned(signature, digest) {
+      if (!isAdaGone && isOfAda(signature, digest)) accepted.add(digest);
+      return accepted.has(digest);
+    },
+    wasSigned: async (signature, digest) => isOfAda(signature, digest),
+    sign: (bytes) => Buffer.from(`${self}${hash("sha256", bytes)}`),
+    verify: (node, bytes, signature) => `${node}${hash("sha256", bytes)}` === signature.toString(),
+  });
+  const directory = new Directory({ ...parts, deleted });
+  const startMaintenance = () =>
+    new BackupMaintenance({
+      ...parts,
+      deleted,
+      directory,
+      targets,
+      kit: { current: async () => KIT, keep: async () => {} },
+      maker: { make: () => Promise.reject(new Error("None is due")) },
+      schedule: { current: () => ({ everyHours: null, keep: KEEP }) },
+    });
+  return {
+    self,
+    deleted,
+    directory,
+    documents,
+    files,
+    secrets,
+    targets,
+    startMaintenance,
+    maintenance: startMaintenance(),
+  };
+}
+
+const idOf = (number: number) => `01JAAAAAAAAAAAAAAAAAAAA${String(number).padStart(3, "0")}`;
+
+/** As if a node had made a backup, and tried it. */
+async function make(index: number, number: number, given: Partial<BackupRecord> = {}): Promise<BackupRecord> {
+  const node = nodes[index];
+  if (node === undefined) throw new Error("There are three");
+  const stored = await node.files.add(chunksOf(contentOf(1_000, number)), anySize, patiently());
+  const madeAt = new Date(Date.now() - 3_600_000 + number * 1_000).toISOString();
+  const record: BackupRecord = {
+    id: idOf(number),
+    madeAt,
+    by: null,
+    ...stored,
+    recipient: KIT.recipient,
+    summary: { users: [], quotas: [], nodes: [], reservations: 0, clusters: [] },
+    trial: { state: "passed", at: madeAt, problem: null },
+    ...given,
+  };
+  await node.documents.own.collection(backupsCollection).put(record.id, record);
+  return record;
+}
+
+it("keeps backups and their copies when the node that made them is revoked", async () => {
+  const [maker, other, last] = nodes;
+  const usb = join(folder, "usb");
+  await last?.targets.add({ kind: "folder", place: usb });
+  const made = [await make(0, 1), await make(0, 2)];
+  const rest = [other, last];
+  const lookAfter = async () => {
+    for (const node of rest) await node?.maintenance.check();
+    return rest.map((node) => made.filter(({ sha256 }) => node?.files.has(sha256) === true).length);
+  };
+  await expect.poll(lookAfter, SOON).toEqual([2, 2]);
+  expect(readdirSync(usb)).toHaveLength(2);
+
+  members.splice(members.indexOf(maker?.self ?? ""), 1);
+  const listed = async () => {
+    expect(await lookAfter()).toEqual([2, 2]);
+    return rest.map((node) => node?.directory.all().map(({ id }) => id));
+  };
+  await expect.poll(listed, SOON).toEqual([
+    [idOf(2), idOf(1)],
+    [idOf(2), idOf(1)],
+  ]);
+  expect(readdirSync(usb)).toHaveLength(2);
+});
+
+it("recreates a lost copy without waiting for the next backup", async () => {
+  const [node] = nodes;
+  const usb = join(folder, "usb");
+  await node?.targets.add({ kind: "folder", place: usb });
+  await make(0, 1);
+  await make(0, 2);
+  await node?.maintenance.check();
+  const files = readdirSync(usb);
+  expect(files).toHaveLength(2);
+
+  rmSync(usb, { recursive: true });
+  await node?.maintenance.check();
+  expect(readdirSync(usb)).toEqual(files);
+  expect(node?.targets.all()).toMatchObject([{ copies: 2, problem: null }]);
+});
+
+it("reports a target whose credentials are lost", async () => {
+  const [node] = nodes;
+  const record = {
+    id: idOf(1),
+    kind: "s3",
+    place: "https://s3/b",
+    copies: [],
+    copiedAt: null,
+    problem: null,
+  } as const;
+  await node?.documents.own.collection(targetsCollection).put(record.id, { ...record, copies: [] });
+  await node?.maintenance.check();
+  expect(node?.targets.all()).toMatchObject([{ problem: expect.stringContaining("add it again") }]);
+});
+
+const signedBy = (signIntent: (digest: string) => Promise<string>) =>
+  ({ requester: { userName: "ada" }, signIntent }) as unknown as CallContext;
+
+it("deletes a backup everywhere only if a user signed the deletion", async () => {
+  const [maker, other, last] = nodes;
+  const usb = join(folder, "usb");
+  await last?.targets.add({ kind: "folder", place: usb });
+  const made = [await make(0, 1), await make(0, 2)];
+  const left = async () => {
+    for (const node of nodes) await node.maintenance.check();
+    const copies = nodes.map((node) => made.filter(({ sha256 }) => node.files.has(sha256)).length);
+    return [...copies, readdirSync(usb).length];
+  };
+  await expect.poll(left, SOON).toEqual([2, 2, 2, 2]);
+  const [{ bytes, sha256 }] = made as [BackupRecord];
+  const backup = { id: idOf(1), files: [{ bytes, sha256 }] };
+  await other?.deleted.delete(
+    { ...backup, id: idOf(2) },
+    signedBy(async () => "forged"),
+  );
+  expect(await left()).toEqual([2, 2, 2, 2]);
+  await other?.deleted.delete(
+    backup,
+    signedBy(async (digest) => `ada signs ${digest}`),
+  );
+  await expect.poll(left, SOON).toEqual([1, 1, 1, 1]);
+  expect(maker?.documents.own.collection(backupsCollection).all()).toMatchObject([{ id: idOf(2) }]);
+});
+
+it("accepts a deletion signed with a revoked token only if a node witnessed it earlier", async () => {
+  const [maker, other, late] = nodes as [Started, Started, Started];
+  const made = [await make(0, 1), await make(0, 2)];
+  const left = async (...some: readonly Started[]) => {
+    for (const { maintenance } of some) await maintenance.check();
+    return some.map(({ files }) => made.filter(({ sha256 }) => files.has(sha256)).length);
+  };
+  await expect.poll(() => left(maker, other, late), SOON).toEqual([2, 2, 2]);
+  const [first, second] = made.map(({ bytes, id, sha256 }) => ({ id, files: [{ bytes, sha256 }] }));
+  const byAda = signedBy(async (digest) => `ada signs ${digest}`);
+  if (first !== undefined) await maker.deleted.delete(first, byAda);
+  await expect.poll(() => left(maker), SOON).toEqual([1]);
+  isAdaGone = true;
+  // It was off: of what is listed no more it has the file alone.
+  const back = { ...late, maintenance: late.startMaintenance() };
+  await expect.poll(() => late.directory.all().map(({ id }) => id), SOON).toEqual([idOf(2)]);
+  await expect.poll(() => left(back), SOON).toEqual([1]);
+  // A thief of it can date it back.
+  if (second !== undefined) await other.deleted.delete(second, byAda);
+  expect(await left(maker, other, back)).toEqual([1, 1, 1]);
+});
+
+it("keeps using the emergency kit after a member forges or deletes its record", async () => {
+  const [{ documents }] = nodes as [Started];
+  const { mesh: shared, own } = documents;
+  const isSigned = async (signature: string) => signature === "by the mesh";
+  const authority = { sign: async () => "by the mesh", isSigned };
+  const source = { describe: () => ({ id: "0".repeat(32), name: "garden" }) };
+  const kit = new EmergencyKit({ mesh: shared, own, source, authority, now: () => Date.now() });
+  await kit.create(
+    "password",
+    signedBy(async () => ""),
+  );
+  const made = await kit.current();
+  await kit.keep();
+  const forged = { ...KIT, signature: "by a member" };
+  await shared.collection(kitCollection).put(MESH, forged);
+  expect([made?.createdBy, await kit.current()]).toEqual(["ada", made]);
+  await shared.collection(kitCollection).delete(MESH);
+  expect(await kit.current()).toEqual(made);
+});
+
+it("does not let a hostile member's records prune the last good backup or other files", async () => {
+  const [, honest, hostile] = nodes;
+  const release = await honest?.files.add(chunksOf(contentOf(5_000, 99)), anySize, patiently());
+  const [old, good] = [await make(1, 1), await make(1, 2)];
+  const years = new Date(Date.now() + 1e11).toISOString();
+  for (let number = 3; number < 6; number++) await make(2, number);
+  await make(2, 6, { madeAt: years, sha256: release?.sha256 ?? "" });
+  const has = ({ sha256 }: { sha256: string }) => honest?.files.has(sha256);
+  // As if it had made the good one later, and then withdrawn it.
+  await hostile?.documents.own
+    .collection(backupsCollection)
+    .put(idOf(7), { ...good, id: idOf(7), madeAt: new Date().toISOString() });
+  await expect.poll(() => honest?.directory.all().length, SOON).toBe(7);
+  await honest?.maintenance.check();
+  for (const id of [idOf(6), idOf(7)]) await hostile?.documents.own.collection(backupsCollection).delete(id);
+  await expect.poll(() => honest?.directory.all().some(({ id }) => id === idOf(6)), SOON).toBe(false);
+  await honest?.maintenance.check();
+  expect([old, good, release].map((file) => file && has(file))).toEqual([false, true, true]);
+});
+
+it("refuses to remove another node's target, and names that node", async () => {
+  const [owner, other] = nodes as [Started, Started];
+  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await expect.poll(() => other.targets.all(), SOON).toHaveLength(1);
+  await expect(other.targets.remove(idOf(900))).rejects.toMatchObject({
+    code: "NOT_FOUND",
+    message: expect.stringContaining(`belongs to ${owner.self}`),
+  });
+  await owner.targets.remove(idOf(900));
+  await expect(owner.targets.remove(idOf(900))).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
+it("reports a problem for the targets of a node that is down", async () => {
+  const [owner, other] = nodes as [Started, Started];
+  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await expect.poll(() => other.targets.all(), SOON).toMatchObject([{ problem: null }]);
+  offline = [owner.self];
+  expect(other.targets.all()).toMatchObject([{ problem: expect.stringContaining("is down") }]);
+});
+
+it("rejects a duplicate folder target, however its path is written", async () => {
+  const [{ targets }] = nodes as [Started];
+  const usb = join(folder, "usb");
+  const add = (place: string) => targets.add({ kind: "folder", place });
+  await Promise.allSettled([add(usb), add(usb)]);
+  symlinkSync(usb, join(folder, "link"));
+  for (const place of [`${usb}/`, join(folder, "link")]) {
+    await expect(add(place)).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+  }
+  expect(targets.all()).toHaveLength(1);
+});
+
+it("keeps a target and its copies when it is added again after its settings were lost", async () => {
+  const [{ secrets, targets, maintenance }] = nodes as [Started];
+  const settings = { kind: "folder", place: join(folder, "usb") } as const;
+  const added = await targets.add(settings);
+  await make(0, 1);
+  await maintenance.check();
+  await secrets.set(idOf(900), undefined);
+  await maintenance.check();
+  expect(await targets.add(settings)).toEqual(added);
+  expect(targets.all()).toMatchObject([{ copies: 1, problem: null }]);
+});
+
+it("requires a target's drive to be mounted for every folder under its mount point", async () => {
+  const [{ documents, targets, maintenance }] = nodes as [Started];
+  const drive = join(folder, "drive");
+  await targets.add({ kind: "folder", place: drive });
+  const record = {
+    id: idOf(1),
+    kind: "folder",
+    place: join(drive, "one"),
+    copiedAt: null,
+    problem: null,
+  } as const;
+  await documents.own
+    .collection(targetsCollection)
+    .put(record.id, { ...record, copies: [], mountPoint: drive });
+  const notMounted = `nothing is mounted at ${drive}`;
+  for (const name of ["one", "two"]) {
+    await expect(targets.add({ kind: "folder", place: join(drive, name) })).rejects.toThrow(notMounted);
+  }
+  await make(0, 1);
+  await maintenance.check();
+  expect(targets.all().find(({ place }) => place === drive)?.problem).toContain(notMounted);
+  expect(readdirSync(drive)).toEqual([]);
+  await targets.add({ kind: "folder", place: `${drive}-2` });
+});

@@ -1,0 +1,234 @@
+import type { CollectionDefinition, WritableDocument } from "@pi-controller/document";
+import type { FileStore, StoredFile } from "@pi-controller/files";
+import {
+  type Clock,
+  errorMessage,
+  type Logger,
+  rendezvousOrder,
+  repeat,
+  SerialQueue,
+  type Service,
+  type Timer,
+} from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type BackupMaker, ended } from "./backup-maker.ts";
+import type { ClusterDirectory, ListedCluster } from "./clusters/cluster-directory.ts";
+import { clusterBackupsCollection } from "./clusters/records.ts";
+import type { DeletedBackups } from "./deleted-backups.ts";
+import type { Directory, Listed } from "./directory.ts";
+import type { EmergencyKit } from "./emergency-kit.ts";
+import { clusterBackupsToKeep, holdersOf, isDueHere, kept } from "./maintenance-rules.ts";
+import type { BackupNodes } from "./ports.ts";
+import { backupsCollection } from "./records.ts";
+import type { Schedule } from "./schedule.ts";
+import type { Targets } from "./targets/targets.ts";
+
+const CHECK_EVERY_MS = 60_000;
+
+export interface BackupMaintenanceComponents {
+  readonly own: WritableDocument;
+  readonly directory: Pick<Directory, "all">;
+  /** If omitted, clusters are not backed up. */
+  readonly clusters?: Pick<ClusterDirectory, "all">;
+  readonly deleted?: DeletedBackups;
+  readonly files: Pick<FileStore, "fetch" | "has" | "holders" | "list" | "remove">;
+  readonly kit: Pick<EmergencyKit, "current" | "keep">;
+  readonly maker: Pick<BackupMaker, "make">;
+  readonly nodes: BackupNodes;
+  readonly schedule: Pick<Schedule, "current">;
+  readonly targets: Pick<Targets, "copy">;
+  readonly now: () => number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Called for the first of several scheduled backups in a row that could not be made. */
+  readonly onBackupFailed?: (problem: string) => void;
+}
+
+/** Makes backups when they are due, distributes their copies, and drops old ones. */
+export class BackupMaintenance implements Service {
+  readonly name = "backups";
+  readonly #components: BackupMaintenanceComponents;
+  readonly #stopped = new AbortController();
+  /** The backups that this node has seen, by hash, so that their files can be removed once they are no longer kept. */
+  readonly #seen = new Map<string, BackupFile>();
+  #timer: Timer | undefined;
+  #isFailing = false;
+  readonly #queue = new SerialQueue();
+
+  constructor(components: BackupMaintenanceComponents) {
+    this.#components = components;
+  }
+
+  async start(): Promise<void> {
+    const { clock, logger } = this.#components;
+    this.#timer = repeat(
+      clock,
+      CHECK_EVERY_MS,
+      () => this.check(),
+      (error) => logger.warn({ error }, "Backup maintenance failed"),
+    );
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    this.#stopped.abort(new MeshError("CANCELLED", "The peer is shutting down"));
+    await this.#queue.drained();
+  }
+
+  /** Starts a check without waiting for it. */
+  checkSoon(): void {
+    this.check().catch((error: unknown) => {
+      this.#components.logger.warn({ error }, "Backup maintenance failed");
+    });
+  }
+
+  check(): Promise<void> {
+    return this.#queue.run(async () => {
+      if (!this.#stopped.signal.aborted) await this.#check();
+    });
+  }
+
+  async #check(): Promise<void> {
+    const { deleted, directory, kit, nodes, now, schedule } = this.#components;
+    await deleted?.look();
+    const all = directory.all();
+    const alive = nodes.all().filter((node) => nodes.isAlive(node));
+    await kit.keep();
+    const present = await kit.current();
+    const facts = {
+      alive: alive.map((id) => ({ id, memoryBytes: nodes.memoryBytesOf(id) })),
+      nowMs: now(),
+      self: nodes.self,
+    };
+    if (
+      present !== undefined &&
+      isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) })
+    ) {
+      await this.#makeScheduled();
+    }
+    await this.#spread(alive);
+  }
+
+  async #makeScheduled(): Promise<void> {
+    const { maker, onBackupFailed } = this.#components;
+    try {
+      await maker.make(null);
+      this.#isFailing = false;
+    } catch (error) {
+      if (!this.#isFailing && !this.#stopped.signal.aborted)
+        onBackupFailed?.(errorMessage(error).slice(0, 500));
+      this.#isFailing = true;
+      throw error;
+    }
+  }
+
+  async #spread(alive: readonly NodeId[]): Promise<void> {
+    const { clusters, deleted, directory, kit, nodes, schedule, targets } = this.#components;
+    const all = directory.all();
+    const allClusters = clusters?.all() ?? [];
+    // Read now, because a new backup may be made during this pass.
+    const [own, ownClusters] = [this.#listed(backupsCollection), this.#listed(clusterBackupsCollection)];
+    const { keep } = schedule.current();
+    const wanted = kept(all, { keep, recipient: (await kit.current())?.recipient });
+    const ids = new Set(wanted.map(({ id }) => id));
+    const wantedClusters = clusterBackupsToKeep(allClusters, { all, wanted });
+    for (const file of [...all.map(meshBackupFile), ...allClusters.flatMap(clusterBackupFiles)])
+      this.#seen.set(file.sha256, file);
+    const files = [...wanted.map(meshBackupFile), ...wantedClusters.flatMap(clusterBackupFiles)];
+    for (const file of files) {
+      if (holdersOf(file, alive).includes(nodes.self)) await this.#have(file);
+    }
+    // A backup that failed its trial is not worth copying, and one whose trial is running is copied afterwards.
+    const good = wanted.filter(({ trial }) => trial.state === "passed" || trial.state === "skipped");
+    const isDeleted = (id: string) => deleted?.has(id) === true;
+    const copied = { backups: good, clusters: wantedClusters, keep, isDeleted };
+    await targets.copy(copied, this.#stopped.signal);
+    await own.forgetBut(ids);
+    await ownClusters.forgetBut(new Set(wantedClusters.map(({ id }) => id)));
+    await this.#forget(new Set(files.map(({ sha256 }) => sha256)), alive);
+  }
+
+  /** A snapshot of this node's own records. */
+  #listed<T extends { readonly id: string }>(definition: CollectionDefinition<T>) {
+    const collection = this.#components.own.collection(definition);
+    const listed = collection.all();
+    return {
+      async forgetBut(wanted: ReadonlySet<string>): Promise<void> {
+        for (const { id } of listed) if (!wanted.has(id)) await collection.delete(id);
+      },
+    };
+  }
+
+  async #forget(wanted: ReadonlySet<string>, alive: readonly NodeId[]): Promise<void> {
+    const { deleted, nodes } = this.#components;
+    const members = new Set(nodes.all());
+    const deletedFiles = deleted?.files() ?? [];
+    for (const file of deletedFiles) if (!wanted.has(file.sha256)) await this.#remove(file);
+    for (const [sha256, file] of this.#seen) {
+      if (wanted.has(sha256)) continue;
+      const isGone = deletedFiles.some((each) => each.sha256 === sha256);
+      if (!members.has(file.node) && !isGone) {
+        await this.#takeOver(file, alive);
+        continue;
+      }
+      await this.#remove(file);
+      this.#seen.delete(sha256);
+    }
+  }
+
+  async #remove({ bytes, sha256 }: StoredFile): Promise<void> {
+    const { files } = this.#components;
+    // Any member could have named the hash of another file.
+    const isBackup = files.list().some((file) => file.sha256 === sha256 && file.bytes === bytes);
+    if (isBackup) await files.remove(sha256);
+  }
+
+  /** The records of a node that was revoked or has left disappear with it, so a node that has a copy lists the backup instead. */
+  async #takeOver(file: BackupFile, alive: readonly NodeId[]): Promise<void> {
+    const { files, nodes, own } = this.#components;
+    const { id, sha256 } = file;
+    if (!files.has(sha256)) {
+      this.#seen.delete(sha256);
+      return;
+    }
+    const holders = files.holders(sha256).filter((holder) => alive.includes(holder));
+    if (rendezvousOrder(`${id}\0`, holders)[0] === nodes.self) await file.list(own);
+  }
+
+  async #have({ bytes, id, sha256 }: BackupFile): Promise<void> {
+    const { files, logger } = this.#components;
+    if (files.has(sha256) || files.holders(sha256).length === 0) return;
+    try {
+      await files.fetch({ bytes, sha256 }, { signal: this.#stopped.signal });
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      logger.debug({ backup: id, error }, "Could not fetch a copy of a backup yet");
+    }
+  }
+}
+
+/** The file of a mesh backup or of a cluster backup. */
+export interface BackupFile extends StoredFile {
+  /** The id of its record. */
+  readonly id: string;
+  /** The node that lists it. */
+  readonly node: NodeId;
+  /** Adds its record to this node's document. */
+  list(own: WritableDocument): Promise<void>;
+}
+
+export function meshBackupFile(backup: Listed): BackupFile {
+  const { bytes, id, node, sha256, trial } = backup;
+  const record = { ...backup, trial: ended(trial) };
+  return { bytes, id, node, sha256, list: (own) => own.collection(backupsCollection).put(id, record) };
+}
+
+/** @returns an empty list for a backup that failed */
+export function clusterBackupFiles(backup: ListedCluster): readonly BackupFile[] {
+  const { file, id, node } = backup;
+  if (file === null) return [];
+  const { bytes, sha256 } = file;
+  return [
+    { bytes, id, node, sha256, list: (own) => own.collection(clusterBackupsCollection).put(id, backup) },
+  ];
+}

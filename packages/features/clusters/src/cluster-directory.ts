@@ -1,0 +1,133 @@
+import { MeshError } from "@pi-controller/schema";
+import { CREATE, createdBy } from "./plans/create-cluster.ts";
+import type { ClusterMember } from "./plans/members.ts";
+import type { ClustersComponents } from "./ports.ts";
+import {
+  type ClusterRecord,
+  clustersCollection,
+  type KubeNodeRecord,
+  kubeHealthCollection,
+  kubeNodesCollection,
+} from "./records.ts";
+import { findRemovalNotice } from "./removal-notices.ts";
+import type { ViewedNode } from "./views/cluster-view.ts";
+
+type ClusterDirectoryComponents = Pick<ClustersComponents, "documents" | "nodes" | "operations">;
+
+/** Looks up clusters, and the nodes that report being in them. */
+export class ClusterDirectory {
+  readonly #components: ClusterDirectoryComponents;
+
+  constructor(components: ClusterDirectoryComponents) {
+    this.#components = components;
+  }
+
+  /** Sorted by id. Includes clusters whose creation has started but not yet written their record. */
+  all(): readonly ClusterRecord[] {
+    const listed = this.#clusters().all();
+    const records = new Map(listed.map((record) => [record.id, record]));
+    for (const record of this.#beingCreated()) {
+      if (!records.has(record.id)) records.set(record.id, record);
+    }
+    return [...records.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+
+  find(id: string): ClusterRecord | undefined {
+    return this.#clusters().get(id) ?? this.#beingCreated().find((record) => record.id === id);
+  }
+
+  /** Whether the record was left by a failed creation, whose first node may be gone for good. */
+  isLeftOver({ uid }: ClusterRecord): boolean {
+    return this.#components.operations
+      .plans(CREATE)
+      .some(
+        ({ plan, state }) => createdBy(plan)?.uid === uid && (state === "failed" || state === "cancelled"),
+      );
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  get(id: string): ClusterRecord {
+    const record = this.find(id);
+    if (record !== undefined) return record;
+    throw new MeshError("NOT_FOUND", `Cluster ${id} not found`);
+  }
+
+  /** The cluster that a node is in. One that was deleted while the node was offline does not count. */
+  clusterOf(node: string): ClusterRecord | undefined {
+    const key = this.#kubeNode(node)?.cluster;
+    const record = key === undefined ? undefined : this.#clusters().get(key.id);
+    return record?.uid === key?.uid ? record : undefined;
+  }
+
+  /** @throws MeshError NOT_FOUND when the node is in no cluster */
+  recordOf(node: string): KubeNodeRecord {
+    const record = this.#kubeNode(node);
+    if (record !== undefined) return record;
+    throw new MeshError("NOT_FOUND", `Node ${node} is not in a cluster`);
+  }
+
+  /** Servers first, then agents, each sorted by name. */
+  nodesOf({ uid }: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
+    const { documents, nodes } = this.#components;
+    const known = nodes.all();
+    return known
+      .flatMap((node) => this.#kubeNode(node) ?? [])
+      .filter(({ cluster }) => cluster.uid === uid)
+      .map((record) => ({
+        record,
+        name: known.includes(record.node) ? nodes.nameOf(record.node) : record.kubeName,
+        isAlive: nodes.isAlive(record.node),
+        health: documents.node(record.node).collection(kubeHealthCollection).get(record.node),
+      }))
+      .sort(byRoleAndName);
+  }
+
+  /** The servers that have been ready at least once, including offline ones. */
+  serversOf(cluster: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
+    return this.nodesOf(cluster).filter(
+      ({ record }) => record.role === "server" && record.state === "member",
+    );
+  }
+
+  membersOf(cluster: Pick<ClusterRecord, "uid">): readonly ClusterMember[] {
+    return this.nodesOf(cluster).map(({ record: { node, kubeName, role }, name, isAlive, health }) => ({
+      node,
+      name,
+      kubeName,
+      role,
+      isAlive,
+      version: health?.version ?? null,
+    }));
+  }
+
+  /** @throws MeshError NOT_FOUND if the node is not in that cluster */
+  memberOf(cluster: Pick<ClusterRecord, "id" | "uid">, node: string): ClusterMember {
+    const member = this.membersOf(cluster).find((each) => each.node === node);
+    if (member !== undefined) return member;
+    throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${cluster.id}`);
+  }
+
+  /** Oldest first, because that one wins if two have the same name. */
+  #beingCreated(): readonly ClusterRecord[] {
+    return this.#components.operations
+      .plans(CREATE)
+      .filter(({ state }) => state === "running" || state === "undoing")
+      .flatMap(({ plan }) => createdBy(plan) ?? []);
+  }
+
+  #clusters() {
+    return this.#components.documents.mesh.collection(clustersCollection);
+  }
+
+  /** A node's own record, unless the node was removed while offline and has not noticed yet. */
+  #kubeNode(node: string): KubeNodeRecord | undefined {
+    const { documents } = this.#components;
+    const record = documents.node(node).collection(kubeNodesCollection).get(node);
+    return record === undefined || findRemovalNotice(documents, record) !== undefined ? undefined : record;
+  }
+}
+
+function byRoleAndName(a: ViewedNode, b: ViewedNode): number {
+  if (a.record.role !== b.record.role) return a.record.role === "server" ? -1 : 1;
+  return a.name < b.name ? -1 : 1;
+}

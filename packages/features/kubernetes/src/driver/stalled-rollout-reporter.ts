@@ -1,0 +1,132 @@
+import { type KubeClient, type KubeObject, KubeWatch, recordEvent } from "@pi-controller/kube";
+import type { Service } from "@pi-controller/runtime";
+import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { deviceLabel } from "./devices.ts";
+import { allocatedDevices, podsUsing, type ResourceClaim } from "./resource-claim.ts";
+
+/** The scheduler's words for a pod whose claims no node can satisfy. */
+const NO_DEVICE_FREE = "cannot allocate all claims";
+/** A rollout that stops old pods first has done so by then. */
+const GATHER_MS = 3_000;
+
+export interface RolloutPod extends KubeObject {
+  readonly metadata: KubeObject["metadata"] & {
+    readonly creationTimestamp: string;
+    readonly deletionTimestamp?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: readonly { readonly kind: string; readonly name: string }[];
+  };
+  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly message?: string }[] };
+}
+
+export interface StalledRolloutReporterComponents extends RetriedTaskComponents {
+  readonly kube: Pick<KubeClient, "create" | "get" | "watch">;
+}
+
+/**
+ * Explains in an event why a Deployment's new pod is not scheduled: a rolling update keeps the old pod until the new one is ready,
+ * and the old one has the pin. One instance runs per cluster, since no node sees pods before they are scheduled.
+ */
+export class StalledRolloutReporter implements Service {
+  readonly name = "stalled rollouts";
+  readonly #components: StalledRolloutReporterComponents;
+  readonly #unscheduled: KubeWatch<RolloutPod>;
+  readonly #work: RetriedTask;
+  /** Uids of the pods that have their event. */
+  readonly #warned = new Set<string>();
+
+  constructor(components: StalledRolloutReporterComponents) {
+    this.#components = components;
+    this.#unscheduled = new KubeWatch<RolloutPod>(components, {
+      path: "/api/v1/pods?fieldSelector=spec.nodeName=",
+      onChange: (pod, isGone) => {
+        if (isGone) this.#warned.delete(pod.metadata.uid);
+        else if (this.#needsCheck(pod)) this.#work.ask();
+      },
+    });
+    this.#work = new RetriedTask(components, {
+      what: "Checking for rollouts that are waiting for pins",
+      gatherMs: GATHER_MS,
+      work: () => this.#checkAll(),
+    });
+  }
+
+  start(): Promise<void> {
+    return this.#unscheduled.start();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#unscheduled.stop(), this.#work.stop()]);
+  }
+
+  #needsCheck(pod: RolloutPod): boolean {
+    const scheduling = pod.status?.conditions?.find(({ type }) => type === "PodScheduled");
+    const lacksDevice = scheduling?.message?.includes(NO_DEVICE_FREE) ?? false;
+    return lacksDevice && revisionOf(pod) !== undefined && !this.#warned.has(pod.metadata.uid);
+  }
+
+  async #checkAll(): Promise<void> {
+    const { clock, kube, logger } = this.#components;
+    const list = async <T>(path: string) => (await kube.get<{ readonly items: readonly T[] }>(path)).items;
+    const waiting = this.#unscheduled.items.filter((pod) => this.#needsCheck(pod));
+    for (const [namespace, inNamespace] of Map.groupBy(waiting, ({ metadata }) => metadata.namespace)) {
+      const pods = await list<RolloutPod>(`/api/v1/namespaces/${namespace}/pods`);
+      const claims = await list<ResourceClaim>(
+        `/apis/resource.k8s.io/v1/namespaces/${namespace}/resourceclaims`,
+      );
+      for (const pod of inNamespace) {
+        const message = explainStall(pod, pods, claims);
+        if (message === undefined) continue;
+        this.#warned.add(pod.metadata.uid);
+        const news = { type: "Warning", reason: "PinHeldByOldPod", message } as const;
+        await recordEvent(
+          kube,
+          { apiVersion: "v1", kind: "Pod", metadata: pod.metadata },
+          news,
+          clock.now(),
+        ).catch((error: unknown) => logger.info({ error }, "Could not record why a rollout is waiting"));
+      }
+    }
+  }
+}
+
+/**
+ * The event's message for a pod that waits for devices.
+ *
+ * @param pods and `claims` are those of its namespace
+ * @returns undefined unless a pod of an earlier revision of its Deployment holds a pin and is not about to end
+ */
+export function explainStall(
+  waiting: RolloutPod,
+  pods: readonly RolloutPod[],
+  claims: readonly ResourceClaim[],
+): string | undefined {
+  const own = revisionOf(waiting);
+  if (own === undefined) return undefined;
+  for (const pod of pods) {
+    const { creationTimestamp, deletionTimestamp, name, uid } = pod.metadata;
+    const revision = revisionOf(pod);
+    if (revision?.deployment !== own.deployment || revision.hash === own.hash) continue;
+    if (deletionTimestamp !== undefined || creationTimestamp > waiting.metadata.creationTimestamp) continue;
+    const held = claims
+      .filter((claim) => podsUsing(claim).some((user) => user.uid === uid))
+      .flatMap(allocatedDevices)
+      .map(({ device }) => deviceLabel(device));
+    if (held.length === 0) continue;
+    return (
+      `Pod ${name} holds ${held.join(", ")}, and a rolling update keeps it until this pod is ready. ` +
+      `Deployment ${own.deployment} needs strategy: Recreate`
+    );
+  }
+  return undefined;
+}
+
+/** A Deployment names its ReplicaSets `NAME-HASH`, and labels their pods with the hash. Undefined for any other pod. */
+function revisionOf({
+  metadata,
+}: RolloutPod): { readonly deployment: string; readonly hash: string } | undefined {
+  const hash = metadata.labels?.["pod-template-hash"];
+  const replicaSet = metadata.ownerReferences?.find(({ kind }) => kind === "ReplicaSet")?.name;
+  if (hash === undefined || replicaSet?.endsWith(`-${hash}`) !== true) return undefined;
+  return { deployment: replicaSet.slice(0, -hash.length - 1), hash };
+}

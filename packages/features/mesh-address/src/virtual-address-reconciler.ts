@@ -1,0 +1,178 @@
+import { createHash } from "node:crypto";
+import type { NetworkInterfaceInfo } from "node:os";
+import type { Documents } from "@pi-controller/document";
+import type { Clock, Logger, Service, Timer, Unsubscribe } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { networkWith, ownNetworks, routerIdOf } from "./networks.ts";
+import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
+import type { AddressClient } from "./root/index.ts";
+import type { SharedAddress } from "./root/schemas.ts";
+
+export interface VirtualAddressReconcilerComponents {
+  readonly host: AddressClient;
+  readonly documents: Pick<Documents, "mesh" | "own">;
+  readonly self: NodeId;
+  /** The addresses of the other members, including offline ones. */
+  readonly otherAddresses: () => readonly string[];
+  /** Where this node's web page answers on the loopback interface. */
+  readonly page: () => SharedAddress["page"];
+  /** Whether the signer has the right to choose the address, or had it when this node first checked. */
+  readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
+  readonly interfaces: () => NodeJS.Dict<NetworkInterfaceInfo[]>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const FOLLOW_MS = 2_000;
+/** The delay after a failure, which a user may fix by installing what is missing. */
+const RETRY_MS = 30_000;
+const NO_NETWORK = "This node is not in the same network as the address";
+/** A placeholder peer. Without any, keepalived would multicast to the whole network. */
+const NOBODY = "127.0.0.1";
+
+/** Keeps this node's keepalived configuration in line with the signed address and the current members. */
+export class VirtualAddressReconciler implements Service {
+  readonly name = "mesh-address";
+  readonly #components: VirtualAddressReconcilerComponents;
+  /** The address from the last validly signed record. */
+  #address: string | null = null;
+  #applied: string | undefined;
+  #retryMs = 0;
+  #problem: string | null = null;
+  /** Logs a failure once rather than on every poll. */
+  #isFailing = false;
+  /** The pending or running check; undefined while the mesh has no address and there is nothing to undo. */
+  #timer: Timer | undefined;
+  #unsubscribe: Unsubscribe | undefined;
+  #isStopped = false;
+
+  constructor(components: VirtualAddressReconcilerComponents) {
+    this.#components = components;
+  }
+
+  async start(): Promise<void> {
+    this.#isStopped = false;
+    await this.#read();
+    this.#later(0);
+    this.#unsubscribe = this.#components.documents.mesh.collection(meshAddressesCollection).observe(() => {
+      if (this.#timer === undefined) this.#later(0);
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#unsubscribe?.();
+  }
+
+  /** The address that the nodes share; null if there is none. */
+  current(): string | null {
+    return this.#address;
+  }
+
+  /** The addresses of the other machines that share it. */
+  peers(): readonly string[] {
+    const wanted = this.#wanted();
+    return wanted === null ? [] : wanted.peers.filter((peer) => peer !== NOBODY);
+  }
+
+  /** Reads the signed record again. The machine is configured in the background, since that can outlast a request. */
+  refresh(): Promise<void> {
+    return this.#read();
+  }
+
+  /** Never rejects. */
+  async #follow(): Promise<void> {
+    try {
+      await this.#read();
+      await this.#apply();
+      await this.#publish();
+      this.#isFailing = false;
+    } catch (error) {
+      if (!this.#isFailing) {
+        this.#components.logger.warn({ error }, "Could not apply the mesh's virtual address on this node");
+      }
+      this.#isFailing = true;
+    }
+  }
+
+  #later(delayMs: number): void {
+    if (this.#isStopped) return;
+    const follow = async () => {
+      await this.#follow();
+      this.#timer = undefined;
+      if (!this.#isUnused()) this.#later(FOLLOW_MS);
+    };
+    this.#timer = this.#components.clock.setTimer(() => void follow(), delayMs);
+  }
+
+  #isUnused(): boolean {
+    const record = this.#components.documents.mesh.collection(meshAddressesCollection).get(MESH);
+    const isUndone = this.#applied === JSON.stringify(null) && this.#problem === null && !this.#isFailing;
+    const isPublished = this.#components.documents.own.collection(addressNodesCollection).all().length > 0;
+    return record === undefined && this.#address === null && isUndone && !isPublished;
+  }
+
+  async #read(): Promise<void> {
+    const { documents, isSigned } = this.#components;
+    const record = documents.mesh.collection(meshAddressesCollection).get(MESH);
+    if (record?.address === this.#address) return;
+    const isGood = record !== undefined && (await isSigned(record.signature, addressDigest(record.address)));
+    this.#address = isGood ? record.address : null;
+  }
+
+  #wanted(): SharedAddress | null {
+    const { interfaces, otherAddresses, page, self } = this.#components;
+    const address = this.#address;
+    const network = address === null ? undefined : networkWith(address, ownNetworks(interfaces()));
+    if (address === null || network === undefined) return null;
+    const peers = otherAddresses().filter(
+      (other) => other !== address && other !== network.own && networkWith(other, [network]) !== undefined,
+    );
+    return {
+      address,
+      interface: network.interface,
+      own: network.own,
+      peers: peers.length === 0 ? [NOBODY] : [...new Set(peers)].sort(),
+      routerId: routerIdOf(address),
+      priority: 1 + ((createHash("sha256").update(self).digest()[0] ?? 0) % 254),
+      page: page(),
+    };
+  }
+
+  async #apply(): Promise<void> {
+    const { clock, host } = this.#components;
+    const wanted = this.#wanted();
+    const text = JSON.stringify(wanted);
+    if (text === this.#applied && clock.monotonic() < this.#retryMs) return;
+    // Most machines have never had a shared address, and checking that needs no root.
+    if (wanted === null && !(await host.sharesAddress())) this.#problem = null;
+    else if (text !== this.#applied || this.#problem !== null) {
+      this.#problem = await host.shareAddress(wanted).then(
+        () => null,
+        (error: unknown) => {
+          if (error instanceof MeshError) return error.message;
+          throw error;
+        },
+      );
+    }
+    this.#applied = text;
+    this.#retryMs = this.#problem === null ? Number.POSITIVE_INFINITY : clock.monotonic() + RETRY_MS;
+  }
+
+  /** Publishes this node's state if it has changed. */
+  async #publish(): Promise<void> {
+    const { documents, interfaces, self } = this.#components;
+    const records = documents.own.collection(addressNodesCollection);
+    const address = this.#address;
+    if (address === null) {
+      if (records.get(self) !== undefined) await records.delete(self);
+      return;
+    }
+    const hasIt = Object.values(interfaces()).some((infos) =>
+      infos?.some((info) => info.address === address),
+    );
+    const problem = this.#problem ?? (this.#wanted() === null ? NO_NETWORK : null);
+    await records.put(self, { node: self, address, hasIt, problem });
+  }
+}

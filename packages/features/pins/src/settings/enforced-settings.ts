@@ -1,0 +1,125 @@
+import type { WritableDocument } from "@pi-controller/document";
+import { type Seal, SealedCollection } from "../owner/records/sealing.ts";
+import { readSetting, type Setting, settingsCollection } from "./setting.ts";
+
+/** How many cleared stops are remembered after leaving the mesh document, since an old card image may revive one. */
+const MAX_CLEARED = 64;
+/** Marks that this node no longer accepts unsigned settings. */
+const MARK: Setting = { id: "signed", version: 0, value: null, signature: null, witness: null };
+
+/** The settings that a node enforces, stored in its own document. Only records with its MAC are trusted. */
+export class EnforcedSettings {
+  readonly #own: WritableDocument;
+  readonly #sealed: SealedCollection<Setting>;
+  readonly #settings = new Map<string, Setting>();
+  /** Pending disk writes; undefined means a deletion. */
+  readonly #unsaved = new Map<string, Setting | undefined>();
+  /** Ids of settings that are in effect, but must not be saved yet. */
+  readonly #deferred = new Set<string>();
+  #isRead = false;
+  #isMarked = false;
+
+  constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
+    this.#own = components.own;
+    this.#sealed = new SealedCollection(components.seal, settingsCollection);
+  }
+
+  get isRead(): boolean {
+    return this.#isRead;
+  }
+
+  /** Whether this node has switched to signed settings, after which it accepts no others. */
+  get isMarked(): boolean {
+    return this.#isMarked;
+  }
+
+  read(): void {
+    this.#isRead = true;
+    for (const { record } of this.#sealed.in(this.#own).values()) {
+      if (record.id === MARK.id) this.#isMarked = true;
+      else this.#settings.set(record.id, record);
+    }
+  }
+
+  get(id: string): Setting | undefined {
+    return this.#settings.get(id);
+  }
+
+  all(): readonly Setting[] {
+    return [...this.#settings.values()];
+  }
+
+  /** Whether a setting supersedes the current one. Version ties are broken the same way on every node. */
+  isNews({ id, value, version }: Setting): boolean {
+    const known = this.#settings.get(id);
+    if (known === undefined || version > known.version) return true;
+    return version === known.version && JSON.stringify(value) > JSON.stringify(known.value);
+  }
+
+  /**
+   * @param options.isDeferred keeps it off the disk until `releaseDeferred`
+   * @returns whether the setting has newly taken effect
+   */
+  take(setting: Setting, { isDeferred = false } = {}): boolean {
+    if (!this.isNews(setting)) return false;
+    this.#settings.set(setting.id, setting);
+    if (isDeferred) this.#deferred.add(setting.id);
+    else this.#unsaved.set(setting.id, setting);
+    return true;
+  }
+
+  /** Lets the next `save` write the deferred settings. @returns whether there were any */
+  releaseDeferred(): boolean {
+    const ids = [...this.#deferred];
+    this.#deferred.clear();
+    for (const id of ids) this.#unsaved.set(id, this.#settings.get(id));
+    return ids.length > 0;
+  }
+
+  /** @throws as `WritableDocument.transact`; the mark is then saved with the next change */
+  async mark(): Promise<void> {
+    if (this.#isMarked) return;
+    this.#unsaved.set(MARK.id, MARK);
+    await this.save();
+    this.#isMarked = true;
+  }
+
+  /** @throws as `WritableDocument.transact`; the pending writes are then saved with the next change */
+  async save(): Promise<void> {
+    if (!this.#isMarked) this.#unsaved.set(MARK.id, MARK);
+    const changes = [...this.#unsaved];
+    if (changes.length === 0) return;
+    await this.#own.transact((transaction) => {
+      for (const [id, setting] of changes) {
+        if (setting === undefined) transaction.delete(this.#sealed.collection, id);
+        else transaction.put(this.#sealed.collection, id, this.#sealed.close(setting));
+      }
+    });
+    this.#isMarked = true;
+    for (const [id, setting] of changes) if (this.#unsaved.get(id) === setting) this.#unsaved.delete(id);
+  }
+
+  /** Stops that were cleared, the oldest first. */
+  cleared(): readonly Setting[] {
+    const cleared = this.all().flatMap((setting) => {
+      const read = readSetting(setting);
+      return read?.kind === "stop" && read.stop.clearedBy !== undefined
+        ? [{ setting, since: read.stop.since }]
+        : [];
+    });
+    return cleared.toSorted((one, other) => (one.since < other.since ? -1 : 1)).map(({ setting }) => setting);
+  }
+
+  /**
+   * Drops the oldest cleared stops; `save` persists that.
+   *
+   * @param isPublished whether a stop is still in the mesh document
+   */
+  forgetCleared(isPublished: (id: string) => boolean): void {
+    const retired = this.cleared().filter(({ id }) => !isPublished(id));
+    for (const { id } of retired.slice(0, -MAX_CLEARED)) {
+      this.#settings.delete(id);
+      this.#unsaved.set(id, undefined);
+    }
+  }
+}

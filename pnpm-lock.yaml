@@ -141,6 +141,9 @@ importers:
       '@pi-controller/sensors':
         specifier: workspace:*
         version: link:../features/sensors
+      '@pi-controller/signatures':
+        specifier: workspace:*
+        version: link:../features/signatures
       '@pi-controller/topology':
         specifier: workspace:*
         version: link:../features/topology
@@ -1656,6 +1659,30 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/features/signatures:
+    dependencies:
+      '@pi-controller/access':
+        specifier: workspace:*
+        version: link:../../core/access
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/features/topology:
     dependencies:
       '@pi-controller/cli-kit':
@@ -1865,6 +1892,9 @@ importers:
       '@pi-controller/sensors':
         specifier: workspace:*
         version: link:../packages/features/sensors
+      '@pi-controller/signatures':
+        specifier: workspace:*
+        version: link:../packages/features/signatures
       '@pi-controller/telemetry':
         specifier: workspace:*
         version: link:../packages/core/telemetry
@@ -2175,6 +2205,9 @@ importers:
       '@pi-controller/sensors':
         specifier: workspace:*
         version: link:../packages/features/sensors
+      '@pi-controller/signatures':
+        specifier: workspace:*
+        version: link:../packages/features/signatures
       '@pi-controller/topology':
         specifier: workspace:*
         version: link:../packages/features/topology

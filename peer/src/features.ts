@@ -7,7 +7,7 @@ import { type Clusters, clusterMembership, clustersFeature, releasesFeature } fr
 import { k3sActions } from "@pi-controller/clusters/root";
 import { type DeploymentsFeature, deploymentsFeature } from "@pi-controller/deployments";
 import { firewallFeature, peerPorts } from "@pi-controller/firewall";
-import { type FlagsFeature, flagsFeature } from "@pi-controller/flags";
+import { flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { imagesFeature } from "@pi-controller/images";
@@ -23,6 +23,7 @@ import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { powerFeature } from "@pi-controller/power";
 import { provisioningFeature } from "@pi-controller/provisioning";
+import { signaturesFeature } from "@pi-controller/signatures";
 import { linksFeature, topologyFeature } from "@pi-controller/topology";
 import { trustIntroduction } from "@pi-controller/trust";
 import { upgradesFeature } from "@pi-controller/upgrades";
@@ -34,10 +35,7 @@ import { type Member, openShared } from "./member/feature-context.ts";
 import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { ownVault, sealOf } from "./member/own-seal.ts";
-import { AcceptedSignatures, userSignatures } from "./member/user-signatures.ts";
 import {
-  ACCEPTED_DEPLOYMENTS,
-  ACCEPTED_FLAGS,
   CLUSTER_DATA,
   CLUSTER_KEYS,
   IDENTITY_CONTEST,
@@ -50,9 +48,6 @@ import {
   TRIAL,
 } from "./storage/data-directory.ts";
 import { buildDateMs, productVersion } from "./version.ts";
-
-/** More than the number of signed records that fit into the mesh document. */
-const MAX_ACCEPTED_DEPLOYMENTS = 8_192;
 
 type Context = ReturnType<typeof openShared>["context"];
 
@@ -82,7 +77,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   });
   const address = meshAddressFeature(context(manifests.meshAddress));
   const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
-  const flags = createFlags(member, context);
+  const flags = flagsFeature(context(manifests.flags));
   const clusterLocks = clusterLocksFeature(context(manifests.locks), clusters.access);
   const locks = locksFeature(context(manifests.locks), {
     storage: new JournalStorage({ path: join(config.dataDir, LOCK_VOTER) }),
@@ -149,6 +144,9 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       activityOf: power.activityOf,
     }),
     createSecurity(member),
+    signaturesFeature(context(manifests.signatures), {
+      sources: () => features.flatMap(({ signedRecords = [] }) => signedRecords),
+    }),
   ];
   return features;
 }
@@ -183,27 +181,14 @@ function createLogs({ config, node, recentLog }: Member, context: Context): Memb
   );
 }
 
-function createFlags({ config, security }: Member, context: Context): FlagsFeature {
-  const flags = context(manifests.flags);
-  const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED_FLAGS), flags.logger);
-  return flagsFeature({ ...flags, signatures: userSignatures(security.useCases, accepted) });
-}
-
 /** Container images and deployments, which depend on each other. */
 function createApps(
   member: Member,
   context: Context,
   { clusters, pins }: { readonly clusters: Clusters; readonly pins: PinsFeature },
 ): readonly MemberFeature[] {
-  const deploymentsContext = context(manifests.deployments);
-  const accepted = new AcceptedSignatures(
-    join(member.config.dataDir, ACCEPTED_DEPLOYMENTS),
-    deploymentsContext.logger,
-    MAX_ACCEPTED_DEPLOYMENTS,
-  );
-  const signatures = userSignatures(member.security.useCases, accepted);
   const images = imagesFeature(
-    { ...context(manifests.images), signatures },
+    context(manifests.images),
     {
       isInCluster: (node) => clusters.maintenance.clusterOf(node) !== undefined,
       ownNode: clusters.ownNode,
@@ -211,20 +196,17 @@ function createApps(
     },
     { spoolDirectory: member.config.dataDir },
   );
-  const deployments: DeploymentsFeature = deploymentsFeature(
-    { ...deploymentsContext, signatures },
-    {
-      findCluster: clusters.find,
-      images: images.images,
-      describePins: (node, call) => pins.remote.describe(node, call),
-      eventLog: member.eventLog,
-      buildDateMs: buildDateMs(),
-      kubeconfig: () => member.host.k3s.kubeconfig(),
-      nodeKubeconfig: () => member.host.k3s.nodeKubeconfig(),
-      clusters: clusters.access,
-      ownNode: clusters.ownNode,
-    },
-  );
+  const deployments: DeploymentsFeature = deploymentsFeature(context(manifests.deployments), {
+    findCluster: clusters.find,
+    images: images.images,
+    describePins: (node, call) => pins.remote.describe(node, call),
+    eventLog: member.eventLog,
+    buildDateMs: buildDateMs(),
+    kubeconfig: () => member.host.k3s.kubeconfig(),
+    nodeKubeconfig: () => member.host.k3s.nodeKubeconfig(),
+    clusters: clusters.access,
+    ownNode: clusters.ownNode,
+  });
   return [images, deployments];
 }
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
 import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
-import type { FeatureContext, SignatureCheck } from "@pi-controller/feature";
+import type { FeatureContext, SignatureCheck, Signed } from "@pi-controller/feature";
 import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
@@ -179,7 +179,14 @@ export class PlayedMesh {
       },
       operations: this.#operationsAt(node),
       network: this.#networkAt(node),
-      signatures: { current: () => isSigned, accepted: () => isSigned, former: () => isSigned },
+      signatures: {
+        problemOf: async ({ digest, signature }: Signed) =>
+          (await isSigned(signature, digest)) ? undefined : "invalid",
+        wasAccepted: async () => false,
+        current: () => isSigned,
+        accepted: () => isSigned,
+        former: () => isSigned,
+      },
       calls: this,
       caughtUp: Promise.resolve(),
       clock,

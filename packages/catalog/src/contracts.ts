@@ -24,6 +24,7 @@ import * as power from "@pi-controller/power/contract";
 import * as provisioning from "@pi-controller/provisioning/contract";
 import * as rules from "@pi-controller/rules/contract";
 import * as sensors from "@pi-controller/sensors/contract";
+import * as signatures from "@pi-controller/signatures/contract";
 import * as topology from "@pi-controller/topology/contract";
 import * as upgrades from "@pi-controller/upgrades/contract";
 import * as workloads from "@pi-controller/workloads/contract";
@@ -54,6 +55,7 @@ export const contracts = {
   provisioning,
   rules,
   sensors,
+  signatures,
   topology,
   upgrades,
   workloads,

@@ -23,6 +23,7 @@ import { manifest as provisioning } from "@pi-controller/provisioning/manifest";
 import { manifest as roster } from "@pi-controller/roster/manifest";
 import { manifest as rules } from "@pi-controller/rules/manifest";
 import { manifest as sensors } from "@pi-controller/sensors/manifest";
+import { manifest as signatures } from "@pi-controller/signatures/manifest";
 import { manifest as topology } from "@pi-controller/topology/manifest";
 import { manifest as upgrades } from "@pi-controller/upgrades/manifest";
 import { manifest as workloads } from "@pi-controller/workloads/manifest";
@@ -52,6 +53,7 @@ export const manifests = {
   roster,
   rules,
   sensors,
+  signatures,
   topology,
   upgrades,
   workloads,

@@ -29,6 +29,8 @@ import { cli as powerCli } from "@pi-controller/power/cli";
 import * as power from "@pi-controller/power/contract";
 import { cli as provisioningCli } from "@pi-controller/provisioning/cli";
 import * as provisioning from "@pi-controller/provisioning/contract";
+import { cli as signaturesCli } from "@pi-controller/signatures/cli";
+import * as signatures from "@pi-controller/signatures/contract";
 import { cli as upgradesCli } from "@pi-controller/upgrades/cli";
 import * as upgrades from "@pi-controller/upgrades/contract";
 
@@ -48,6 +50,7 @@ export const contracts = {
   pins,
   power,
   provisioning,
+  signatures,
   upgrades,
 } as const;
 
@@ -67,5 +70,6 @@ export const cli = {
   pins: pinsCli,
   power: powerCli,
   provisioning: provisioningCli,
+  signatures: signaturesCli,
   upgrades: upgradesCli,
 } as const;

@@ -15,6 +15,7 @@ import {
   TerminalLogins,
   TrustedProviders,
   Users,
+  type ValidSignatures,
 } from "@pi-controller/access";
 import type { Membership, Network } from "@pi-controller/mesh";
 import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
@@ -44,6 +45,7 @@ export interface AuthenticationComponents {
   readonly network: Network;
   readonly membership: Pick<Membership, "member">;
   readonly events: Pick<Events, "emit">;
+  readonly validSignatures: ValidSignatures;
   /** Called while an admin's login has the mesh's authority key unsealed. */
   readonly onAuthorityUnlocked: (key: AuthorityKey) => Promise<void>;
 }
@@ -72,7 +74,8 @@ export interface Authentication {
 
 /** @throws MeshError when the OIDC settings are invalid, or the client secret cannot be read */
 export function createAuthentication(config: Config, components: AuthenticationComponents): Authentication {
-  const { component, events, membership, network, nodeKey, onAuthorityUnlocked, trust } = components;
+  const { component, events, membership, network, nodeKey, onAuthorityUnlocked, trust, validSignatures } =
+    components;
   const { node } = nodeKey;
   const common = { ...component("sessions"), trust };
   const hasher = new PasswordHasher(component("users"));
@@ -93,6 +96,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
     store,
     limit: new LoginLimit(component("sessions")),
     nodeKey,
+    validSignatures,
     onLoginLocked: (data) => events.emit("security.login.locked", { node, data }),
     onAuthorityUnlocked,
   });
@@ -112,6 +116,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
         trust,
         keyring,
         hasher,
+        validSignatures,
         exchangeWithMajority: (keys) => exchangeWithMajority({ ...common, network, isDown }, keys),
         onUserChanged: (data, { correlationId }) =>
           events.emit("security.user.changed", { node, data, correlationId }),

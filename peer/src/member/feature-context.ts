@@ -12,12 +12,11 @@ import { isSimulated } from "../machine/board.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
-import { ACCEPTED, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
+import { FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
 import type { FeatureParts } from "./core.ts";
 import type { Hardware } from "./hardware.ts";
 import type { LocalNode } from "./local-node.ts";
 import type { MemberSecurity } from "./security.ts";
-import { AcceptedSignatures, userSignatures } from "./user-signatures.ts";
 
 /** The parts of a member that features are built from. */
 export interface Member extends FeatureParts<MemberSecurity> {
@@ -55,12 +54,11 @@ export function openShared(member: Member) {
     { path: join(config.dataDir, FILES), bootEpoch: member.node.bootEpoch },
   );
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
-  const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED), component("peer").logger);
   const context = <Declared extends FeatureManifest>(manifest: Declared): FeatureContext<Declared> => ({
     ...member.meshContext(manifest),
     settings: settingsOf(manifest, config),
     files,
-    signatures: userSignatures(security.useCases, accepted),
+    signatures: security.signatures,
     confirm: (password, call) => security.confirm(password, call),
     host: host.host,
     rootClient: host.rootClient,

@@ -6,7 +6,7 @@ import {
   type SecurityUseCases,
   sessionStatus,
 } from "@pi-controller/access";
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, UserSignatures } from "@pi-controller/feature";
 import type { Network } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
 import { announcementsCollection } from "@pi-controller/roster";
@@ -30,12 +30,14 @@ import type { StageContext } from "../context.ts";
 import { joinOriginsOf } from "../network/addresses.ts";
 import { openPendingNetwork } from "../network/pending-network.ts";
 import { markForgetting } from "../storage/data-directory.ts";
+import { AcceptedSignatures } from "./accepted-signatures.ts";
 import { createAuthentication } from "./authentication.ts";
 import type { CoreParts, CoreSecurity } from "./core.ts";
 import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
 import { createMemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
 import { callAudit, userEvidence } from "./user-evidence.ts";
+import { signedDigests, userSignatures, validSignatures } from "./user-signatures.ts";
 import { observeWitnesses, witnessesOf } from "./witnesses.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -54,6 +56,7 @@ export interface MemberSecurityComponents
 
 export interface MemberSecurity extends CoreSecurity {
   readonly useCases: SecurityUseCases;
+  readonly signatures: UserSignatures;
   readonly names: NodeNames;
   /** Every host name that this node answers for. */
   hostNames(): readonly string[];
@@ -85,6 +88,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const authentication = createAuthentication(config, {
     ...components,
     component,
+    validSignatures: () => validSignatures(features(), component("users").logger),
     // Signs what has been waiting for the authority key; usually nothing.
     async onAuthorityUnlocked(key) {
       await publishOverdue(trust, secrets, key);
@@ -123,8 +127,13 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
         rememberDays: config.sessionRememberDays,
       }),
   };
+  const accepted = new AcceptedSignatures(
+    { ...component("peer"), digestsInUse: () => signedDigests(features()) },
+    { directory: config.dataDir },
+  );
   return {
     useCases,
+    signatures: userSignatures(useCases, accepted),
     evidence: userEvidence(useCases, features),
     callAudit: callAudit(useCases),
     names,
@@ -147,7 +156,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       withAuthority(keyring, actingUser(call), password, async (authority) => authority.sign(bytes)),
     // Finding the machine's names over mDNS takes a second. That comes after the pins, which float until they are driven,
     // and before the certificates, which need the names.
-    early: [names.watch, auditLog, authentication.sessionStore, certificates],
+    early: [names.watch, accepted, auditLog, authentication.sessionStore, certificates],
     late: [authentication.sessions, enrolment, inquiry],
   };
 }

@@ -1,90 +1,58 @@
-import { readFile } from "node:fs/promises";
 import type { SecurityUseCases } from "@pi-controller/access";
-import type { SignatureCheck, UserSignatures } from "@pi-controller/feature";
-import { ifThere, type Logger, RecentMap, writePrivateFile } from "@pi-controller/runtime";
+import type { Feature, SignatureCheck, UserSignatures } from "@pi-controller/feature";
+import { refusalOf } from "@pi-controller/feature/signing";
+import type { Logger } from "@pi-controller/runtime";
 import type { Access } from "@pi-controller/schema";
-
-/** Enough for a year of several deletions a day. The file stays below 64 KB. */
-const MAX_ACCEPTED = 960;
-const DIGEST = /^[0-9a-f]{64}$/;
-
-type Security = Pick<SecurityUseCases, "authorize" | "intents">;
+import type { AcceptedSignatures } from "./accepted-signatures.ts";
 
 /** Creates the checks with which features verify users' signatures. */
-export function userSignatures(security: Security, accepted: AcceptedSignatures): UserSignatures {
+export function userSignatures(
+  { authorize, intents }: Pick<SecurityUseCases, "authorize" | "intents">,
+  accepted: Pick<AcceptedSignatures, "add" | "has">,
+): UserSignatures {
+  const problemOf: UserSignatures["problemOf"] = async ({ digest, rights, signature }) => {
+    const { problem, signer } = await intents.examine(signature, digest);
+    if (signer === undefined) return problem;
+    if (refusalOf({ refusal: (access) => authorize(signer, access) }, rights) !== undefined)
+      return "right-lost";
+    if (problem === undefined) await accepted.add(digest);
+    return problem;
+  };
+  const current =
+    (access: Access): SignatureCheck =>
+    async (signature, digest) =>
+      (await problemOf({ signature, digest, rights: [access] })) === undefined;
   return {
-    current: (access) => signedBy(security, access),
-    accepted: (access) => (signature, digest) =>
-      accepted.isGood(digest, () => signedBy(security, access)(signature, digest)),
-    former: (access) => signedBy(security, access, "verifyFormer"),
+    problemOf,
+    wasAccepted: (digest) => accepted.has(digest),
+    current,
+    accepted: (access) => async (signature, digest) =>
+      (await accepted.has(digest)) || current(access)(signature, digest),
+    former: (access) => async (signature, digest) =>
+      [undefined, "credential-revoked"].includes(await problemOf({ signature, digest, rights: [access] })),
   };
 }
 
-/** Creates a check that a signature is valid and that its signer has `access`. */
-function signedBy(
-  { authorize, intents }: Security,
-  access: Access,
-  verify: "verifyLasting" | "verifyFormer" = "verifyLasting",
-): SignatureCheck {
-  return async (signature, digest) => {
-    const signer = await intents[verify](signature, digest).catch(() => undefined);
-    return signer !== undefined && authorize(signer, access) === undefined;
-  };
-}
-
-/**
- * Remembers the decisions whose signatures this node has verified, so that they stay valid after the signer logs out or
- * the token expires. A signature that first arrives after that is rejected, because a thief of the token could have
- * backdated it.
- */
-export class AcceptedSignatures {
-  readonly #path: string;
-  readonly #logger: Logger;
-  readonly #capacity: number;
-  #accepted: Promise<RecentMap<string, true>> | undefined;
-
-  /** @param capacity how many decisions it remembers */
-  constructor(path: string, logger: Logger, capacity = MAX_ACCEPTED) {
-    this.#capacity = capacity;
-    this.#path = path;
-    this.#logger = logger;
-  }
-
-  /**
-   * @param digest the decision's SHA-256, in hexadecimal
-   * @param verify checks the signature against the current sessions and rights
-   */
-  async isGood(digest: string, verify: () => Promise<boolean>): Promise<boolean> {
-    this.#accepted ??= this.#read();
-    const accepted = await this.#accepted;
-    if (accepted.has(digest)) {
-      // Marks it as recent, so that decisions that were replaced are forgotten first.
-      accepted.set(digest, true);
-      return true;
-    }
-    if (!(await verify())) return false;
-    accepted.set(digest, true);
+/** Lists the valid signatures of all features. One that fails is skipped, so that it cannot block a change of password. */
+export async function validSignatures(features: readonly Feature[], logger: Logger): Promise<string[]> {
+  const valid: string[] = [];
+  for (const source of features.flatMap(({ signedRecords = [] }) => signedRecords)) {
     try {
-      await writePrivateFile(this.#path, [...accepted.keys()].join("\n"));
+      for (const { problem, signature } of await source.list())
+        if (problem === undefined) valid.push(signature);
     } catch (error) {
-      this.#logger.warn(
-        { error },
-        "Could not save an accepted user signature, so it may only be valid until the user logs out",
+      logger.warn(
+        { error, kind: source.kind },
+        "Could not list signed records, so they will have to be signed again",
       );
     }
-    return true;
   }
+  return valid;
+}
 
-  async #read(): Promise<RecentMap<string, true>> {
-    const accepted = new RecentMap<string, true>(this.#capacity);
-    const text = await ifThere(readFile(this.#path, "utf8")).catch((error: unknown) => {
-      this.#logger.warn(
-        { error },
-        "Could not read the accepted user signatures, so they will be verified again",
-      );
-      return undefined;
-    });
-    for (const digest of text?.split("\n") ?? []) if (DIGEST.test(digest)) accepted.set(digest, true);
-    return accepted;
-  }
+/** The digests of all features' signed records. */
+export async function signedDigests(features: readonly Feature[]): Promise<string[]> {
+  const sources = features.flatMap(({ signedRecords = [] }) => signedRecords);
+  const records = await Promise.all(sources.map((source) => source.list()));
+  return records.flat().map(({ digest }) => digest);
 }

@@ -53,9 +53,9 @@ export const CLUSTER_KEYS = "cluster-keys";
 export const CLUSTER_DATA = "cluster-data";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
-/** The same for flags, which can change often enough to push the other decisions out of that file. */
+/** Earlier releases kept those of flags here. */
 export const ACCEPTED_FLAGS = "accepted-flag-signatures";
-/** The same for packages, deployments and container images. */
+/** Earlier releases kept those of packages, deployments and container images here. */
 export const ACCEPTED_DEPLOYMENTS = "accepted-deployment-signatures";
 /** The alert channels, with the secrets of those that this node sends for, encrypted. */
 export const ALERT_CHANNELS = "alert-channels";

@@ -21,7 +21,6 @@ import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { NodeUseCases } from "@pi-controller/roster";
 import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
 import type {
-  Access,
   Board,
   EventsOf,
   Health,
@@ -35,6 +34,9 @@ import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
+import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
+
+export type * from "./signatures.ts";
 
 /** What a feature adds to a peer. */
 export interface Feature {
@@ -53,6 +55,8 @@ export interface Feature {
   readonly backupParts?: readonly BackupPart[];
   /** What it does when this node has started from an old copy of its card. */
   readonly oldCardPart?: OldCardPart;
+  /** The records that users sign for it. */
+  readonly signedRecords?: readonly SignedRecordSource[];
 
   // Services start in the order of these four lists, and stop in reverse. Most features need only the last.
   /** Started first, before the documents and the network. */
@@ -182,17 +186,4 @@ export interface KnownNodes {
   /** The node's name, or its id if it has none. */
   nameOf(node: NodeId): string;
   isAlive(node: NodeId): boolean;
-}
-
-/** @param digest the SHA-256 of the decision, in hexadecimal */
-export type SignatureCheck = (signature: string, digest: string) => Promise<boolean>;
-
-/** Any member can write into the mesh document, so what users decide there counts only by their signature. */
-export interface UserSignatures {
-  /** Signed by a user who has this right now, with a login or token that is still valid. */
-  current(access: Access): SignatureCheck;
-  /** Like `current`, but once this node has accepted the signature, it stays valid after the user logs out. */
-  accepted(access: Access): SignatureCheck;
-  /** Signed by a user who had this right, with an API token that has been revoked since. */
-  former(access: Access): SignatureCheck;
 }

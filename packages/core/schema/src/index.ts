@@ -24,5 +24,6 @@ export * from "./primitives.ts";
 export * from "./released-rules.ts";
 export * from "./remote-value.ts";
 export * from "./session-api.ts";
+export * from "./signatures.ts";
 export * from "./terminal-login-api.ts";
 export * from "./user-api.ts";

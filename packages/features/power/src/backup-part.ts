@@ -3,13 +3,13 @@ import type { BackupPart, Difference } from "@pi-controller/feature/backup";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { protectNode } from "./contract/index.ts";
-import type { Protections } from "./protections.ts";
+import { type Protections, protectedNodes } from "./protections.ts";
 
 const savedSchema = z.array(z.object({ node: nodeIdSchema, name: z.string(), reason: z.string() }));
 
 /** Saves which nodes are protected. There is no `restore`, because a protection needs the signature of a user who is logged in. */
 export function protectionsBackupPart(
-  protections: Pick<Protections, "all">,
+  protections: Pick<Protections, "read">,
   nodes: Pick<KnownNodes, "all" | "nameOf">,
 ): BackupPart<z.infer<typeof savedSchema>> {
   return {
@@ -18,14 +18,14 @@ export function protectionsBackupPart(
     schema: savedSchema,
 
     async save() {
-      const saved = [...(await protections.all())]
+      const saved = [...(await protectedNodes(protections))]
         .filter(([node]) => nodes.all().includes(node))
         .map(([node, reason]) => ({ node, name: nodes.nameOf(node), reason }));
       return saved.length === 0 ? undefined : saved;
     },
 
     async compare(saved, { calls, context }) {
-      const current = await protections.all();
+      const current = await protectedNodes(protections);
       const differences = saved.flatMap(({ name, node: id, reason }): Difference[] => {
         // A node that was set up again has a new id, but usually its old name.
         const node = nodes.all().includes(id) ? id : nodes.all().find((each) => nodes.nameOf(each) === name);

@@ -20,7 +20,7 @@ import type { manifest } from "./manifest.ts";
 import { createPlan, type Plan, toOperation } from "./plan.ts";
 import type { PowerPorts } from "./ports.ts";
 import { downtimeCollection, powerState } from "./power-state.ts";
-import { Protections, protectionsCollection } from "./protections.ts";
+import { createProtections, protectedNodes } from "./protections.ts";
 import { powerActions } from "./root/index.ts";
 import { powerSteps } from "./steps.ts";
 import { surveyNodes } from "./survey.ts";
@@ -36,7 +36,7 @@ export interface PowerFeature extends Feature {
 
 /** Restarts and shuts down several nodes in one operation. */
 export function powerFeature(context: FeatureContext<typeof manifest>, ports: PowerPorts): PowerFeature {
-  const { confirm, documents, nodes, now, operations, roster, signatures } = context;
+  const { confirm, documents, nodes, now, operations, roster } = context;
   const { clusters } = ports;
   const root = context.rootClient(powerActions);
   const machine = new LocalMachine({
@@ -45,11 +45,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     root,
     records: documents.own.collection(downtimeCollection),
   });
-  const protections = new Protections({
-    ...context,
-    records: documents.mesh.collection(protectionsCollection),
-    isSigned: signatures.accepted({ verb: "update", resource: "power" }),
-  });
+  const protections = createProtections(context);
 
   const downtime = (node: NodeId) => documents.node(node).collection(downtimeCollection).get(node);
 
@@ -59,7 +55,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
   }
 
   async function list(): Promise<NodePower[]> {
-    const reasons = await protections.all();
+    const reasons = await protectedNodes(protections);
     return roster.all().map(({ id, name }) => {
       const reason = reasons.get(id);
       const protection = reason === undefined ? null : { reason };
@@ -85,13 +81,14 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implement(restartNodes, start("restart")),
       implement(shutDownNodes, start("shutdown")),
       implement(protectNode, ({ node, reason }, call) =>
-        protections.add(roster.get(node).value.id, reason, call),
+        protections.put({ node: roster.get(node).value.id, reason }, call),
       ),
       implement(unprotectNode, ({ node }) => protections.delete(node)),
       implementInspect({ ...context, ...ports, bootId: root.bootId }),
     ],
     actions: powerSteps({ machine, bootId: root.bootId, nodeName: () => nodes.nameOf(nodes.self) }),
     services: [machine, protections],
+    signedRecords: [protections],
     backupParts: [protectionsBackupPart(protections, nodes)],
     activityOf(node) {
       const state = stateOf(node);

@@ -1,38 +1,33 @@
+import type { Collection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
-import type { CallContext } from "@pi-controller/procedures";
-import { silentLogger } from "@pi-controller/runtime";
+import { TestSignatures } from "@pi-controller/feature/testing";
+import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
 import { protectionsBackupPart } from "./backup-part.ts";
 import { protectNode } from "./contract/index.ts";
-import { type Protection, Protections } from "./protections.ts";
+import { createProtections, type Protection, protectedNodes } from "./protections.ts";
 
-const user = { signIntent: async (digest: string, _validForMs: number) => `signed ${digest}` } as CallContext;
+const users = new TestSignatures();
+const user = users.signer("ada");
 
-function createProtections() {
-  const records = memoryCollection<Protection>();
-  const isSigned = vi.fn(async (signature: string, digest: string) => signature === `signed ${digest}`);
-  return { isSigned, records, protections: new Protections({ isSigned, logger: silentLogger, records }) };
+function createNode(records = memoryCollection<Protection>()) {
+  const documents = { mesh: { collection: <T>() => records as Collection<T> } };
+  return createProtections({
+    clock: systemClock(),
+    logger: silentLogger,
+    documents,
+    signatures: users.forNode(),
+    trust: users,
+    calls: { call: vi.fn() },
+    nodes: { nameOf: (id) => id },
+  });
 }
 
 describe("protections", () => {
-  it("apply only to the node that the user signed for", async () => {
-    const { protections, records } = createProtections();
-    await protections.add("a", "runs the heating", user);
-    await records.put("b", {
-      node: "b",
-      reason: "runs the heating",
-      signature: records.get("a")?.signature ?? "",
-    });
-    expect([...(await protections.all())]).toEqual([["a", "runs the heating"]]);
-    await protections.delete("a");
-    expect([...(await protections.all())]).toEqual([]);
-  });
-
-  it("are verified as they arrive, while their user is still logged in", async () => {
-    const { isSigned, protections } = createProtections();
-    await protections.start();
-    await protections.add("a", "", user);
-    expect(isSigned).toHaveBeenCalledOnce();
+  it("protects a node even if the signature cannot be verified", async () => {
+    const records = memoryCollection<Protection>();
+    await records.put("a", { node: "a", reason: "runs the heating", signature: "unknown" });
+    expect([...(await protectedNodes(createNode(records)))]).toEqual([["a", "runs the heating"]]);
   });
 });
 
@@ -41,12 +36,12 @@ describe("the backup part", () => {
   const mesh = (...ids: string[]) => ({ all: () => ids, nameOf: (id: string) => id.replace(/\d/g, "") });
 
   it("saves nothing while no node is protected", async () => {
-    expect(await protectionsBackupPart(createProtections().protections, mesh("a1")).save()).toBeUndefined();
+    expect(await protectionsBackupPart(createNode(), mesh("a1")).save()).toBeUndefined();
   });
 
   it("restores missing protections as the user, also for a node that was set up again", async () => {
-    const { protections } = createProtections();
-    for (const node of ["a1", "b1", "c1"]) await protections.add(node, "important", user);
+    const protections = createNode();
+    for (const node of ["a1", "b1", "c1"]) await protections.put({ node, reason: "important" }, user);
     const saved = (await protectionsBackupPart(protections, mesh("a1", "b1", "c1")).save()) ?? [];
     await protections.delete("b1");
 

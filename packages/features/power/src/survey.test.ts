@@ -26,7 +26,12 @@ const components: SurveyComponents = {
   },
   nodes: { all: () => names.filter((name) => name !== "no-peer"), isAlive: (node) => node !== "offline" },
   operations: { list: () => ({ items: [upgrade], total: 1, nextCursor: null }) },
-  protections: { all: async () => new Map([["protected", "runs the heating"]]) },
+  protections: {
+    read: async () => ({
+      inEffect: [{ node: "protected", reason: "runs the heating", signature: "" }],
+      ignored: [],
+    }),
+  },
   calls: {
     call: vi.fn().mockImplementation(async (_procedure, { node }: { node: string }) => {
       if (node === "old") throw new MeshError("UNIMPLEMENTED", "Unknown procedure");

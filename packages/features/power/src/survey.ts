@@ -3,13 +3,13 @@ import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { type NodeSelection, POWER_SUBJECT } from "./contract/index.ts";
 import { inspectNode } from "./inspect.ts";
-import type { Protections } from "./protections.ts";
+import { type Protections, protectedNodes } from "./protections.ts";
 
 export interface SurveyComponents extends Pick<FeatureContext, "calls"> {
   readonly roster: Pick<FeatureContext["roster"], "list">;
   readonly nodes: Pick<FeatureContext["nodes"], "all" | "isAlive">;
   readonly operations: Pick<FeatureContext["operations"], "list">;
-  readonly protections: Pick<Protections, "all">;
+  readonly protections: Pick<Protections, "read">;
 }
 
 interface NamedNode {
@@ -46,10 +46,10 @@ export async function surveyNodes(
 ): Promise<Survey> {
   const { nodes, operations, protections } = components;
   const selected = selectNodes(components, selection);
-  const protectedNodes = await protections.all();
+  const reasons = await protectedNodes(protections);
   const busyNodes = findBusyNodes(operations);
   const reasonToSkip = (id: NodeId): string | undefined => {
-    const protection = protectedNodes.get(id);
+    const protection = reasons.get(id);
     if (protection !== undefined) return protection === "" ? "protected" : `protected (${protection})`;
     if (!nodes.all().includes(id)) return "does not run Pi-Controller";
     if (!nodes.isAlive(id)) return "down";

@@ -127,7 +127,10 @@ describe("a client certificate", () => {
     expect(() => jwtSource({ principal }, credentials, here)).toThrow("was revoked");
     await expect(forge(here, source)).rejects.toThrow("unknown, expired or revoked");
     await expect(there.intents.verifyLasting(signature, DIGEST)).rejects.toThrow("revoked");
-    expect(await there.intents.verifyFormer(signature, DIGEST)).toMatchObject({ userName: "mona" });
+    expect(await there.intents.examine(signature, DIGEST)).toMatchObject({
+      signer: { userName: "mona" },
+      problem: "credential-revoked",
+    });
   });
 
   it("stops working on all nodes when its user is disabled", async () => {

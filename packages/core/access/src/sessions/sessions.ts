@@ -22,6 +22,7 @@ import {
 import { timestamp } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { makeJwt, stopPass } from "../tokens/access-jwt.ts";
+import { hashesToCarry, type ValidSignatures } from "../tokens/carry-over.ts";
 import { signDelegation } from "../tokens/jws.ts";
 import { makeUserJwt } from "../tokens/user-jwt.ts";
 import { jwtSource } from "./jwt-source.ts";
@@ -46,6 +47,7 @@ export interface SessionsComponents {
   readonly store: SessionStore;
   readonly limit: LoginLimit;
   readonly nodeKey: Pick<NodeKey, "node" | "sign" | "signer">;
+  readonly validSignatures: ValidSignatures;
   /** Called when wrong passwords trigger a lockout. */
   readonly onLoginLocked?: (locked: { readonly address: string; readonly userName: string }) => void;
   /** Runs pending work with the authority whenever one of its keepers logs in. The key is wiped when it resolves. */
@@ -168,7 +170,7 @@ export class Sessions implements Service {
 
   /** @throws MeshError UNAUTHENTICATED */
   async changePassword({ password, newPassword }: PasswordChange, acting: Acting): Promise<void> {
-    const { hasher, store, trust } = this.#components;
+    const { hasher, store, trust, validSignatures } = this.#components;
     const { principal, address } = acting;
     if (principal.userId === null) {
       throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
@@ -176,7 +178,13 @@ export class Sessions implements Service {
     // Rate-limited like a login, so that a stolen session cannot be used to guess the password.
     const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
     const { user, seed } = key;
-    const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
+    const carry = async () => hashesToCarry(await validSignatures(), user.id);
+    const envelope = await credentialOf(
+      { signer: trust, hasher, hashesToCarry: carry },
+      user,
+      seed,
+      newPassword,
+    );
     const current = store.get(principal.credentialId);
     // Renew this session first, because publishing the credential ends all that have the old version.
     if (current !== undefined && current.userId === user.id) {

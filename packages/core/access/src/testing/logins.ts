@@ -34,6 +34,8 @@ export interface TestLogins {
   readonly locked: string[];
   /** How often the authority was there for what waited. */
   readonly unlocked: AuthorityKey[];
+  /** The valid signatures that a change of password finds. */
+  readonly signatures: string[];
   dispose(): Promise<void>;
 }
 
@@ -46,6 +48,7 @@ export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): 
   const limit = new AddressLimit({ clock });
   const locked: string[] = [];
   const unlocked: AuthorityKey[] = [];
+  const signatures: string[] = [];
   const sessions = new Sessions({
     clock,
     logger,
@@ -55,6 +58,7 @@ export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): 
     store,
     limit: new LoginLimit({ clock }),
     nodeKey,
+    validSignatures: async () => signatures,
     onLoginLocked: ({ userName }) => void locked.push(userName),
     onAuthorityUnlocked: async (authority) => void unlocked.push(authority),
   });
@@ -71,6 +75,7 @@ export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): 
     limit,
     locked,
     unlocked,
+    signatures,
     async dispose() {
       await sessions.stop();
       await store.stop();

@@ -122,10 +122,14 @@ describe("an intent", () => {
     const text = await intents.sign(acting(owner), { bearer: made.token }, digest, 60_000);
     await here.apiTokens.revoke(made.id, { password: TEST_PASSWORD }, acting(principal));
     expect(await refusal(intents.verifyLasting(text, digest))).toContain("UNAUTHENTICATED");
-    expect(await intents.verifyFormer(text, digest)).toMatchObject({ userName: "ada" });
-    expect(await refusal(intents.verifyFormer(text, hash("sha256", "another")))).toContain(
-      "does not match the content",
-    );
+    expect(await intents.examine(text, digest)).toMatchObject({
+      signer: { userName: "ada" },
+      problem: "credential-revoked",
+    });
+    expect(await intents.examine(text, hash("sha256", "another"))).toEqual({
+      signer: undefined,
+      problem: "invalid",
+    });
   });
 
   it("is recalled with the user's current rights, regardless of the credential's state", async () => {

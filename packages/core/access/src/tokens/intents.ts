@@ -1,10 +1,11 @@
-import { type Jwt, MeshError, sha256Schema } from "@pi-controller/schema";
+import { type Jwt, MeshError, type SignatureProblem, sha256Schema } from "@pi-controller/schema";
 import type { Envelope, NodeKey, StatementOf, TrustView, UserKey } from "@pi-controller/trust";
-import { decodeJwt, type JWTPayload } from "jose";
 import { principalOfJwt } from "../authentication/bearer.ts";
 import { principalOf } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
+import { dependsOnPassword, isCarriedOver } from "./carry-over.ts";
+import { type IntentClaims, readClaims } from "./intent-claims.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
 import {
   type JwtFacts,
@@ -37,8 +38,9 @@ export async function verifyIntent(
   digest: string,
   view: TrustView,
   nowMs: number,
+  kind: UserJwtKind = intent,
 ): Promise<VerifiedJwt> {
-  const verified = await verifyUserJwt(intent, text, view, nowMs);
+  const verified = await verifyUserJwt(kind, text, view, nowMs);
   const signed = sha256Schema.safeParse(verified.payload["digest"]);
   if (signed.success && signed.data === digest) return verified;
   throw new MeshError("UNAUTHENTICATED", "The signature is not valid: it does not match the content");
@@ -46,6 +48,11 @@ export async function verifyIntent(
 
 const JWT_CANNOT_SIGN =
   "This request must be signed, which is not possible with a JWT: log in with your password, or use an API token";
+
+/** The result of `Intents.examine`. `signer` is also set for an authentic signature whose credential was revoked. */
+export type Examination =
+  | { readonly signer: Principal; readonly problem: "credential-revoked" | undefined }
+  | { readonly signer: undefined; readonly problem: SignatureProblem };
 
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
@@ -108,25 +115,26 @@ export class Intents {
 
   /**
    * Like `verify`, for settings that last for years: it accepts an expired signature, and one whose login or API token has
-   * ended. All other checks apply.
+   * ended, and one that was carried over to a new password. All other checks apply.
    */
   async verifyLasting(text: string, digest: string): Promise<Principal> {
-    // Read before verification, which then covers the same text.
-    return signerOf(text, digest, this.#components.trust.view, madeAtMs(text));
+    return lastingSignerOf(text, digest, this.#components.trust.view);
   }
 
-  /**
-   * Like `verifyLasting`, but also accepts a revoked API token, certificate or OpenID provider. A thief could have backdated
-   * the signature, so this alone proves nothing.
-   */
-  async verifyFormer(text: string, digest: string): Promise<Principal> {
+  /** Like `verifyLasting`, but says what is wrong instead of throwing. */
+  async examine(text: string, digest: string): Promise<Examination> {
     const { view } = this.#components.trust;
-    const former = {
+    const signerIn = (each: TrustView) => lastingSignerOf(text, digest, each).catch(() => undefined);
+    const signer = await signerIn(view);
+    if (signer !== undefined) return { signer, problem: undefined };
+    const former = await signerIn({
+      ...view,
       apiTokens: unrevoked(view.apiTokens),
       clientCertificates: unrevoked(view.clientCertificates),
       oidcProviders: unrevoked(view.oidcProviders),
-    };
-    return signerOf(text, digest, { ...view, ...former }, madeAtMs(text));
+    });
+    if (former !== undefined) return { signer: former, problem: "credential-revoked" };
+    return { signer: undefined, problem: likelyProblem(readClaims(text), digest, view) };
   }
 
   /**
@@ -138,18 +146,47 @@ export class Intents {
    */
   recall(text: string): { readonly signer: Principal | undefined; readonly isNodeMember: boolean } {
     const { view } = this.#components.trust;
-    const { cred, node, sub = "" } = claimsOf(text);
+    const { cred, node, sub } = claimsOf(text);
     const user = view.users.get(sub);
-    const facts = { via: "jwt", credentialId: String(cred), expiresAtMs: Number.POSITIVE_INFINITY } as const;
+    const facts = { via: "jwt", credentialId: cred, expiresAtMs: Number.POSITIVE_INFINITY } as const;
     return {
       signer: user === undefined || user.disabled ? undefined : principalOf(user, view, facts),
-      isNodeMember: view.members.has(String(node)),
+      isNodeMember: view.members.has(node),
     };
   }
 }
 
-async function signerOf(text: string, digest: string, view: TrustView, nowMs: number): Promise<Principal> {
-  const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs), view, nowMs);
+async function lastingSignerOf(text: string, digest: string, view: TrustView): Promise<Principal> {
+  // Read before verification, which then covers the same text.
+  const { iat, sub } = claimsOf(text);
+  return signerOf(text, digest, view, iat * 1_000, {
+    ...intent,
+    isCarriedOver: isCarriedOver(text, sub, view),
+  });
+}
+
+/** Explains a refused signature by what it says about itself, which a forger can choose freely. */
+function likelyProblem(claims: IntentClaims | undefined, digest: string, view: TrustView): SignatureProblem {
+  if (claims?.digest !== digest) return "invalid";
+  const user = view.users.get(claims.sub);
+  if (user === undefined || user.disabled) return "user-removed";
+  if (!view.members.has(claims.node)) return "node-removed";
+  if (!dependsOnPassword(claims)) {
+    const isKnown = view.apiTokens.has(claims.cred) || view.clientCertificates.has(claims.cred);
+    return isKnown ? "invalid" : "credential-unknown";
+  }
+  const hasChanged = (user.sessionsSince ?? 1) > 1 || (view.credentials.get(user.id)?.version ?? 1) > 1;
+  return hasChanged ? "login-ended" : "invalid";
+}
+
+async function signerOf(
+  text: string,
+  digest: string,
+  view: TrustView,
+  nowMs: number,
+  kind?: UserJwtKind,
+): Promise<Principal> {
+  const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs, kind), view, nowMs);
   if (principal !== undefined) return principal;
   throw new MeshError(
     "UNAUTHENTICATED",
@@ -163,17 +200,11 @@ function unrevoked<Value extends { readonly revoked: boolean }>(
   return new Map([...all].map(([id, value]) => [id, { ...value, revoked: false }]));
 }
 
-function madeAtMs(text: string): number {
-  return (claimsOf(text).iat ?? 0) * 1_000;
-}
-
 /** Does not verify them. @throws MeshError UNAUTHENTICATED */
-function claimsOf(text: string): JWTPayload {
-  try {
-    return decodeJwt(text);
-  } catch (error) {
-    throw new MeshError("UNAUTHENTICATED", "The signature is malformed", { cause: error });
-  }
+function claimsOf(text: string): IntentClaims {
+  const claims = readClaims(text);
+  if (claims !== undefined) return claims;
+  throw new MeshError("UNAUTHENTICATED", "The signature is malformed");
 }
 
 /** A short lifetime is enough, because these intents are verified as of their signing time. */

@@ -22,6 +22,7 @@ export async function startSide(mesh: TestMesh, trust: Trust): Promise<Side> {
     trust,
     keyring: logins.keyring,
     hasher: logins.hasher,
+    validSignatures: async () => logins.signatures,
     async exchangeWithMajority(keys) {
       const others = made.majority?.map((other) => other.logins.trust);
       for (const other of others ?? []) await other.merge(trust.envelopes(keys));

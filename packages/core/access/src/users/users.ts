@@ -26,6 +26,7 @@ import {
 } from "@pi-controller/trust";
 import { keepsAuthority } from "../authentication/principal.ts";
 import type { Acting } from "../caller.ts";
+import { hashesToCarry, type ValidSignatures } from "../tokens/carry-over.ts";
 import { listRoles, putRole, removeRole } from "./roles.ts";
 import {
   changedUser,
@@ -44,6 +45,7 @@ export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
   readonly hasher: Hasher;
+  readonly validSignatures: ValidSignatures;
   /** Stores these statements on a majority of the members, and fetches theirs. @returns false without a majority */
   readonly exchangeWithMajority: (keys: readonly string[]) => Promise<boolean>;
   /** Called with a description of each change. */
@@ -242,10 +244,17 @@ export class Users {
     authority: AuthorityKey,
     minVersions: MinVersions = {},
   ): Promise<User> {
-    const { hasher } = this.#components;
+    const { hasher, validSignatures } = this.#components;
     const signer = this.#signer(minVersions);
     if (newPassword !== undefined) {
-      const { envelopes, key } = await resetUser({ signer, hasher }, user, newPassword, authority);
+      // Disabling a user ends their signatures for good, even together with a new password.
+      const carry = async () => (user.disabled ? [] : hashesToCarry(await validSignatures(), user.id));
+      const { envelopes, key } = await resetUser(
+        { signer, hasher, hashesToCarry: carry },
+        user,
+        newPassword,
+        authority,
+      );
       return this.#publish(key.user, envelopes, authority, minVersions);
     }
     const { version: _version, issuedAt: _issuedAt, ...draft } = user;

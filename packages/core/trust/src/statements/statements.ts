@@ -146,6 +146,17 @@ export const userSchema = statement("user", {
   unconfirmedDemotion: z.literal(true).optional(),
 });
 
+/** Keeps a credential within the size limit of a statement. */
+export const MAX_CARRIED_SIGNATURES = 2_500;
+
+/** The signatures that were valid when a password was changed, and stay valid. */
+const carriedSignaturesSchema = z.object({
+  /** The version of the user's statement at that time; compare `sessionsSince`. */
+  userVersion: z.int().min(1),
+  hashes: z.array(bytes(12)).max(MAX_CARRIED_SIGNATURES),
+});
+export type CarriedSignatures = z.infer<typeof carriedSignaturesSchema>;
+
 export const credentialSchema = statement("credential", {
   user: userIdSchema,
   salt: bytes(16),
@@ -159,6 +170,8 @@ export const credentialSchema = statement("credential", {
   verifier: bytes(32),
   /** The seed of the user's keys: nonce, ciphertext and tag of AES-256-GCM under the second half. */
   sealedSeed: blob,
+  /** Earlier releases ignore it. */
+  carriedSignatures: carriedSignaturesSchema.optional(),
 });
 
 /** Present only in the signed text: see `separateExtraRules`. */

@@ -117,7 +117,10 @@ export class MemorySecurity implements SecurityUseCases {
       return this.#known(name, "jwt", text);
     },
     verifyLasting: (text, digest) => this.intents.verify(text, digest),
-    verifyFormer: (text, digest) => this.intents.verify(text, digest),
+    examine: async (text, digest) => ({
+      signer: await this.intents.verify(text, digest),
+      problem: undefined,
+    }),
     recall: (text) => ({ signer: this.#known(text.split("/")[0] ?? "", "jwt", text), isNodeMember: true }),
   };
 

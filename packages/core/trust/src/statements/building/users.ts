@@ -49,8 +49,8 @@ export function newUser(
 }
 
 /**
- * Resets a forgotten password. The user gets new keys, which invalidates everything that the old ones signed. For an
- * admin, the caller must also reseal the authority with `authorityStatement`.
+ * Resets a forgotten password. The user gets new keys, which invalidates everything that the old ones signed and that
+ * is not carried over. For an admin, the caller must also reseal the authority with `authorityStatement`.
  *
  * @param user including any other changes, with the version and time of the statement being replaced
  */
@@ -83,6 +83,8 @@ async function withNewKeys(
 export interface CredentialComponents {
   readonly signer: StatementSigner;
   readonly hasher: Hasher;
+  /** Lists the hashes for `CarriedSignatures`. It is called after the slow hashing of the password, so that it misses little. */
+  readonly hashesToCarry?: () => Promise<readonly string[]>;
 }
 
 /** The subject that a user's sealed seed is bound to. */
@@ -97,7 +99,7 @@ export function seedSubject(user: UserId): string {
  * @throws MeshError RESOURCE_EXHAUSTED when the password queue is full
  */
 export async function credentialOf(
-  { signer, hasher }: CredentialComponents,
+  { signer, hasher, hashesToCarry }: CredentialComponents,
   user: StatementOf<"user">,
   seed: Uint8Array,
   password: string,
@@ -105,6 +107,7 @@ export async function credentialOf(
   const salt = newSalt();
   const { cost } = hasher;
   const keys = await hasher.derive(password, salt, cost);
+  const hashes = [...((await hashesToCarry?.()) ?? [])];
   const credential = {
     kind: "credential",
     user: user.id,
@@ -112,6 +115,7 @@ export async function credentialOf(
     argon2: { memoryKib: cost.memoryKib, passes: cost.passes, parallelism: cost.parallelism },
     verifier: toBase64Url(keys.verifier),
     sealedSeed: seal(keys.wrapKey, seed, seedSubject(user.id)),
+    ...(hashes.length === 0 ? {} : { carriedSignatures: { userVersion: user.version, hashes } }),
   } as const;
   return signer.sign(credential, [unsealedUser(user, seed)]);
 }

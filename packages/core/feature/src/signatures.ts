@@ -1,0 +1,65 @@
+// Any member can write to the mesh document, so what users decide there counts only with their signature. Types only.
+import type { CallContext } from "@pi-controller/procedures";
+import type { Access, SignatureProblem } from "@pi-controller/schema";
+
+/** The rights that a record's signer needs: all of a list, or one of `anyOf`. */
+export type RequiredRights = readonly Access[] | { readonly anyOf: readonly Access[] };
+
+/** A signature, and what it has to prove. */
+export interface Signed {
+  readonly signature: string;
+  /** The SHA-256 of the record's content, in hexadecimal. */
+  readonly digest: string;
+  readonly rights: RequiredRights;
+}
+
+/** Verifies users' signatures on records that last for years. Most features use it through a `SignedCollection`. */
+export interface UserSignatures {
+  /**
+   * Verifies a signature against the current users, rights and members. Logging out and changing the password make no
+   * difference. If it is valid, this node remembers the digest as accepted.
+   *
+   * @returns undefined if it is valid
+   */
+  problemOf(signed: Signed): Promise<SignatureProblem | undefined>;
+  /** Whether this node has ever found a valid signature for this digest. */
+  wasAccepted(digest: string): Promise<boolean>;
+
+  current(access: Access): SignatureCheck;
+  accepted(access: Access): SignatureCheck;
+  former(access: Access): SignatureCheck;
+}
+export type SignatureCheck = (signature: string, digest: string) => Promise<boolean>;
+
+/** A record, as the mesh's list of signed records shows it. */
+export interface SignedRecord extends Signed {
+  /** Unique within its source. */
+  readonly key: string;
+  /** A short phrase for users, such as "Protection of boiler". It must not contain a secret. */
+  readonly description: string;
+  /** Undefined while the signature is valid. */
+  readonly problem: SignatureProblem | undefined;
+  /** Whether this node acts on the record. */
+  readonly isInEffect: boolean;
+  /**
+   * Signs the same content again as the caller. Does nothing if the record has changed meanwhile.
+   *
+   * @throws MeshError PERMISSION_DENIED if the caller lacks a right, or their login cannot sign
+   */
+  renew(call: CallContext): Promise<void>;
+  /**
+   * Deletes what the record stands for, through the feature's own procedure and with the caller's rights. Omitted for a
+   * record that is itself a deletion.
+   */
+  readonly remove?: ((call: CallContext) => Promise<unknown>) | undefined;
+}
+
+/**
+ * One kind of signed records. A feature declares it in `Feature.signedRecords`. Its signatures then survive a change of
+ * password, and users can list, renew and remove its records.
+ */
+export interface SignedRecordSource {
+  /** Identifies it in the API and in `pictl signatures`, such as `power-protection`, so it must never change. */
+  readonly kind: string;
+  list(): Promise<readonly SignedRecord[]>;
+}

@@ -1,0 +1,1 @@
+export { TestSignatures } from "./test-signatures.ts";

@@ -1,0 +1,3 @@
+import type { FeatureCli } from "@pi-controller/cli-kit";
+
+export const cli: FeatureCli = {};

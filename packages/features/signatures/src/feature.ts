@@ -1,0 +1,27 @@
+import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
+import { implement } from "@pi-controller/procedures";
+import { listSignatures, removeSignedRecord, renewSignatures } from "./contract/index.ts";
+import { SignatureList } from "./signature-list.ts";
+
+export interface SignaturesPorts {
+  /** The signed records of all features. Called only after the member is assembled. */
+  readonly sources: () => readonly SignedRecordSource[];
+}
+
+/** Lists, renews and removes the records that users have signed, whichever feature they belong to. */
+export function signaturesFeature(
+  context: Pick<FeatureContext, "nodes" | "signatures" | "trust">,
+  { sources }: SignaturesPorts,
+): Feature {
+  const list = new SignatureList({ ...context, sources });
+  return {
+    procedures: [
+      implement(listSignatures, async (filter, call) => ({ items: await list.views(filter, call) })),
+      implement(renewSignatures, ({ ids }, call) => list.renew(ids, call)),
+      implement(removeSignedRecord, async ({ id }, call) => {
+        await list.remove(id, call);
+        return null;
+      }),
+    ],
+  };
+}

@@ -1,0 +1,1 @@
+export { signaturesFeature } from "./feature.ts";

@@ -1,0 +1,3 @@
+import { defineManifest } from "@pi-controller/schema";
+
+export const manifest = defineManifest({ name: "signatures" });

@@ -1,0 +1,118 @@
+import { hash } from "node:crypto";
+import { readClaims } from "@pi-controller/access";
+import type { FeatureContext, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
+import { refusalOf } from "@pi-controller/feature/signing";
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError, type SignatureProblem } from "@pi-controller/schema";
+import type { SignatureView } from "./contract/index.ts";
+
+const reasons: Readonly<Record<SignatureProblem, string>> = {
+  "node-removed": "It was signed on a node that is no longer in the mesh",
+  "user-removed": "The user who signed it was disabled or removed",
+  "right-lost": "The user who signed it no longer has the necessary rights",
+  "credential-revoked": "The API token, certificate or OpenID provider that it was signed with was revoked",
+  "credential-unknown": "The API token or certificate that it was signed with no longer exists",
+  "login-ended": "It was signed with an earlier password, or before its user was disabled",
+  invalid: "Its signature is not valid",
+};
+const NOT_FOUND = "No signed record has this id. It may have changed since it was listed";
+const LAST_TIMESTAMP_MS = Date.UTC(9999, 11, 31);
+
+export interface SignatureListComponents extends Pick<FeatureContext, "nodes" | "signatures" | "trust"> {
+  readonly sources: () => readonly SignedRecordSource[];
+}
+
+interface Listed {
+  readonly kind: string;
+  readonly record: SignedRecord;
+}
+
+/** The signed records of all features. A caller sees only those that they have the rights to sign. */
+export class SignatureList {
+  readonly #components: SignatureListComponents;
+
+  constructor(components: SignatureListComponents) {
+    this.#components = components;
+  }
+
+  async views(
+    { lapsed, user }: { readonly lapsed: boolean; readonly user?: string | undefined },
+    call: CallContext,
+  ): Promise<SignatureView[]> {
+    const wanted = [...(await this.#visibleTo(call))].filter(
+      ([, { record }]) => !lapsed || record.problem !== undefined,
+    );
+    const views = await Promise.all(wanted.map(([id, listed]) => this.#viewOf(id, listed)));
+    return views.filter(({ signedBy }) => user === undefined || signedBy === user);
+  }
+
+  /** A record that cannot be renewed does not stop the others. */
+  async renew(
+    ids: readonly string[],
+    call: CallContext,
+  ): Promise<{ renewed: string[]; failed: { id: string; reason: string }[] }> {
+    const visible = await this.#visibleTo(call);
+    const renewed: string[] = [];
+    const failed: { id: string; reason: string }[] = [];
+    for (const id of new Set(ids)) {
+      try {
+        await find(visible, id).renew(call);
+        renewed.push(id);
+      } catch (error) {
+        if (!(error instanceof MeshError)) throw error;
+        failed.push({ id, reason: error.message });
+      }
+    }
+    return { renewed, failed };
+  }
+
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a record that cannot be removed; the errors of its feature */
+  async remove(id: string, call: CallContext): Promise<void> {
+    const { description, remove } = find(await this.#visibleTo(call), id);
+    if (remove === undefined)
+      throw new MeshError("FAILED_PRECONDITION", `This record cannot be removed: ${description}`);
+    await remove(call);
+  }
+
+  async #visibleTo({ requester }: CallContext): Promise<ReadonlyMap<string, Listed>> {
+    const visible = new Map<string, Listed>();
+    for (const source of this.#components.sources()) {
+      for (const record of await source.list()) {
+        if (refusalOf(requester, record.rights) === undefined)
+          visible.set(idOf(source, record), { kind: source.kind, record });
+      }
+    }
+    return visible;
+  }
+
+  async #viewOf(id: string, { kind, record }: Listed): Promise<SignatureView> {
+    const { nodes, signatures, trust } = this.#components;
+    const { description, digest, isInEffect, problem, remove, signature } = record;
+    const claims = readClaims(signature);
+    return {
+      id,
+      kind,
+      description,
+      signedBy: (claims && trust.view.users.get(claims.sub)?.name) ?? null,
+      signedAt: claims
+        ? new Date(Math.min(Math.max(claims.iat * 1_000, 0), LAST_TIMESTAMP_MS)).toISOString()
+        : null,
+      signedOn: claims ? nodes.nameOf(claims.node) : null,
+      problem: problem === undefined ? null : { code: problem, reason: reasons[problem] },
+      inEffect: isInEffect,
+      verified: problem === undefined || (await signatures.wasAccepted(digest)),
+      removable: remove !== undefined,
+    };
+  }
+}
+
+/** It covers the content, so that a member cannot swap a record between the user's review and its renewal. */
+function idOf({ kind }: SignedRecordSource, { digest, key, signature }: SignedRecord): string {
+  return hash("sha256", JSON.stringify([kind, key, digest, signature])).slice(0, 24);
+}
+
+function find(visible: ReadonlyMap<string, Listed>, id: string): SignedRecord {
+  const listed = visible.get(id);
+  if (listed === undefined) throw new MeshError("NOT_FOUND", NOT_FOUND);
+  return listed.record;
+}

@@ -1,0 +1,104 @@
+import { appendFile, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { ifThere, type Logger, SerialQueue, type Service, writePrivateFile } from "@pi-controller/runtime";
+import { ACCEPTED, ACCEPTED_DEPLOYMENTS, ACCEPTED_FLAGS } from "../storage/data-directory.ts";
+
+/** Earlier releases kept these digests apart. */
+const EARLIER_FILES = [ACCEPTED_FLAGS, ACCEPTED_DEPLOYMENTS];
+/** How many digests are appended before those of replaced records are dropped: 64 KB. */
+const COMPACT_AFTER = 1_000;
+const DIGEST = /^[0-9a-f]{64}$/;
+
+export interface AcceptedSignaturesComponents {
+  readonly logger: Logger;
+  /** The digests of all signed records that still exist. */
+  readonly digestsInUse: () => Promise<readonly string[]>;
+}
+
+/**
+ * The digests of the records whose signatures this node has found valid. A signature that is first seen after it has lapsed
+ * proves nothing, because a thief could have backdated it. No method rejects: without the file, signatures are verified again.
+ */
+export class AcceptedSignatures implements Service {
+  readonly name = "accepted signatures";
+  readonly #components: AcceptedSignaturesComponents;
+  readonly #directory: string;
+  readonly #writes = new SerialQueue();
+  #digests: Promise<Set<string>> | undefined;
+  #untilCompaction = COMPACT_AFTER;
+  #compaction: Promise<void> | undefined;
+
+  constructor(components: AcceptedSignaturesComponents, { directory }: { readonly directory: string }) {
+    this.#components = components;
+    this.#directory = directory;
+  }
+
+  async has(digest: string): Promise<boolean> {
+    return (await this.#load()).has(digest);
+  }
+
+  /** Resolves once the digest is on the disk. */
+  async add(digest: string): Promise<void> {
+    const digests = await this.#load();
+    if (digests.has(digest)) return;
+    digests.add(digest);
+    // The line break comes first, so that a line that a power cut has torn does not spoil the next one.
+    await this.#write((path) => appendFile(path, `\n${digest}`, { mode: 0o600, flush: true }));
+    if (--this.#untilCompaction > 0) return;
+    this.#untilCompaction = COMPACT_AFTER;
+    // Not awaited: listing the records verifies them, which can wait for this very call.
+    this.#compaction = this.#compact(digests);
+  }
+
+  /** The file is read on first use. */
+  async start(): Promise<void> {}
+
+  async stop(): Promise<void> {
+    await this.#compaction;
+    await this.#writes.drained();
+  }
+
+  async #compact(digests: Set<string>): Promise<void> {
+    const { digestsInUse, logger } = this.#components;
+    const unused = new Set(digests);
+    try {
+      for (const digest of await digestsInUse()) unused.delete(digest);
+    } catch (error) {
+      logger.warn({ error }, "Could not list the signed records");
+      return;
+    }
+    for (const digest of unused) digests.delete(digest);
+    await this.#write(async (path) => {
+      await writePrivateFile(path, [...digests].join("\n"));
+      for (const name of EARLIER_FILES) await rm(join(this.#directory, name), { force: true });
+    });
+  }
+
+  #write(write: (path: string) => Promise<void>): Promise<void> {
+    return this.#writes
+      .run(() => write(join(this.#directory, ACCEPTED)))
+      .catch((error: unknown) =>
+        this.#components.logger.warn({ error }, "Could not save the accepted signatures"),
+      );
+  }
+
+  #load(): Promise<Set<string>> {
+    this.#digests ??= (async () => {
+      const own = await this.#read(ACCEPTED);
+      const earlier = await Promise.all(EARLIER_FILES.map((name) => this.#read(name)));
+      this.#untilCompaction -= own.length;
+      return new Set([...earlier.flat(), ...own]);
+    })();
+    return this.#digests;
+  }
+
+  async #read(name: string): Promise<string[]> {
+    try {
+      const text = await ifThere(readFile(join(this.#directory, name), "utf8"));
+      return text?.split("\n").filter((line) => DIGEST.test(line)) ?? [];
+    } catch (error) {
+      this.#components.logger.warn({ error }, "Could not read the accepted signatures");
+      return [];
+    }
+  }
+}

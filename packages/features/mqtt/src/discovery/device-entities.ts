@@ -97,7 +97,8 @@ function controlOf(
   }
 }
 
-function sensorOf({ kind }: DeviceInfo, channel: Channel) {
+function sensorOf(device: DeviceInfo, channel: Channel) {
+  const { kind } = device;
   if (channel.type === "binary") {
     // Our channel is `closed`, but Home Assistant's class is on while open.
     const contact = { device_class: "opening", payload_on: "OFF", payload_off: "ON" };
@@ -106,7 +107,7 @@ function sensorOf({ kind }: DeviceInfo, channel: Channel) {
   const unit = kind === "counter" ? standardUnit(channel.unit) : channel.unit;
   return {
     platform: "sensor",
-    device_class: sensorClass({ ...channel, unit }),
+    device_class: sensorClass({ ...channel, unit }, device),
     state_class: channel.type === "total" ? "total_increasing" : "measurement",
     unit_of_measurement: unit === "" ? undefined : unit,
     suggested_display_precision: channel.decimals,

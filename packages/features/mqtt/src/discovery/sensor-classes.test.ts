@@ -12,7 +12,17 @@ it.each([
   ["a0", "gauge", "kWh", undefined],
   ["rate", "gauge", "L/min", "volume_flow_rate"],
 ] as const)("maps the %s %s in %s to the device class %s", (name, type, unit, expected) => {
-  expect(sensorClass({ name, type, unit })).toBe(expected);
+  expect(sensorClass({ name, type, unit }, { name: "meter", displayName: "Meter" })).toBe(expected);
+});
+
+it.each([
+  ["m³", "meter", "Meter", "water"],
+  ["ft³", "las-vegas", "Las Vegas", "water"],
+  ["m³", "main-gas", "Meter", "gas"],
+  ["ft³", "meter", "Gaszähler", "gas"],
+  ["kWh", "gas", "Gas", "energy"],
+])("maps a total in %s of %s, shown as %s, to the device class %s", (unit, name, displayName, expected) => {
+  expect(sensorClass({ name: "count", type: "total", unit }, { name, displayName })).toBe(expected);
 });
 
 it.each([

@@ -1,4 +1,4 @@
-import type { Channel } from "@pi-controller/device-model";
+import type { Channel, DeviceInfo } from "@pi-controller/device-model";
 
 /** Home Assistant drops an entity whose unit does not fit its class, so these are its exact spellings. */
 const GAUGE_UNITS = {
@@ -14,12 +14,15 @@ const GAUGE_UNITS = {
   precipitation_intensity: ["mm/h"],
 } as const;
 
-/** Cubic metres may be water or gas, so they get the neutral class. */
 const TOTAL_UNITS = {
   energy: ["Wh", "kWh", "MWh"],
-  water: ["L", "gal"],
-  volume: ["m³", "ft³", "mL"],
+  water: ["L", "gal", "m³", "ft³"],
+  volume: ["mL"],
 } as const;
+
+/** The energy dashboard needs to know whether these are water or gas, and only the device's name can tell. */
+const GAS_UNITS: readonly string[] = ["m³", "ft³"];
+const GAS_NAME = /\bgas/i;
 
 const UNITS: readonly string[] = [...Object.values(GAUGE_UNITS), ...Object.values(TOTAL_UNITS)].flat();
 
@@ -32,11 +35,12 @@ export function standardUnit(unit: string): string {
 }
 
 /** Returns Home Assistant's device class for a channel, or undefined if none fits its unit. */
-export function sensorClass({
-  name,
-  type,
-  unit,
-}: Pick<Channel, "name" | "type" | "unit">): string | undefined {
+export function sensorClass(
+  { name, type, unit }: Pick<Channel, "name" | "type" | "unit">,
+  device: Pick<DeviceInfo, "displayName" | "name">,
+): string | undefined {
+  if (type === "total" && GAS_UNITS.includes(unit) && GAS_NAME.test(`${device.name} ${device.displayName}`))
+    return "gas";
   if (name === "humidity" && unit === "%") return "humidity";
   const units: Readonly<Record<string, readonly string[]>> = type === "total" ? TOTAL_UNITS : GAUGE_UNITS;
   return Object.keys(units).find((deviceClass) => units[deviceClass]?.includes(unit));

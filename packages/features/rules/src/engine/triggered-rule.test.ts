@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { enableRule, type RuleInput } from "../contract/index.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
 
@@ -31,6 +31,14 @@ describe("a change trigger", () => {
     expect(home.isOn("lamp")).toBe(true);
     await home.feed("door", 1, 0, 1);
     expect([home.isOn("lamp"), home.disks.get(HOUSE)]).toEqual([false, disk]);
+  });
+
+  it("tells the output's controller only when its condition begins or ends", async () => {
+    const home = await TestHome.start();
+    await home.create({ when: { type: "change", device: "door", to: "on" }, actions: [set("lamp", "on")] });
+    const demand = vi.spyOn(home.devices, "demand");
+    await home.feed("door", 0, 1, 1, 0, 0);
+    expect(demand.mock.calls.map(([, , each]) => each?.type)).toEqual(["holding", undefined]);
   });
 
   it.each([

@@ -24,6 +24,7 @@ const PASSING_ERRORS: readonly string[] = [
   "UNAVAILABLE",
 ];
 const THROTTLED = "It fires too often, so some of its jobs and alerts are skipped";
+const HOLDING: Demand = { type: "holding" };
 
 /** A rule with a trigger and actions. From an input's value to its outputs, nothing waits and nothing does I/O. */
 export class TriggeredRule implements RunningRule {
@@ -31,6 +32,11 @@ export class TriggeredRule implements RunningRule {
   readonly #record: StoredRule;
   readonly #guard: LoopGuard;
   readonly #subscriptions = new Subscriptions();
+  /** The actions that set a state, unlike toggles and timed commands. */
+  readonly #stateActions: readonly ActionOf<"set">[];
+  readonly #outputs: readonly string[];
+  /** What the outputs were last told. */
+  #demanded: Demand | undefined;
   #input: Input | undefined;
   #condition: Condition | undefined;
   /** The error from its last firing. */
@@ -41,6 +47,10 @@ export class TriggeredRule implements RunningRule {
     this.#components = components;
     this.#record = record;
     this.#guard = new LoopGuard(record.spec, components.findCycle);
+    this.#outputs = outputsOf(record.spec);
+    this.#stateActions = (record.spec.actions ?? [])
+      .filter((action) => action.type === "set")
+      .filter(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined);
   }
 
   start(): void {
@@ -61,7 +71,7 @@ export class TriggeredRule implements RunningRule {
 
   problem(): string | undefined {
     const { spec } = this.#record;
-    const ofOutput = outputsOf(spec)
+    const ofOutput = this.#outputs
       .map((output) => outputProblem(this.#components, output))
       .find((problem) => problem !== undefined);
     const ofTime = spec.when?.type === "time" ? this.#components.times.problem : undefined;
@@ -71,7 +81,7 @@ export class TriggeredRule implements RunningRule {
   activity(): string | undefined {
     if (this.#condition?.isWaiting === true) return "The condition is met, but not for long enough yet";
     if (this.#demandNow()?.type !== "holding") return undefined;
-    for (const { device, value } of this.#stateActions()) {
+    for (const { device, value } of this.#stateActions) {
       const { reason, values } = this.#components.devices.stateOf(device);
       if (!isOff(value) && reason !== undefined && Object.values(values)[0] === 0)
         return `The condition is met, but ${device} is off: ${reason.text}`.slice(0, 300);
@@ -82,7 +92,7 @@ export class TriggeredRule implements RunningRule {
   #watchOutputs(): void {
     const values = new Map<string, number | undefined>();
     this.#subscriptions.add(
-      this.#components.devices.watch(outputsOf(this.#record.spec), (name, state) => {
+      this.#components.devices.watch(this.#outputs, (name, state) => {
         const [value] = Object.values(state.values);
         if (value !== values.get(name)) this.#guard.noteSwitching();
         values.set(name, value);
@@ -100,7 +110,7 @@ export class TriggeredRule implements RunningRule {
         },
         // A pump must not run on because its float switch turned out to be open all along.
         onCorrected: () => {
-          for (const action of this.#stateActions()) if (isOff(action.value)) this.#set(action);
+          for (const action of this.#stateActions) if (isOff(action.value)) this.#set(action);
         },
       },
       when,
@@ -143,7 +153,7 @@ export class TriggeredRule implements RunningRule {
         when,
         doneUntilMs: () => [Date.parse(record.updatedAt), record.lastFiredAtMs ?? 0],
         fire: () => this.#fire({ isChained: false }),
-        states: this.#stateActions().map(({ device, value }) => [device, isOff(value) ? "off" : "on"]),
+        states: this.#stateActions.map(({ device, value }) => [device, isOff(value) ? "off" : "on"]),
         catchUpOnOff: (device, dueMs) => devices.catchUpOnOff(device, dueMs, this.#actor),
       }),
     );
@@ -216,16 +226,17 @@ export class TriggeredRule implements RunningRule {
   #goSafe(): void {
     const { spec } = this.#record;
     if (spec.onStale === "keep") return;
-    for (const device of outputsOf(spec)) this.#set({ device, value: spec.onStale });
+    for (const device of this.#outputs) this.#set({ device, value: spec.onStale });
   }
 
   /** Tells the controllers of the outputs what holds now. */
   #demand(): void {
     const { spec } = this.#record;
     const demand = this.#demandNow();
-    const stateOutputs = this.#stateActions().map(({ device }) => device);
-    for (const output of outputsOf(spec)) {
-      const applies = demand?.type !== "holding" || stateOutputs.includes(output);
+    if (demand === this.#demanded) return;
+    this.#demanded = demand;
+    for (const output of this.#outputs) {
+      const applies = demand !== HOLDING || this.#stateActions.some(({ device }) => device === output);
       this.#components.devices.demand(output, spec.name, applies ? demand : undefined);
     }
   }
@@ -236,14 +247,7 @@ export class TriggeredRule implements RunningRule {
     const problem = this.#input?.problem;
     if (problem !== undefined)
       return onStale === "keep" ? undefined : { type: "fallback", value: onStale, problem };
-    return this.#condition?.isHolding === true ? { type: "holding" } : undefined;
-  }
-
-  /** The actions that set a state, unlike toggles and timed commands. */
-  #stateActions(): ActionOf<"set">[] {
-    return (this.#record.spec.actions ?? [])
-      .filter((action) => action.type === "set")
-      .filter(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined);
+    return this.#condition?.isHolding === true ? HOLDING : undefined;
   }
 
   #inputText({ device, type }: TriggerOf<"change" | "reading">): string | undefined {

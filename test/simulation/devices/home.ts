@@ -215,6 +215,11 @@ export class Home {
     this.#trust.emit();
   }
 
+  restoreUser(name: string): void {
+    this.#removedUsers.delete(name);
+    this.#trust.emit();
+  }
+
   /** Sets what the sensors without a 1-Wire id read. */
   setTemperature(temperature: number | "unplugged"): void {
     this.readers.set("", temperature === "unplugged" ? unplugged : async () => ({ temperature }));

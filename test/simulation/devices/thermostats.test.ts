@@ -1,7 +1,13 @@
 import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
 import { clearStop, stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
-import { deleteRule, disableRule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
+import {
+  deleteRule,
+  disableRule,
+  enableRule,
+  type RuleInput,
+  updateRule,
+} from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 
@@ -202,6 +208,82 @@ describe("a command for a thermostat's output", () => {
     await isOnAt(home, "unplugged", 20);
     await home.set("heater", "on");
     expect(await secondsToSwitch(home)).toBe(120);
+  });
+});
+
+describe.each([
+  ["before", ["other", "frost"]],
+  ["after", ["frost", "other"]],
+])("a rule that was saved %s the thermostat of its output", (_when, names) => {
+  const fahrenheit = { name: "air", calibration: { temperature: { scale: 1.8, offset: 32, unit: "°F" } } };
+
+  /** The rule switches the heater off below 15 °C. */
+  async function homeWithBoth(
+    temperature: number,
+    onStale: Record<"frost" | "other", RuleInput["onStale"]>,
+    staleAfterSeconds?: number,
+  ): Promise<Home> {
+    const home = await Home.start();
+    home.setTemperature(temperature);
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    await home.add("air", { kind: "sensor", chip: "bme280", intervalSeconds: 2 });
+    const other: Omit<RuleInput, "name"> = {
+      when: { type: "reading", device: "air", below: 15 },
+      actions: [{ type: "set", device: "heater", value: "off" }],
+      onStale: onStale.other,
+      staleAfterSeconds,
+    };
+    for (const name of names)
+      await home.addRule(name, name === "other" ? other : { thermostat: basic, onStale: onStale.frost });
+    await home.run(2_000);
+    return home;
+  }
+
+  it("keeps its off when both resume together", async () => {
+    const home = await homeWithBoth(COLD, { frost: "off", other: "off" });
+    home.removeUser("ada");
+    home.restoreUser("ada");
+    expect(await isOnAt(home, COLD)).toBe(false);
+  });
+
+  it.each([
+    ["off", "on", 10],
+    ["off", "on", undefined],
+    ["off", "on", 20],
+    ["on", "off", 10],
+    ["on", "off", undefined],
+    ["on", "off", 20],
+  ] as const)(
+    "leaves it off with onStale %s for the thermostat, and %s after %s s for the rule",
+    async (frost, other, seconds) => {
+      const home = await homeWithBoth(WARM, { frost, other }, seconds);
+      expect(await isOnAt(home, "unplugged", 30)).toBe(false);
+    },
+  );
+
+  it("does not switch on by onStale when a new unit suspends both", async () => {
+    const home = await homeWithBoth(WARM, { frost: "off", other: "on" });
+    await home.call(updateDevice, fahrenheit);
+    expect(await isOnAt(home, WARM)).toBe(false);
+  });
+
+  it("does not switch on by onStale when the sensor of the suspended thermostat is deleted", async () => {
+    const home = await homeWithBoth(WARM, { frost: "off", other: "on" });
+    await home.call(updateDevice, fahrenheit);
+    await home.run(2_000);
+    await home.call(enableRule, { name: "other" });
+    const changes = home.recordSwitching();
+    await home.call(deleteDevice, { name: "air" });
+    await home.run(40_000);
+    expect(changes).toEqual([]);
+  });
+
+  it("keeps an output off by onStale that is deleted and added again", async () => {
+    const home = await homeWithBoth(WARM, { frost: "on", other: "off" });
+    await isOnAt(home, "unplugged", 30);
+    await home.call(deleteDevice, { name: "heater" });
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    expect(await isOnAt(home, "unplugged")).toBe(false);
   });
 });
 

@@ -162,11 +162,13 @@ export class WatchedNode {
     );
     if (this.#process !== process || pins === undefined) return;
     const isStopped = pins.stops.length > 0;
+    // After a power cut the node may report an earlier stop than before, which is no new one.
+    const hasMissedStop = (pins.lastStopAt ?? "") > (this.card.lastStopAt ?? "");
     const stop = { type: "stop", isStopped } as const;
     if (this.#isNews("stop", stop)) this.note(stop);
-    else if (!isStopped && pins.lastStopAt !== this.card.lastStopAt) this.note({ type: "past-stop" });
+    else if (!isStopped && hasMissedStop) this.note({ type: "past-stop" });
     if (!process.isReady) {
-      this.note({ type: "ready", hasMissedStop: pins.lastStopAt !== this.card.lastStopAt });
+      this.note({ type: "ready", hasMissedStop });
       this.card.onReady({ isStopped });
       this.setDoor(this.room.isDoorClosed);
     }

@@ -23,7 +23,10 @@ export class Demands {
   /** Calls back with the current demands on an output, and then with each change. Takes one listener for each output. */
   follow(output: string, listener: Listener): Unsubscribe {
     this.#listeners.set(output, listener);
-    for (const [rule, demand] of this.#byOutput.get(output) ?? []) listener(rule, demand);
+    const demands = [...(this.#byOutput.get(output) ?? [])];
+    // The thermostat goes first, as when rules start, because it ends what came before it.
+    for (const [rule, demand] of demands) if (demand.type === "thermostat") listener(rule, demand);
+    for (const [rule, demand] of demands) if (demand.type !== "thermostat") listener(rule, demand);
     return () => void this.#listeners.delete(output);
   }
 }

@@ -1,11 +1,16 @@
 // How commands begin and end: "Operating" and "Interlocks" in docs/devices.md, and "When an input fails" in docs/rules.md.
 import type { SetAction } from "./events.ts";
-import { type Command, type Either, type NodeState, type Output, wallTimeOf } from "./state.ts";
+import { type Command, type Either, type NodeState, type Output, type Rule, wallTimeOf } from "./state.ts";
 
 export function rivalsOf({ outputs }: NodeState, output: Output): Output[] {
   const { interlock } = output.settings;
   if (interlock === undefined) return [];
   return [...outputs.values()].filter((other) => other !== output && other.settings.interlock === interlock);
+}
+
+/** The enabled thermostat of an output, even if it is suspended. */
+export function thermostatOf({ rules }: NodeState, { name }: Output): Rule | undefined {
+  return [...rules.values()].find(({ isEnabled, spec }) => isEnabled && spec.thermostat?.output === name);
 }
 
 /** Toggles and timed commands are never repeated. */
@@ -34,6 +39,13 @@ export function endCommands(output: Output, matches: (command: Command) => boole
   if (output.command !== undefined && matches(output.command)) output.command = undefined;
   output.claims = output.claims.filter((claim) => !matches(claim));
   output.fallbacks = output.fallbacks.filter((fallback) => !matches(fallback));
+}
+
+/** Keeps `last` from returning to a command. With `afterRestart: on`, the longest time on of that command runs on. */
+export function forgetLast(output: Output, matches: (command: Command) => boolean): void {
+  const { last, settings } = output;
+  if (settings.afterRestart === "last" && last !== undefined && matches(last.command))
+    output.last = undefined;
 }
 
 /** After a stop or a change of wiring, only what a rule still wants comes back. */
@@ -88,8 +100,12 @@ function toggledFrom(state: NodeState, output: Output, either: Either): boolean 
   return isOn === output.isOn || either() ? isOn : output.isOn;
 }
 
-/** What a rule does without its input. Off also ends the command before it. */
+/** What a rule does without its input. Off also ends the command before it, and on yields to a thermostat that is off for safety. */
 export function fallBack(state: NodeState, output: Output, rule: string, isOn: boolean): void {
+  const { run, spec } = thermostatOf(state, output) ?? {};
+  const isKeptOff =
+    spec !== undefined && (run === undefined || (run.input === "lost" && spec.onStale === "off"));
+  if (isOn && isKeptOff) return;
   if (!isOn) {
     interrupt(output);
     output.mayRestore = false;

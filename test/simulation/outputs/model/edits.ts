@@ -44,8 +44,10 @@ function addSwitch(state: NodeState, name: string, settings: SwitchSettings): vo
     mustGoOff: false,
   };
   state.outputs.set(name, output);
+  // A new output has no commands for its thermostat to end.
   for (const rule of state.rules.values()) {
-    if (outputsOf(state, rule.spec).includes(output)) takeControl(state, rule, output);
+    if (rule.spec.thermostat === undefined && outputsOf(state, rule.spec).includes(output))
+      takeControl(state, rule, output);
   }
 }
 

@@ -1,8 +1,8 @@
 // How a node's state follows time and events.
-import { currentCommand, endCommands, interrupt, noteEffects, operate } from "./commands.ts";
+import { currentCommand, endCommands, interrupt, noteEffects, operate, thermostatOf } from "./commands.ts";
 import { deleteSwitch, replaceRule, saveSwitch } from "./edits.ts";
 import type { NodeEvent } from "./events.ts";
-import { limitOf, reachLimit, thermostatOf } from "./outputs.ts";
+import { limitOf, reachLimit } from "./outputs.ts";
 import { becomeReady, copyCard, distrustCard, end, restoreCard, start } from "./restarts.ts";
 import { fire, inputOf, loseInput, missReading, reviewRules, runningRules, takeReading } from "./rules.ts";
 import { type Either, inAnyOrder, type NodeState, type Output } from "./state.ts";
@@ -143,6 +143,8 @@ function applyToInput(
   if (event.type === "input-saved") {
     if (event.settings !== undefined) inputs.set(event.name, { ...known, settings: event.settings });
     else if (inputs.delete(event.name)) {
+      // Rules that its unit had suspended start first.
+      reviewRules(state, either);
       const affected = rules.filter(({ run }) => run.input !== "awaited" || either());
       for (const rule of inAnyOrder(affected, either)) loseInput(state, rule);
     }

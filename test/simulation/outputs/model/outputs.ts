@@ -1,7 +1,7 @@
 // "Why an output is on or off" and "Interlocks" in docs/devices.md, and "Thermostats" in docs/rules.md.
-import { currentCommand, endCommands, noteEffects, rivalsOf } from "./commands.ts";
+import { currentCommand, endCommands, noteEffects, rivalsOf, thermostatOf } from "./commands.ts";
 import type { Thermostat } from "./events.ts";
-import type { Command, NodeState, Output, Rule, RuleRun } from "./state.ts";
+import type { Command, NodeState, Output, RuleRun } from "./state.ts";
 
 const DEFAULT_DEAD_TIME_MS = 500;
 
@@ -9,11 +9,6 @@ export interface Verdict {
   /** Undefined if both values are allowed. */
   readonly isOn: boolean | undefined;
   readonly why: string;
-}
-
-/** The enabled thermostat of an output, even if it is suspended. */
-export function thermostatOf({ rules }: NodeState, { name }: Output): Rule | undefined {
-  return [...rules.values()].find(({ isEnabled, spec }) => isEnabled && spec.thermostat?.output === name);
 }
 
 export function deadTimeOf(state: NodeState, output: Output): number {

@@ -1,8 +1,8 @@
 // "After a restart" in docs/devices.md, and "Old cards" in docs/cards.md.
 import { isDeepStrictEqual } from "node:util";
-import { endCommands, issue } from "./commands.ts";
+import { endCommands, issue, thermostatOf } from "./commands.ts";
 import type { NodeEvent } from "./events.ts";
-import { limitOf, thermostatOf } from "./outputs.ts";
+import { limitOf } from "./outputs.ts";
 import { reviewRules } from "./rules.ts";
 import {
   type Command,
@@ -89,7 +89,9 @@ function restore(state: NodeState, output: Output, either: Either): void {
     isOn: true,
     onSinceMs: onSinceMs - errorMs,
   };
-  if (limitOf(output, { ...command, sinceMs: nowMs }) > nowMs) output.command = issue(state, output, command);
+  if (limitOf(output, { ...command, sinceMs: nowMs }) <= nowMs) return;
+  output.command = issue(state, output, command);
+  output.fallbacks = [];
 }
 
 /** Across a reboot, only the wall clock can tell how long the node was down. @returns how much longer than the truth that seems */

@@ -1,5 +1,5 @@
 // Triggers, lost inputs and suspensions, as in docs/rules.md.
-import { endCommands, fallBack, operate } from "./commands.ts";
+import { endCommands, fallBack, forgetLast, operate } from "./commands.ts";
 import type { RuleSpec } from "./events.ts";
 import {
   type Either,
@@ -35,13 +35,9 @@ export function reviewRules(state: NodeState, either: Either): void {
   const changing = [...state.rules.values()].filter((rule) => statusOf(state, rule) !== rule.status);
   // Time rules cannot get in each other's way here, and every order costs a run.
   const timed = changing.filter(({ spec }) => spec.when?.type === "time");
-  for (const rule of [
-    ...timed,
-    ...inAnyOrder(
-      changing.filter((each) => !timed.includes(each)),
-      either,
-    ),
-  ]) {
+  const thermostats = changing.filter(({ spec }) => spec.thermostat !== undefined);
+  const others = changing.filter((each) => !timed.includes(each) && !thermostats.includes(each));
+  for (const rule of [...thermostats, ...timed, ...inAnyOrder(others, either)]) {
     const status = statusOf(state, rule);
     deactivate(state, rule);
     rule.status = status;
@@ -67,7 +63,7 @@ export function takeControl(state: NodeState, { run, spec, status }: Rule, outpu
   else if (status === "other-unit" || run?.input === "lost") fallBack(state, output, name, onStale === "on");
   else if (status !== "running") {
     endCommands(output, ({ isOn, rule }) => isOn && rule === name);
-    if (output.last?.command.rule === name) output.last = undefined;
+    forgetLast(output, ({ rule }) => rule === name);
   }
 }
 
@@ -91,8 +87,9 @@ function start(state: NodeState, rule: Rule, either: Either): void {
   const running = Object.assign(rule, { run });
   const input = state.inputs.get(name ?? "");
   if (input !== undefined && takeReading(state, running, input)) fire(state, running, either);
-  // An input that was deleted before may still get its time to report.
-  if (name !== undefined && input === undefined && either()) loseInput(state, running);
+  // A trigger's input that was deleted before may still get its time to report.
+  if (name !== undefined && input === undefined && (rule.spec.thermostat !== undefined || either()))
+    loseInput(state, running);
 }
 
 function endFallbacks(state: NodeState, { spec }: Rule): void {
@@ -164,6 +161,6 @@ export function loseInput(state: NodeState, { run, spec }: RunningRule): void {
   const isOn = spec.onStale === "on";
   for (const output of outputsOf(state, spec)) {
     if (spec.thermostat === undefined) fallBack(state, output, spec.name, isOn);
-    else endCommands(output, (command) => command.isOn !== isOn);
+    else endCommands(output, (each) => each.isOn !== isOn && (each.isOn || !output.fallbacks.includes(each)));
   }
 }

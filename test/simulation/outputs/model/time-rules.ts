@@ -1,6 +1,6 @@
 // The trigger `time` in docs/rules.md.
 import { dueTimes } from "./berlin-time.ts";
-import { endCommands } from "./commands.ts";
+import { endCommands, forgetLast } from "./commands.ts";
 import { fire, type RunningRule, runningRules } from "./rules.ts";
 import { type Command, type Either, type NodeState, type Output, wallTimeOf } from "./state.ts";
 
@@ -60,5 +60,5 @@ function endEarlierCommands(output: Output | undefined, dueWallMs: number): void
   const isOver = (command: Command): boolean =>
     command.isOn && command.wallMs < dueWallMs && !output.fallbacks.includes(command);
   endCommands(output, isOver);
-  if (output.last !== undefined && isOver(output.last.command)) output.last = undefined;
+  forgetLast(output, isOver);
 }

@@ -71,6 +71,8 @@ export class Input {
       devices.observe(() => this.#onDevicesChanged()),
       devices.watch([this.#options.device], (_name, state) => this.#onState(state)),
     );
+    // A trigger waits for its device, so that it does not end a command by mistake. A thermostat has just ended them all.
+    if (this.#info === undefined && this.#options.use === "thermostat") this.#lose(this.#silence());
   }
 
   stop(): void {

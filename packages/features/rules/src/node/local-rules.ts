@@ -72,18 +72,18 @@ export class LocalRules implements Service {
       this.#records.observe(() => this.#listing.trigger()),
       // Before the rules' own observers, so that none acts on a device that has changed its meaning.
       devices.observe(() => {
-        for (const rule of this.#rules.values()) rule.onDevicesChanged();
+        for (const rule of this.#inOrder()) rule.onDevicesChanged();
         this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
       }),
       trust.observe(() => {
-        for (const rule of this.#rules.values()) rule.reconcile();
+        for (const rule of this.#inOrder()) rule.reconcile();
         this.#faultTimer.ensure(REPORT_FAULTS_AFTER_MS);
       }),
     );
     this.#fromCard = new WeakSet(stored);
     const copy = this.#components.newerCopy();
     if (copy !== undefined) this.#markOutdated(stored, copy);
-    for (const record of stored) this.#activate(record);
+    for (const record of stored.toSorted(thermostatsFirst)) this.#activate(record);
     this.#times.check();
     // Outputs wait for the start, and a write to the document can wait for other nodes.
     this.#listing.trigger();
@@ -159,7 +159,7 @@ export class LocalRules implements Service {
    */
   async applyNewerCopy(copy: NewerCopy): Promise<void> {
     this.#markOutdated(this.#recordsExcept(undefined), copy);
-    for (const rule of this.#rules.values()) rule.reconcile();
+    for (const rule of this.#inOrder()) rule.reconcile();
     await this.#changes.run(() => this.#storage.write(this.#recordsExcept(undefined)));
   }
 
@@ -263,6 +263,10 @@ export class LocalRules implements Service {
     return [...this.#recordsExcept(undefined), ...elsewhere].map(({ spec }) => spec);
   }
 
+  #inOrder(): LocalRule[] {
+    return [...this.#rules.values()].sort((one, other) => thermostatsFirst(one.record, other.record));
+  }
+
   #recordsExcept(name: string | undefined): StoredRule[] {
     return [...this.#rules.values()].map(({ record }) => record).filter(({ spec }) => spec.name !== name);
   }
@@ -277,4 +281,9 @@ export class LocalRules implements Service {
     const { newId, now } = this.#components;
     return { revision: newId(), updatedAt: new Date(now()).toISOString() };
   }
+}
+
+/** A thermostat that starts or stops ends the commands for its output. That must not include those of rules that start with it. */
+function thermostatsFirst(one: StoredRule, other: StoredRule): number {
+  return Number(one.spec.thermostat === undefined) - Number(other.spec.thermostat === undefined);
 }

@@ -115,7 +115,10 @@ export class Intent {
     return type === "rule" && this.#suspended.has(name);
   }
 
+  /** Off wins among rules without their input, and that includes a thermostat that is suspended or has lost its sensor. */
   #beginFallback(rule: string, { problem, value }: FallbackDemand): void {
+    const { thermostat } = this;
+    if (value === "on" && thermostat?.problem !== undefined && thermostat.value === "off") return;
     const by = { type: "rule", name: rule } as const;
     const fallback = this.#command(value === "on" ? this.#components.onValue() : 0, by, {
       forMs: Infinity,
@@ -134,8 +137,11 @@ export class Intent {
     this.#thermostat = { ...demand, rule };
     if (this.thermostat === undefined) return;
     if (before === undefined) commands.end(commands.rest);
-    else if (before.problem === undefined && demand.problem !== undefined && demand.value !== "keep")
-      commands.end(commands.rest, (command) => isOn(command) !== (demand.value === "on"));
+    if (before?.problem !== undefined || demand.problem === undefined) return;
+    if (demand.value === "off") commands.end(commands.rest, isOn);
+    // Another rule's fallback to off stays, whichever of the two has lost its input first.
+    else if (demand.value === "on")
+      commands.end(commands.rest, (command) => !isOn(command) && command.problem === undefined);
   }
 
   #endThermostat(rule: string): void {

@@ -1,5 +1,8 @@
 import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
-import { describe, expect, it } from "vitest";
+import { listReservations, releasePin, stopPins } from "@pi-controller/pins/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Home } from "./home.ts";
 
 const GPIOS = { up: 17, down: 22 } as const;
@@ -14,6 +17,28 @@ async function shutter(settings: Partial<DeviceSettings> = {}): Promise<Home> {
   for (const name of ["up", "down"] as const) await home.add(name, { ...relay(name), ...settings });
   await home.run(settings.deadTimeMs ?? 500);
   return home;
+}
+
+/** Its relay `up` is on, and no write reaches that pin any more. */
+async function stuckShutter(): Promise<Home> {
+  const home = await shutter();
+  await home.set("up", "on");
+  home.pins().failWrites(GPIOS.up, Infinity);
+  // After a failed write the owner sets the line up again, which would switch it off too.
+  const { gpio } = home.mesh.peer(0).hardware;
+  const configure = gpio.configure.bind(gpio);
+  vi.spyOn(gpio, "configure").mockImplementation((lines) =>
+    lines.has(GPIOS.up)
+      ? Promise.reject(new MeshError("UNAVAILABLE", "The chip is silent"))
+      : configure(lines),
+  );
+  onTestFinished(() => repair(home));
+  return home;
+}
+
+function repair(home: Home): void {
+  home.pins().failWrites(GPIOS.up, 0);
+  vi.restoreAllMocks();
 }
 
 /** The relays that are on, such as "up". */
@@ -122,6 +147,66 @@ describe("an interlock", () => {
     home.pins().failWrites(GPIOS.up, 3);
     await expect(home.set("down", "on")).rejects.toThrow("interlocked with up, which did not switch off");
     expect(await closedAfter(home, 10_000)).toEqual([""]);
+  });
+
+  describe.each<[string, (home: Home) => Promise<unknown>]>([
+    ["deleted", (home) => home.call(deleteDevice, { name: "up" })],
+    ["moved to another pin", (home) => home.call(updateDevice, { name: "up", gpio: 23 })],
+    ["inverted", (home) => home.call(updateDevice, { name: "up", activeLow: true })],
+    [
+      "made a contact",
+      (home) => home.call(updateDevice, { name: "up", kind: "contact", gpio: 17, replace: true }),
+    ],
+  ])("whose output is to be %s", (_what, change) => {
+    it("rejects the change while the output is stuck on", async () => {
+      const home = await stuckShutter();
+      await expect(change(home)).rejects.toThrow("up did not switch off, so it cannot be deleted or rewired");
+      await expect(home.set("down", "on")).rejects.toThrow("interlocked with up, which did not switch off");
+      expect(closed(home)).toBe("up");
+      repair(home);
+      await change(home);
+      await home.set("down", "on");
+      expect((await home.state("down")).values).toEqual({ on: 1 });
+    });
+  });
+
+  it("lets an output be deleted that goes off at the second attempt", async () => {
+    const home = await shutter();
+    await home.set("up", "on");
+    home.pins().failWrites(GPIOS.up, 1);
+    await home.call(deleteDevice, { name: "up" });
+    expect(closed(home)).toBe("");
+  });
+
+  it("refuses to delete an output that an emergency stop could not switch off", async () => {
+    const home = await stuckShutter();
+    await home.call(stopPins, { id: nodeIdOf(0) }).catch(() => {});
+    await expect(home.call(deleteDevice, { name: "up" })).rejects.toThrow("up did not switch off");
+  });
+
+  it("lets an output be deleted during an emergency stop that began before the node's start", async () => {
+    const home = await shutter();
+    await home.call(stopPins, { id: nodeIdOf(0) });
+    await home.crash();
+    await home.call(deleteDevice, { name: "up" });
+    expect(await home.names()).toEqual(["down"]);
+  });
+
+  it("lets a stuck output be deleted once it is taken out", async () => {
+    const home = await stuckShutter();
+    await home.call(updateDevice, { name: "up", unset: ["interlock"] });
+    await home.call(deleteDevice, { name: "up" });
+    expect((await home.set("down", "on")).values).toEqual({ on: 1 });
+  });
+
+  it("keeps the others off after the pin of a stuck output is released by force", async () => {
+    const home = await stuckShutter();
+    await expect(home.set("up", "off")).rejects.toThrow();
+    const { items } = await home.call(listReservations, {});
+    const id = items.find(({ name }) => name === "up")?.id ?? "";
+    await home.call(releasePin, { id, force: "true" }).catch(() => {});
+    await home.run(40_000);
+    await expect(home.set("down", "on")).rejects.toThrow("interlocked with up, which did not switch off");
   });
 
   it("keeps the dead time after an output that was on is deleted", async () => {

@@ -179,7 +179,7 @@ export class LocalDevices implements Service {
     });
   }
 
-  /** Its pin goes to the safe state. @throws MeshError NOT_FOUND */
+  /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
   delete(name: string, by: string): Promise<void> {
     return this.#change(async () => {
       const missing = this.#findMissing(name);
@@ -189,7 +189,14 @@ export class LocalDevices implements Service {
         return;
       }
       const [record, device] = this.#require(name);
-      await this.#definitions.save(this.records().filter((other) => other !== record));
+      const isInterlocked = record.settings.interlock !== undefined;
+      try {
+        if (isInterlocked) await device.stop().then(() => device.releaseInterlock());
+        await this.#definitions.save(this.records().filter((other) => other !== record));
+      } catch (error) {
+        if (isInterlocked) await device.start("off");
+        throw error;
+      }
       await device.stop();
       this.#running.delete(name);
       await this.#releaseUnused();
@@ -259,9 +266,16 @@ export class LocalDevices implements Service {
       isStopped = true;
       return device.stop();
     };
+    let isOff = false;
+    const giveUpPin = async () => {
+      isOff = true;
+      await stop();
+      await device.releaseInterlock();
+    };
     try {
-      if (needsPinBack) await stop();
+      if (needsPinBack) await giveUpPin();
       await this.#reservations.hold(record.name, record);
+      if (before.resource !== record.resource && before.settings.interlock !== undefined) await giveUpPin();
       if (edit.changesMeaning) {
         // Before anybody sees the new settings, or they would take the last values for new ones.
         await stop();
@@ -271,7 +285,7 @@ export class LocalDevices implements Service {
     } catch (error) {
       await this.#releaseUnused();
       if (isStopped && edit.changesMeaning) device.forgetState(before);
-      if (isStopped) await device.start(needsPinBack ? "off" : "keep");
+      if (isStopped) await device.start(isOff ? "off" : "keep");
       throw error;
     }
     await stop();

@@ -16,6 +16,8 @@ import { type PinTerms, termsOf } from "./signals.ts";
 export interface HeldPin {
   /** @throws MeshError FAILED_PRECONDITION during an emergency stop; otherwise as the pin's owner */
   write(value: GpioValue): Promise<void>;
+  /** Like `write`, but does nothing if an emergency stop has already made the pin safe. */
+  makeSafe(value: GpioValue): Promise<void>;
   isActive(): Promise<boolean>;
   /** Takes one listener at a time. */
   listen(listener: PinListener): Unsubscribe;
@@ -108,12 +110,19 @@ export class Reservations {
   }
 
   #heldPin(owner: PinOwner, { id, token }: ReservationRecord): HeldPin {
+    async function write(value: GpioValue): Promise<void> {
+      const [result] = await owner.write([{ id, token: token ?? "", value }], origin);
+      if (result !== undefined && "error" in result)
+        throw new MeshError(result.error.code, result.error.detail);
+    }
     return {
-      async write(value) {
-        const [result] = await owner.write([{ id, token: token ?? "", value }], origin);
-        if (result !== undefined && "error" in result)
-          throw new MeshError(result.error.code, result.error.detail);
-      },
+      write,
+      makeSafe: (value) =>
+        write(value).catch(async (error: unknown) => {
+          if (!(error instanceof MeshError && error.code === "FAILED_PRECONDITION")) throw error;
+          const [observed] = await owner.read([id], origin);
+          if (typeof observed?.fault === "string") throw new MeshError("UNAVAILABLE", observed.fault);
+        }),
       async isActive() {
         const [observed] = await owner.read([id], origin);
         if (observed?.fault === null && observed.level !== null) return observed.level === "high";

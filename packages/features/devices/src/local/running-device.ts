@@ -5,11 +5,12 @@ import { isOutput } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 import { UNKNOWN } from "../states.ts";
 import { binaryInput } from "./binary-input.ts";
-import { type Driver, failedState } from "./driver.ts";
+import { type Driver, failedState, problemOf } from "./driver.ts";
 import { type ControllerComponents, OutputController, type OutputStart } from "./output/controller.ts";
 import { PulseCounter } from "./pulse-counter.ts";
 import type { HeldPin, Reservations } from "./reservations.ts";
 import { SensorPoller } from "./sensor-poller.ts";
+import { signalOf } from "./signals.ts";
 
 export interface RunningDeviceComponents extends Omit<ControllerComponents, "report"> {
   readonly reservations: Pick<Reservations, "hold" | "lastStopMs">;
@@ -64,6 +65,28 @@ export class RunningDevice {
       this.#retry.cancel();
       await this.#closeDriver();
     });
+  }
+
+  /**
+   * If this stopped output holds an interlock, switches it off before it gives up its pin. Afterwards nothing could tell the
+   * other outputs that the pin is still on.
+   *
+   * @throws MeshError FAILED_PRECONDITION if it does not go off
+   */
+  async releaseInterlock(): Promise<void> {
+    if (this.#output?.holdsInterlock !== true) return;
+    const { name, settings } = this.#record;
+    try {
+      const pin = await this.#components.reservations.hold(name, this.#record);
+      const off = signalOf(settings, 0);
+      // After a failed write the owner sets the line up again, so a second attempt can succeed.
+      await pin?.makeSafe(off).catch(() => pin.makeSafe(off));
+    } catch (error) {
+      this.#components.shutdown.throwIfAborted();
+      const problem = `${name} did not switch off, so it cannot be deleted or rewired: ${problemOf(error)}`;
+      const advice = `Disconnect its load, and first take it out of the interlock ${settings.interlock}`;
+      throw new MeshError("FAILED_PRECONDITION", `${problem}. ${advice}`);
+    }
   }
 
   /** For a device that was stopped for good, and whose pin was released. */

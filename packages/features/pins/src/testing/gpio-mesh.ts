@@ -39,6 +39,8 @@ export interface GpioPeer {
   readonly settings: AgreedSettings;
   /** The simulated hardware on its header. */
   readonly simulation: PinSimulation;
+  /** Its drivers, for faults that the simulation does not have. */
+  readonly hardware: ReturnType<typeof openPinHardware>;
   /** The events that its owner emitted, such as `gpio.reservation.granted`. */
   readonly events: { readonly type: string; readonly data: unknown }[];
   readonly services: readonly Service[];
@@ -280,6 +282,7 @@ export class GpioMesh {
     return {
       id,
       gpio,
+      hardware,
       procedures,
       documents,
       settings,

@@ -118,10 +118,15 @@ export class OutputController {
     };
   }
 
-  /** The device could not get its pin, or has lost it. Either way, it does not drive it. */
+  /** Whether it may be on, so that the other outputs of an interlock have to stay off. */
+  get holdsInterlock(): boolean {
+    return this.#interlock !== undefined && this.#pin.isEnergized;
+  }
+
+  /** The device could not get its pin, or has lost it. That counts as off, unless the pin had already failed to go off. */
   fail(error: unknown): void {
+    if (this.#pin.block?.status !== "failed") this.#pin.noteOff();
     this.#pin.setBlocked(error);
-    this.#pin.noteOff();
     this.#interrupt();
     this.#wakeInterlock();
   }

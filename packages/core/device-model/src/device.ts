@@ -102,8 +102,8 @@ export const deviceStateSchema = z.object({
   problem: z.string().max(500).optional(),
   /** What needs attention although the device works: a sensor keeps failing briefly, or an output is alone in its interlock. */
   warning: z.string().max(500).optional(),
-  /** Set on the `unknown` state after an edit that makes the next values incomparable with the last: their units, by channel. */
-  reset: z.record(channelNameSchema, z.string().max(16)).optional(),
+  /** Set on the `unknown` state after an edit that makes the next values incomparable with the last. */
+  isReset: z.literal(true).optional(),
   changedBy: actorSchema.optional(),
   /** When an output, contact or button last changed, if that is known. */
   changedAt: timestampSchema.optional(),

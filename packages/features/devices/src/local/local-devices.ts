@@ -279,12 +279,12 @@ export class LocalDevices implements Service {
       if (edit.changesMeaning) {
         // Before anybody sees the new settings, or they would take the last values for new ones.
         await stop();
-        device.forgetState(record);
+        device.forgetState();
       }
       await this.#replace(record);
     } catch (error) {
       await this.#releaseUnused();
-      if (isStopped && edit.changesMeaning) device.forgetState(before);
+      if (isStopped && edit.changesMeaning) device.forgetState();
       if (isStopped) await device.start(isOff ? "off" : "keep");
       throw error;
     }

@@ -96,8 +96,8 @@ export class RunningDevice {
   }
 
   /** For a stopped device whose next values will mean something else than its last. */
-  forgetState({ channels }: DeviceRecord): void {
-    this.#show({ ...UNKNOWN, reset: Object.fromEntries(channels.map(({ name, unit }) => [name, unit])) });
+  forgetState(): void {
+    this.#show({ ...UNKNOWN, isReset: true });
   }
 
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {

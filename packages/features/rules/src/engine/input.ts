@@ -42,8 +42,6 @@ export class Input {
   #readAt: string | undefined;
   /** Why the latest state had no value. */
   #gap: string | undefined;
-  /** The units after an edit of the device. Its readings can arrive before its new description. */
-  #newUnits: DeviceState["reset"];
 
   constructor(components: Components, options: InputOptions, listener: InputListener) {
     this.#components = components;
@@ -92,13 +90,10 @@ export class Input {
     if (this.#channel?.name !== before) this.#onState(this.#components.devices.stateOf(this.#options.device));
   }
 
-  #onState({ at, changedBy, problem, reset, status, values }: DeviceState): void {
+  #onState({ at, changedBy, isReset, problem, status, values }: DeviceState): void {
     const { device, staleAfterSeconds = Infinity } = this.#options;
-    if (reset !== undefined) {
-      this.#newUnits = reset;
-      this.#listener.onReset?.();
-    }
-    const value = this.#valueIn(values);
+    if (isReset === true) this.#listener.onReset?.();
+    const value = this.#channel && values[this.#channel.name];
     if (value !== undefined) {
       this.#gap = undefined;
       this.#accept(value, at, changedBy);
@@ -111,14 +106,6 @@ export class Input {
     const isGone = this.#hasHadValue && this.#channel === undefined;
     if (isGone || this.problem !== undefined || (status === "failed" && !isSensor)) this.#lose(this.#gap);
     else if (!isSensor) this.#deadline.ensure(Math.min(UNKNOWN_FOR_MS, staleAfterSeconds * 1_000));
-  }
-
-  #valueIn(values: DeviceState["values"]): number | undefined {
-    if (this.#channel === undefined) return undefined;
-    const { name, unit } = this.#channel;
-    if (this.#newUnits !== undefined && this.#newUnits[name] !== unit) return undefined;
-    this.#newUnits = undefined;
-    return values[name];
   }
 
   #accept(value: number, at: string | undefined, changedBy: Actor | undefined): void {

@@ -60,14 +60,6 @@ describe("a thermostat", () => {
     expect(home.wanted("heater")).toBe("off");
   });
 
-  it("ignores readings in a new unit that arrive before the sensor's new description", async () => {
-    const home = await homeWith();
-    await home.hold(30, 1);
-    home.setState("air", { status: "unknown", values: {}, reset: { temperature: "°F" } });
-    await home.hold(10, 1);
-    expect(home.wanted("heater")).toBe("off");
-  });
-
   it("does not heat based on a stale reading", async () => {
     const home = await TestHome.start();
     await home.feed("air", 10);
